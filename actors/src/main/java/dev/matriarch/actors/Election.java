@@ -237,8 +237,8 @@ public final class Election {
         asked.put(id, replyTo);
         yield new ElectionInput.Propose(now(), id, change);
       }
-      case LeadershipRequest.GiveUp(var successor, var upTo, var because, var occasion, var took) ->
-          new ElectionInput.StepDown(now(), successor, upTo, because, occasion, took, jitter());
+      case LeadershipRequest.GiveUp(var successor, var walEnd, var because, var occasion, var took) ->
+          new ElectionInput.StepDown(now(), successor, walEnd, because, occasion, took, jitter());
       case LeadershipRequest.Resign() -> new ElectionInput.Resign(now());
       case LeadershipRequest.Force(var reason) -> new ElectionInput.Force(now(), reason);
     };

@@ -303,8 +303,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       case NodeEffect.ChangeSyncSet(var set) ->
           election.tell(
               new LeadershipRequest.Change(new RecordChange.Synchronise(set), syncVerdicts));
-      case NodeEffect.ReleaseLease(var successor, var upTo, var because, var occasion, var took) ->
-          election.tell(new LeadershipRequest.GiveUp(successor, upTo, because, occasion, took));
+      case NodeEffect.ReleaseLease(var successor, var walEnd, var because, var occasion, var took) ->
+          election.tell(new LeadershipRequest.GiveUp(successor, walEnd, because, occasion, took));
       case NodeEffect.ProposeUpgrade(var change) ->
           election.tell(new LeadershipRequest.Change(change, upgradeVerdicts));
       case NodeEffect.ProposeReplacement(var change) -> proposeReplacement(change);

@@ -90,7 +90,7 @@ public final class DrivenNode {
             state.work().epoch(),
             look.seen(),
             look.postmaster(),
-            look.ending(),
+            look.shuttingDown(),
             look.incarnation());
     take(now -> new NodeInput.Observed(now, current, false));
   }

@@ -139,7 +139,7 @@ final class SimulatedServer {
         new InstanceStatus(ID, 150_000, Instant.EPOCH, role, List.of(), List.of(), slots.look());
     return answered
         ? new Seen.Up(status, false)
-        : new Seen.Silent(Optional.of(ID), "no answer in time", state == State.PRIMARY);
+        : new Seen.Unresponsive(Optional.of(ID), "no answer in time", state == State.PRIMARY);
   }
 
   /** Where WAL does not fit the leader's, each look sees the receiver in the middle of a try. */
@@ -219,14 +219,14 @@ final class SimulatedServer {
         var byForce =
             disk == Disk.HANGING || (decision instanceof Decision.Stop(var atOnce, _) && atOnce);
         end(byForce ? Shutdown.PRIMARY_UNCLEAN : Shutdown.PRIMARY_CLEAN);
-        learned = state == State.HELD ? new Learned.Held() : learned;
+        learned = state == State.HELD ? new Learned.StuckInKernel() : learned;
       }
       case START_PRIMARY -> leads(timeline);
       case START_STANDBY -> state = State.STANDBY;
       case CRASH_RECOVERY -> shutdown = Shutdown.PRIMARY_CLEAN;
       case JUDGE ->
           learned =
-              new Learned.Judged(
+              new Learned.WalCompared(
                   diverged ? Rejoin.REWIND : Rejoin.FOLLOW, leader, Optional.empty());
       case REWIND -> {
         diverged = false;

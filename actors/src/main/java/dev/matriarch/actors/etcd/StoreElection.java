@@ -244,8 +244,8 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
         asked.put(id, replyTo);
         yield new StoreInput.Propose(now(), id, change);
       }
-      case LeadershipRequest.GiveUp(var successor, var upTo, var because, var occasion, _) ->
-          new StoreInput.GiveUp(now(), successor, upTo, because.or(() -> occasion));
+      case LeadershipRequest.GiveUp(var successor, var walEnd, var because, var occasion, _) ->
+          new StoreInput.GiveUp(now(), successor, walEnd, because.or(() -> occasion));
       case LeadershipRequest.Resign() -> new StoreInput.Resign(now());
       case LeadershipRequest.Force _ -> new StoreInput.Force(now());
     };

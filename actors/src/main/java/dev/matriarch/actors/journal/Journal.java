@@ -91,7 +91,7 @@ public final class Journal {
   }
 
   Line line(Decision decision, NodeState node) {
-    if (decision instanceof Decision.GiveUp) {
+    if (decision instanceof Decision.ReleaseLease) {
       leaders.stepsDown();
     }
     waiting = new Lasting(LONG_WAIT);

@@ -27,12 +27,12 @@ final class WorkLines {
         switch (decision) {
           case Decision.Stay stay -> stay.isSteady() ? Level.INFO : Level.DEBUG;
           case Decision.Identify _,
-              Decision.TakeIncarnation _,
-              Decision.Judge _,
+              Decision.AssignDataId _,
+              Decision.CompareWal _,
               Decision.Fence _ ->
               Level.DEBUG;
           case Decision.Stop(var immediate, _) -> immediate && !electing ? Level.WARN : Level.INFO;
-          case Decision.GiveUp(var to, _) ->
+          case Decision.ReleaseLease(var to, _) ->
               planned || to.equals(Optional.of(self)) ? Level.INFO : Level.WARN;
           case Decision.Resign _ -> Level.WARN;
           case Decision.Initialise _,
@@ -51,7 +51,7 @@ final class WorkLines {
         };
     var text = decision.text(self.value());
     // The reason for giving up is stored, in the words of the first release.
-    return new Line(level, decision instanceof Decision.GiveUp ? DisplayText.cause(text) : text);
+    return new Line(level, decision instanceof Decision.ReleaseLease ? DisplayText.cause(text) : text);
   }
 
   static Line ended(OperationResult result) {
@@ -66,7 +66,7 @@ final class WorkLines {
   private static boolean isNews(OperationResult result) {
     return switch (result.operation()) {
       case FOLLOW, CONFIGURE, TAKE_INCARNATION, FENCE -> false;
-      case JUDGE -> result.learned() instanceof Learned.Judged it && it.obstacle().isPresent();
+      case JUDGE -> result.learned() instanceof Learned.WalCompared it && it.obstacle().isPresent();
       case INITIALISE,
           RESTORE,
           CLONE,

@@ -9,7 +9,7 @@ import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.process.PgReload;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.node.state.HaView.Seal;
+import dev.matriarch.protocol.node.state.HaView.FenceState;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -62,7 +62,7 @@ final class FirstWalFile {
       due = due.map(_ -> now.plus(AFTER_PROMOTION));
     } else if (node.work().isIdle()
         && due.filter(it -> now.compareTo(it) >= 0).isPresent()
-        && node.walFence().seal() == Seal.OPEN
+        && node.walFence().state() == FenceState.OPEN
         && node.orders().fenceFor().isEmpty()) {
       due = Optional.empty();
       if (!isConfigured(node.dynamic())) {

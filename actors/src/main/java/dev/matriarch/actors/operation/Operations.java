@@ -190,10 +190,10 @@ public final class Operations {
         yield plain(Operation.CONFIGURE, () -> host.configure(dynamic, limit));
       }
       case Decision.RecoverCrash _ -> plain(Operation.CRASH_RECOVERY, rebuild()::recoverCrash);
-      case Decision.Judge(var leader, _) ->
+      case Decision.CompareWal(var leader, _) ->
           Upstream.of(node, leader)
               .map(it -> comparison.with(it, node.timeline(), node))
-              .orElseGet(() -> plain(Operation.JUDGE, () -> OperationResult.unheard(leader)));
+              .orElseGet(() -> plain(Operation.JUDGE, () -> OperationResult.addressUnknown(leader)));
       case Decision.Rewind(var leader, _) -> rewind(node, leader, dynamic);
       case Decision.Clone(var behind, var ofLeader, _) -> {
         var rebuild = rebuild();
@@ -234,11 +234,11 @@ public final class Operations {
       }
       case Decision.Fence _ -> () -> restores.fencing(() -> fence.fence(dynamic));
       case Decision.Fetch(var fetch, _) -> fetch(node, fetch, dynamic);
-      case Decision.TakeIncarnation(var number, _) -> () -> takeIncarnation(number);
+      case Decision.AssignDataId(var number, _) -> () -> takeIncarnation(number);
       case Decision.Stop _,
           Decision.Stay _,
           Decision.Identify _,
-          Decision.GiveUp _,
+          Decision.ReleaseLease _,
           Decision.Resign _ ->
           throw new IllegalStateException("no operation: " + decision);
     };
@@ -347,7 +347,7 @@ public final class Operations {
                     fetch.upTo(),
                     () -> orders.get().fetch().equals(Optional.of(fetch))))
             .orElseGet(
-                () -> OperationResult.of(Operation.FETCH, OperationResult.unheard(fetch.from())));
+                () -> OperationResult.of(Operation.FETCH, OperationResult.addressUnknown(fetch.from())));
   }
 
   private OperationResult takeIncarnation(long number) {
@@ -355,7 +355,7 @@ public final class Operations {
     return new OperationResult(
         Operation.TAKE_INCARNATION,
         written,
-        written instanceof Outcome.Done ? new Learned.Numbered(number) : new Learned.Nothing());
+        written instanceof Outcome.Done ? new Learned.DataIdAssigned(number) : new Learned.Nothing());
   }
 
   private static Supplier<OperationResult> plain(Operation operation, Supplier<Outcome> work) {
@@ -370,7 +370,7 @@ public final class Operations {
       Operation operation, NodeState node, NodeId leader, FromLeader work) {
     return Upstream.of(node, leader)
         .map(upstream -> plain(operation, () -> work.with(upstream)))
-        .orElseGet(() -> plain(operation, () -> OperationResult.unheard(leader)));
+        .orElseGet(() -> plain(operation, () -> OperationResult.addressUnknown(leader)));
   }
 
   /** A pre_promote script that was canceled, after a lost lease or at shutdown, has not refused. */
@@ -427,7 +427,7 @@ public final class Operations {
                     node.term(),
                     HostClock.now()))
             .map(it -> rewound(it, against))
-            .orElseGet(() -> OperationResult.of(Operation.REWIND, OperationResult.unheard(source)));
+            .orElseGet(() -> OperationResult.of(Operation.REWIND, OperationResult.addressUnknown(source)));
   }
 
   static OperationResult rewound(Rewind.Result result, OperationResult.Against against) {
@@ -436,20 +436,20 @@ public final class Operations {
           new OperationResult(
               Operation.REWIND,
               new Outcome.Done("no rewind required"),
-              new Learned.Judged(Rejoin.FOLLOW, against, Optional.empty()));
+              new Learned.WalCompared(Rejoin.FOLLOW, against, Optional.empty()));
       case Rewind.Result.Done(var detail) ->
           OperationResult.of(Operation.REWIND, new Outcome.Done(detail));
       case Rewind.Result.TryAgain(var why) ->
           new OperationResult(
               Operation.REWIND,
               new Outcome.Failed(why),
-              new Learned.Judged(Rejoin.REWIND, against, Optional.of(why)));
+              new Learned.WalCompared(Rejoin.REWIND, against, Optional.of(why)));
       case Rewind.Result.Refused(var why) -> rewound(new Rewind.Result.TryAgain(why), against);
       case Rewind.Result.Cannot(var why) ->
           new OperationResult(
               Operation.REWIND,
               new Outcome.Failed(why),
-              new Learned.Judged(Rejoin.CLONE, against, Optional.of(why)));
+              new Learned.WalCompared(Rejoin.CLONE, against, Optional.of(why)));
       case Rewind.Result.Broken(var why) ->
           OperationResult.of(Operation.REWIND, new Outcome.Failed(why));
     };

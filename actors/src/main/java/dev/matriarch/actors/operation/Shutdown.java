@@ -61,7 +61,7 @@ record Shutdown(PostgresHost host, NodeInbox inbox, List<ReplicationSlot> slots)
     return new OperationResult(
         Operation.STOP,
         outcome,
-        held ? new OperationResult.Learned.Held() : new OperationResult.Learned.Nothing());
+        held ? new OperationResult.Learned.StuckInKernel() : new OperationResult.Learned.Nothing());
   }
 
   private void report(ControlData control) {

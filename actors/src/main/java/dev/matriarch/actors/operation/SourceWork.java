@@ -51,7 +51,7 @@ record SourceWork(
     Supplier<OperationResult> work =
         switch (decision) {
           case Decision.Follow _ -> () -> OperationResult.of(Operation.FOLLOW, follow());
-          case Decision.Judge _ -> this::judge;
+          case Decision.CompareWal _ -> this::judge;
           case Decision.Rewind _ -> this::rewind;
           case Decision.Clone _ -> this::copyIfItFits;
           default -> null;

@@ -50,7 +50,7 @@ record WalComparison(PostgresHost host) {
           var result =
               result(compared(local, upstream, timeline, canRewind, isStandbyLeader), against);
           var follows =
-              result.learned() instanceof Learned.Judged judged && judged.rejoin() == Rejoin.FOLLOW;
+              result.learned() instanceof Learned.WalCompared walCompared && walCompared.rejoin() == Rejoin.FOLLOW;
           yield running
               .filter(_ -> follows)
               .flatMap(_ -> removed(upstream).gap())
@@ -132,6 +132,6 @@ record WalComparison(PostgresHost host) {
       String why, Rejoin rejoin, boolean isObstacle, OperationResult.Against against) {
     var obstacle = Optional.of(why).filter(_ -> isObstacle);
     return new OperationResult(
-        Operation.JUDGE, new Outcome.Done(why), new Learned.Judged(rejoin, against, obstacle));
+        Operation.JUDGE, new Outcome.Done(why), new Learned.WalCompared(rejoin, against, obstacle));
   }
 }

@@ -142,7 +142,7 @@ public final class Probe {
       var why = "could not determine the state of PostgreSQL: " + e;
       seen =
           running.isPresent()
-              ? new Seen.Silent(Optional.empty(), why, isPrimaryByFiles())
+              ? new Seen.Unresponsive(Optional.empty(), why, isPrimaryByFiles())
               : new Seen.Unusable(why);
     }
     return new Observation(
@@ -173,7 +173,7 @@ public final class Probe {
       return new Seen.Unusable(why);
     }
     return runs && generation.isEmpty() && !(seen instanceof Seen.Killed)
-        ? new Seen.Silent(Optional.empty(), why, isPrimaryByFiles())
+        ? new Seen.Unresponsive(Optional.empty(), why, isPrimaryByFiles())
         : seen;
   }
 
@@ -248,7 +248,7 @@ public final class Probe {
   }
 
   private Seen silent(String why) {
-    return new Seen.Silent(systemIdentifier(), why, isPrimaryByFiles());
+    return new Seen.Unresponsive(systemIdentifier(), why, isPrimaryByFiles());
   }
 
   private Optional<String> systemIdentifier() {

@@ -74,7 +74,7 @@ public final class GuardianKeeper {
     exitIsExpected = !node.work().isIdle() || (exitIsExpected && !link.postmasterRuns());
     startDeadline =
         node.lease() instanceof LeaseView.Mine(_, var until, _)
-                && node.work().becoming().isPresent()
+                && node.work().becomingPrimaryOn().isPresent()
             ? Optional.of(until)
             : Optional.empty();
   }

@@ -122,7 +122,7 @@ public final class RehearsalWatch {
   /** Also one that does not answer the agent: the rehearsal finds out why. */
   private static boolean isStandby(Instance instance) {
     return instance instanceof Instance.Standby
-        || (instance instanceof Instance.Silent silent && !silent.primary());
+        || (instance instanceof Instance.Unresponsive unresponsive && !unresponsive.primary());
   }
 
   private static Map<NodeId, Endpoint> otherStandbys(NodeState node) {

@@ -40,7 +40,7 @@ public final class StallWatch {
         .seen()
         .ifPresent(it ->
             hadSessions =
-                it instanceof Observation.Seen.Up || it instanceof Observation.Seen.Silent);
+                it instanceof Observation.Seen.Up || it instanceof Observation.Seen.Unresponsive);
     if (stall.isEmpty()) {
       tail = Optional.empty();
     } else if (now.compareTo(nextAt) >= 0 && reading.filter(Thread::isAlive).isEmpty()) {

@@ -4,7 +4,7 @@ import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.process.WalReceiverWakeUp;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.node.state.HaView.Seal;
+import dev.matriarch.protocol.node.state.HaView.FenceState;
 import dev.matriarch.protocol.postgres.PgState;
 import java.time.Duration;
 import java.util.Optional;
@@ -37,7 +37,7 @@ public final class WalReceiverRetry {
           node.leaderStatus()
               .filter(it -> !it.node().equals(node.self()) && it.state() == PgState.RUNNING)
               // A fenced standby has no upstream, or briefly one that must not be reloaded.
-              .filter(_ -> node.walFence().seal() == Seal.OPEN)
+              .filter(_ -> node.walFence().state() == FenceState.OPEN)
               .flatMap(_ -> node.postgres().standby())
               .filter(it -> !it.upstream().isEmpty() && !it.replayDelayed())
               .flatMap(_ -> node.postgres().postmaster())

@@ -49,8 +49,8 @@ class WorkLinesTest {
             List.of(
                 decided(new Decision.Stay("promotion is in progress")),
                 decided(new Decision.Fence("")),
-                decided(new Decision.Judge(B, "")),
-                decided(new Decision.TakeIncarnation(7, "")),
+                decided(new Decision.CompareWal(B, "")),
+                decided(new Decision.AssignDataId(7, "")),
                 done(Operation.FOLLOW, ""),
                 done(Operation.JUDGE, "")))
         .extracting(Line::level)
@@ -60,7 +60,7 @@ class WorkLinesTest {
   @Test
   void whyAMemberCannotFollowIsLogged() {
     var diverged =
-        new OperationResult.Learned.Judged(
+        new OperationResult.Learned.WalCompared(
             Rejoin.REWIND, new OperationResult.Against(B, 2), Optional.of("diverged"));
 
     assertThat(
@@ -71,12 +71,12 @@ class WorkLinesTest {
 
   @Test
   void steppingDownIsAWarningUnlessItIsPlanned() {
-    var giveUp = new Decision.GiveUp(Optional.of(B), "it could not be promoted");
+    var releaseLease = new Decision.ReleaseLease(Optional.of(B), "it could not be promoted");
     var immediate = new Decision.Stop(true, "");
 
-    assertThat(decided(giveUp))
+    assertThat(decided(releaseLease))
         .isEqualTo(Line.warning("releasing the leader lease: its promotion failed"));
-    assertThat(WorkLines.decided(giveUp, ME, true, false).level()).isEqualTo(Level.INFO);
+    assertThat(WorkLines.decided(releaseLease, ME, true, false).level()).isEqualTo(Level.INFO);
     assertThat(decided(immediate).level()).isEqualTo(Level.WARN);
     assertThat(WorkLines.decided(immediate, ME, false, true).level()).isEqualTo(Level.INFO);
     assertThat(decided(new Decision.Stop(false, "")).level()).isEqualTo(Level.INFO);

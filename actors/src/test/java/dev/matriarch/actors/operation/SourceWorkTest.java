@@ -57,7 +57,7 @@ class SourceWorkTest {
 
       assertThat(result.learned())
           .isInstanceOfSatisfying(
-              OperationResult.Learned.Judged.class,
+              OperationResult.Learned.WalCompared.class,
               it -> assertThat(it.rejoin()).isEqualTo(Rejoin.CLONE));
     }
   }

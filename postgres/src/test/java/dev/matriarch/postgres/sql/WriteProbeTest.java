@@ -239,12 +239,12 @@ class WriteProbeTest {
         var instance = TestInstance.in(disk.root)) {
       var space = WalDirectory.space(instance.dataDir).orElseThrow();
       assertThat(space.segmentBytes()).isEqualTo(1 << 20);
-      assertThat(space.isRoomy()).isTrue();
+      assertThat(space.hasAmpleSpace()).isTrue();
       assertThat(space.isFull()).isFalse();
       disk.fill();
       var full = WalDirectory.space(instance.dataDir).orElseThrow();
       assertThat(full.isFull()).isTrue();
-      assertThat(full.isRoomy()).isFalse();
+      assertThat(full.hasAmpleSpace()).isFalse();
       assertThat(WalDirectory.space(instance.dataDir.resolve("absent"))).isEmpty();
     }
   }

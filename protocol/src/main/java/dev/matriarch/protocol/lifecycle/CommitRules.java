@@ -32,7 +32,7 @@ final class CommitRules {
       turn.commits = turn.commits.idle().with(CommitHealth.UNKNOWN);
     } else if (timeout.isPositive()
         && node.work().isIdle()
-        && node.postgres().endingSince().isEmpty()
+        && node.postgres().shuttingDownSince().isEmpty()
         && !node.stop().asked()
         && !node.awaitsFirstStandby(turn.now)
         && node.handover().isEmpty()) {
@@ -86,7 +86,7 @@ final class CommitRules {
       turn.warn(
           "no commit has succeeded for %d ms: %s"
               .formatted(health.notCommittedFor().toMillis(), cause(turn.node()).why()));
-    } else if (wasLate && half.isPositive() && health.wasWell() && health.failingFor().isZero()) {
+    } else if (wasLate && half.isPositive() && health.wasHealthy() && health.failingFor().isZero()) {
       turn.info("commits are succeeding again");
     }
   }

@@ -34,14 +34,14 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
 
   private LocalPostgres local() {
     var tags = MemberReport.tags(node);
-    var rebuilding = node.work().remakesData();
+    var rebuilding = node.work().rebuildsData();
     var position = rebuilding || isUnfenced() ? Optional.<Position>empty() : position();
     // Data with an unknown end may be ahead of the other members or behind them.
     var able =
         tags.mayLead()
             && (instance instanceof Instance.Empty || (position.isPresent() && !instance.isDown()))
             && !node.stop().asked()
-            && node.postgres().endingSince().isEmpty()
+            && node.postgres().shuttingDownSince().isEmpty()
             && !rebuilding
             && !node.eligibility().isBackingOff(now)
             && obstacle(node, now).isEmpty()
@@ -68,7 +68,7 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
   private boolean isUnfenced() {
     return FeedRules.skipsFence(node, instance)
         || (node.orders().fenceFor().isPresent()
-            && node.walFence().seal() == HaView.Seal.OPEN
+            && node.walFence().state() == HaView.FenceState.OPEN
             && instance instanceof Instance.Standby
             && before.position().isEmpty());
   }
@@ -93,13 +93,13 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
           settings.add(it.asked().waitsFor());
         });
     return new LocalPostgres.Replication(
-        work.remakesData() ? Optional.empty() : node.postgres().incarnation(),
+        work.rebuildsData() ? Optional.empty() : node.postgres().incarnation(),
         node.orders()
             .fenceFor()
             .filter(_ ->
                 node.isForeign(instance)
                     || FeedRules.skipsFence(node, instance)
-                    || WalFenceRules.isKept(instance, node.walFence().seal(), work.busy())),
+                    || WalFenceRules.isFenced(instance, node.walFence().state(), work.busy())),
         work.isIdle() && instance instanceof Instance.Standby standby
             ? standby.source()
             : Optional.empty(),
@@ -123,7 +123,7 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
   private Optional<Boolean> hasData() {
     return switch (instance) {
       case Instance.Absent _, Instance.Empty _ -> Optional.of(false);
-      case Instance.Unseen _ -> before.hasData();
+      case Instance.Unobserved _ -> before.hasData();
       case Instance.Unusable _,
           Instance.Stopped _,
           Instance.Killed _,
@@ -131,14 +131,14 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
           Instance.Promoting _,
           Instance.Primary _,
           Instance.Standby _,
-          Instance.Silent _ ->
+          Instance.Unresponsive _ ->
           Optional.of(true);
     };
   }
 
   private Optional<Integer> primaryOn() {
     return node.work()
-        .becoming()
+        .becomingPrimaryOn()
         .or(() ->
             switch (instance) {
               case Instance.Absent _,
@@ -150,9 +150,9 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
                   Optional.empty();
               case Instance.Primary(_, var position) -> Optional.of(position.timeline());
               case Instance.Promoting(var timeline) -> Optional.of(timeline);
-              case Instance.Starting _, Instance.Silent _ ->
+              case Instance.Starting _, Instance.Unresponsive _ ->
                   lastTimeline().filter(_ -> instance.runsAsPrimary());
-              case Instance.Unseen _ -> lastTimeline().filter(_ -> node.postgres().wasPrimary());
+              case Instance.Unobserved _ -> lastTimeline().filter(_ -> node.postgres().wasPrimary());
             });
   }
 
@@ -164,7 +164,7 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
     var synchronous = node.isSynchronous();
     var fence = node.walFence();
     // Behind a fence only the measured position counts: a lower one would hide WAL.
-    var sealed = synchronous && fence.seal() != HaView.Seal.OPEN;
+    var sealed = synchronous && fence.state() != HaView.FenceState.OPEN;
     return switch (instance) {
       case Instance.Absent _, Instance.Unusable _, Instance.Empty _, Instance.Killed _ ->
           Optional.empty();
@@ -172,8 +172,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
       case Instance.Stopped _ -> node.postgres().shutDownAt().filter(_ -> synchronous);
       case Instance.Primary(_, var position) -> Optional.of(position);
       // Without a position, no standby follows before the promotion has ended.
-      case Instance.Promoting _ -> before.position().filter(_ -> !synchronous || fence.whole());
-      case Instance.Unseen _, Instance.Starting _, Instance.Silent _ ->
+      case Instance.Promoting _ -> before.position().filter(_ -> !synchronous || fence.atRecordBoundary());
+      case Instance.Unobserved _, Instance.Starting _, Instance.Unresponsive _ ->
           sealed ? fence.measured() : before.position();
       case Instance.Standby(_, var position, var read, _, _, _) ->
           sealed ? fence.measured() : Optional.of(position).filter(_ -> read || !synchronous);
@@ -183,11 +183,11 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
   private Optional<String> systemIdentifier() {
     return switch (instance) {
       case Instance.Absent _, Instance.Unusable _, Instance.Empty _ -> Optional.empty();
-      case Instance.Unseen _,
+      case Instance.Unobserved _,
           Instance.Killed _,
           Instance.Starting _,
           Instance.Promoting _,
-          Instance.Silent _ ->
+          Instance.Unresponsive _ ->
           before.systemIdentifier();
       case Instance.Stopped _, Instance.Primary _, Instance.Standby _ -> instance.dataOf();
     };

@@ -46,10 +46,10 @@ final class FeedRules {
   static boolean skipsFence(NodeState node, Instance instance) {
     return node.orders().fenceFor().isPresent()
         && isPassive(node)
-        && node.work().becoming().isEmpty()
+        && node.work().becomingPrimaryOn().isEmpty()
         && switch (instance) {
           case Instance.Standby _ -> true;
-          case Instance.Starting _, Instance.Silent _ -> !instance.runsAsPrimary();
+          case Instance.Starting _, Instance.Unresponsive _ -> !instance.runsAsPrimary();
           default -> false;
         };
   }
@@ -64,7 +64,7 @@ final class FeedRules {
     var node = turn.node();
     var parent = tagged.get();
     var instance = turn.instance();
-    if (instance instanceof Instance.Unseen || !node.work().isIdle()) {
+    if (instance instanceof Instance.Unobserved || !node.work().isIdle()) {
       return;
     }
     var isFenced = node.orders().fenceFor().isPresent() && !skipsFence(node, instance);

@@ -6,7 +6,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
 import dev.matriarch.protocol.node.GuardianRules;
-import dev.matriarch.protocol.node.HandsOffRules;
+import dev.matriarch.protocol.node.MaintenanceRules;
 import dev.matriarch.protocol.postgres.Instance;
 import java.time.Duration;
 import java.util.Optional;
@@ -22,7 +22,7 @@ final class GuardianWatchRules {
 
   static GuardianRules.Order order(NodeState node, Duration now) {
     var mayOutliveLease =
-        HandsOffRules.mayOutliveLease(
+        MaintenanceRules.mayOutliveLease(
             node.lease(),
             node.orders(),
             node.readings().guardian().deadline(),

@@ -97,7 +97,7 @@ final class HoldRules {
     return node.holdsLease()
         && node.reported().role() == PgRole.PRIMARY
         && node.reported().state() == PgState.RUNNING
-        && (writes instanceof WritePathVerdict.Fine || writes instanceof WritePathVerdict.Look)
+        && (writes instanceof WritePathVerdict.Fine || writes instanceof WritePathVerdict.AwaitDiskCheck)
         && Stream.concat(
                 node.clients().poolers().stream(),
                 node.members().all().values().stream()

@@ -70,7 +70,7 @@ final class LeadershipRules {
   }
 
   private static Map<String, Object> config(NodeState node) {
-    return node.record().map(ClusterRecord::config).orElse(node.member().foundingConfig());
+    return node.record().map(ClusterRecord::config).orElse(node.member().bootstrapConfig());
   }
 
   /** While the lease is being released, nothing begins that the release could overtake. */
@@ -78,7 +78,7 @@ final class LeadershipRules {
     return !turn.hasCome(turn.requests.releasingUntil()) && turn.node().holdsLease();
   }
 
-  static void release(NodeTurn turn, Decision.GiveUp decision) {
+  static void release(NodeTurn turn, Decision.ReleaseLease decision) {
     var failure = turn.writes.verdict().reasonToLeave();
     if (decision.successor().isPresent()) {
       REJOINING.forEach(it -> turn.retries = turn.retries.delay(it, turn.after(SUCCESSOR_FIRST)));

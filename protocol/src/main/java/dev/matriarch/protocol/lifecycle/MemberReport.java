@@ -150,10 +150,10 @@ public final class MemberReport {
   static Ability ability(NodeState node, Duration now) {
     var instance = node.instance(now);
     var hindrances = EnumSet.noneOf(Hindrance.class);
-    if (node.stop().asked() || node.postgres().endingSince().isPresent()) {
+    if (node.stop().asked() || node.postgres().shuttingDownSince().isPresent()) {
       hindrances.add(Hindrance.STOPPING);
     }
-    if (node.work().remakesData()) {
+    if (node.work().rebuildsData()) {
       hindrances.add(Hindrance.REBUILDING);
     } else if (instance instanceof Instance.Unusable) {
       hindrances.add(Hindrance.UNREADABLE);
@@ -171,7 +171,7 @@ public final class MemberReport {
     return new Ability(
         hindrances,
         node.orders().fenceFor().map(Ballot::toString),
-        node.writes().disk().isRoomy(),
+        node.writes().disk().hasAmpleSpace(),
         ElectionReport.obstacle(node, now));
   }
 
@@ -248,8 +248,8 @@ public final class MemberReport {
           how == Instance.Shutdown.PRIMARY_UNCLEAN ? PgState.CRASHED : PgState.STOPPED;
       case Instance.Killed _ -> PgState.STOP_FAILED;
       case Instance.Starting _ -> PgState.STARTING;
-      case Instance.Unseen _ -> last;
-      case Instance.Promoting _, Instance.Primary _, Instance.Standby _, Instance.Silent _ ->
+      case Instance.Unobserved _ -> last;
+      case Instance.Promoting _, Instance.Primary _, Instance.Standby _, Instance.Unresponsive _ ->
           PgState.RUNNING;
     };
   }
@@ -257,13 +257,13 @@ public final class MemberReport {
   private static PgRole role(Instance instance, PgRole last) {
     return switch (instance) {
       case Instance.Absent _, Instance.Empty _ -> PgRole.UNINITIALIZED;
-      case Instance.Primary _, Instance.Silent _, Instance.Starting _ ->
+      case Instance.Primary _, Instance.Unresponsive _, Instance.Starting _ ->
           instance.runsAsPrimary() ? PgRole.PRIMARY : PgRole.REPLICA;
       case Instance.Stopped(_, _, var how) ->
           how == Instance.Shutdown.STANDBY ? PgRole.REPLICA : PgRole.DEMOTED;
       case Instance.Promoting _, Instance.Standby _, Instance.Unusable _ -> PgRole.REPLICA;
       case Instance.Killed _ -> last == PgRole.PRIMARY ? PgRole.DEMOTED : last;
-      case Instance.Unseen _ -> last;
+      case Instance.Unobserved _ -> last;
     };
   }
 }

@@ -8,7 +8,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeStep;
 import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.lifecycle.state.request.Replacement;
 import dev.matriarch.protocol.node.HaPolicy;
-import dev.matriarch.protocol.node.HandsOffRules;
+import dev.matriarch.protocol.node.MaintenanceRules;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.time.Duration;
@@ -28,7 +28,7 @@ import java.util.function.Function;
 public record NodeMachine(
     Function<Map<String, Object>, DynamicSettings> settings, double timeScale) {
   public NodeState started(LocalMember member) {
-    return NodeState.initial(member, settings.apply(member.foundingConfig()));
+    return NodeState.initial(member, settings.apply(member.bootstrapConfig()));
   }
 
   public NodeStep step(NodeState state, NodeInput input) {
@@ -43,7 +43,7 @@ public record NodeMachine(
   public boolean isIdle(NodeState state, Duration now) {
     return state.upgrade().outage().isEmpty()
         && state.replacement().stage() instanceof Replacement.Stage.Idle
-        && HandsOffRules.isIdle(PolicyView.of(new NodeTurn(this, state, now)));
+        && MaintenanceRules.isIdle(PolicyView.of(new NodeTurn(this, state, now)));
   }
 
   /** Returns whether a decision is due. */
@@ -138,7 +138,7 @@ public record NodeMachine(
     var view = PolicyView.of(turn);
     // In a pause the agent exits here, before the policy could stop PostgreSQL.
     if (turn.stop.asked()
-        && HandsOffRules.leavesRunning(view)
+        && MaintenanceRules.leavesRunning(view)
         && !ProcedureRules.isSwapping(turn)) {
       turn.emit(new NodeEffect.Stopped(true));
       return;
@@ -180,9 +180,9 @@ public record NodeMachine(
   private static void carryOut(NodeTurn turn, Decision decision) {
     switch (decision) {
       case Decision.Identify identify -> LeadershipRules.identify(turn, identify);
-      case Decision.GiveUp giveUp -> {
+      case Decision.ReleaseLease releaseLease -> {
         if (VirtualIpRules.areGone(turn)) {
-          LeadershipRules.release(turn, giveUp);
+          LeadershipRules.release(turn, releaseLease);
         }
       }
       case Decision.Resign _ -> LeadershipRules.resign(turn);

@@ -55,7 +55,7 @@ final class ObservationRules {
       }
       case Observation.Seen.Starting(_, var asPrimary) ->
           turn.work = asPrimary ? turn.work : turn.work.settled(false);
-      case Observation.Seen.Promoting _, Observation.Seen.Silent _ -> {}
+      case Observation.Seen.Promoting _, Observation.Seen.Unresponsive _ -> {}
     }
   }
 
@@ -83,14 +83,14 @@ final class ObservationRules {
   private static Observation.Seen running(NodeState node, Observation.Seen seen) {
     return switch (seen) {
       case Observation.Seen.Down _, Observation.Seen.NoData _, Observation.Seen.Unusable _ ->
-          new Observation.Seen.Silent(
+          new Observation.Seen.Unresponsive(
               Optional.empty(),
               "the postmaster is running, but the data directory does not show it",
-              node.postgres().wasPrimary() || node.work().becoming().isPresent());
+              node.postgres().wasPrimary() || node.work().becomingPrimaryOn().isPresent());
       case Observation.Seen.Up _,
           Observation.Seen.Starting _,
           Observation.Seen.Promoting _,
-          Observation.Seen.Silent _,
+          Observation.Seen.Unresponsive _,
           Observation.Seen.Killed _ ->
           seen;
     };

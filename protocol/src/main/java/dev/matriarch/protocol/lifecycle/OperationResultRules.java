@@ -116,7 +116,7 @@ final class OperationResultRules {
           .ifPresent(it ->
               learn(
                   turn,
-                  new OperationResult.Learned.Judged(
+                  new OperationResult.Learned.WalCompared(
                       Rejoin.CLONE, new OperationResult.Against(it, node.term()), why)));
     }
   }
@@ -124,10 +124,10 @@ final class OperationResultRules {
   private static void learn(NodeTurn turn, OperationResult.Learned learned) {
     switch (learned) {
       case OperationResult.Learned.Nothing() -> {}
-      case OperationResult.Learned.Judged judged ->
-          turn.rejoining = turn.rejoining.judged(judged, turn.now);
+      case OperationResult.Learned.WalCompared walCompared ->
+          turn.rejoining = turn.rejoining.judged(walCompared, turn.now);
       case OperationResult.Learned.NeedsArchive found -> learn(turn, StallRules.judge(turn, found));
-      case OperationResult.Learned.Held() -> {
+      case OperationResult.Learned.StuckInKernel() -> {
         // An observation that hangs may be in progress, and the next one would wait for it.
         var killed =
             new Observation(
@@ -146,7 +146,7 @@ final class OperationResultRules {
       }
       case OperationResult.Learned.Refused(var why) ->
           turn.eligibility = turn.eligibility.refused(why, turn.endOfBackOff());
-      case OperationResult.Learned.Numbered(var id) -> turn.postgres = turn.postgres.numbered(id);
+      case OperationResult.Learned.DataIdAssigned(var id) -> turn.postgres = turn.postgres.numbered(id);
     }
   }
 }

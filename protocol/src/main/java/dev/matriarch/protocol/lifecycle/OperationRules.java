@@ -51,9 +51,9 @@ final class OperationRules {
         .flatMap(SwitchoverOrder::stop)
         .orElseGet(() ->
             switch (turn.writes.verdict()) {
-              case WritePathVerdict.Leave _ -> StopMode.FAILING;
+              case WritePathVerdict.StepDown _ -> StopMode.FAILING;
               case WritePathVerdict.Restart _ -> StopMode.DRAINING;
-              case WritePathVerdict.Fine _, WritePathVerdict.Look _, WritePathVerdict.Endure _ ->
+              case WritePathVerdict.Fine _, WritePathVerdict.AwaitDiskCheck _, WritePathVerdict.RemainLeader _ ->
                   StopMode.FAST;
             });
   }
@@ -67,7 +67,7 @@ final class OperationRules {
     return switch (decision) {
       case Decision.Clone(var leader, var ofLeader, _) -> {
         var source =
-            SourceRules.copied(
+            SourceRules.cloneSource(
                     node.self(),
                     node.readings().tags().site(),
                     node.timeline(),

@@ -47,7 +47,7 @@ final class PolicyView {
         node.lease(),
         node.readings().guardian().deadline(),
         orders.forData(incarnation, registered),
-        node.walFence().seal(),
+        node.walFence().state(),
         node.walFence().upstream(),
         incarnation.isPresent()
             && registered.equals(incarnation)
@@ -62,15 +62,15 @@ final class PolicyView {
                         node.rejoining()
                             .against(new OperationResult.Against(it, node.term()), now))),
         node.eligibility().crashes(),
-        node.postgres().observed().filter(Observation::isTooSmall).isPresent(),
+        node.postgres().observed().filter(Observation::needsHigherLimits).isPresent(),
         noClusterExists(node),
         ElectionReport.obstacle(node, now),
-        node.postgres().endingSince().map(now::minus),
+        node.postgres().shuttingDownSince().map(now::minus),
         mayLeave ? AgentStopRules.successor(node) : Optional.empty(),
         mayLeave ? predecessor(node, now) : Optional.empty(),
         node.tasks().next(node.dynamic(), isStuck(node, instance)),
         node.writes().verdict(),
-        WritePathRules.patience(
+        WritePathRules.timeLimits(
             node.dynamic(), turn.scaled(BROKEN_STREAM), turn.scaled(PROMOTION_NEEDS)),
         node.isPaused() || node.isInMaintenance()
             ? Optional.of(new HaView.Pause(node.isPaused(), node.work().stoppedByAgent()))
@@ -113,11 +113,11 @@ final class PolicyView {
     return source.isPresent()
         && instance instanceof Instance.Standby standby
         && standby.upstream().equals(source)
-        && node.walFence().seal() == HaView.Seal.OPEN;
+        && node.walFence().state() == HaView.FenceState.OPEN;
   }
 
   private static boolean isStuck(NodeState node, Instance instance) {
-    return instance instanceof Instance.Silent
+    return instance instanceof Instance.Unresponsive
         || instance instanceof Instance.Starting
         || (instance instanceof Instance.Standby && node.leader().isEmpty());
   }

@@ -106,7 +106,7 @@ final class ProcedureRules {
   }
 
   private static boolean isSettled(NodeTurn turn) {
-    return turn.work.isIdle() && !(turn.instance() instanceof Instance.Unseen);
+    return turn.work.isIdle() && !(turn.instance() instanceof Instance.Unobserved);
   }
 
   static void stopFailed(NodeTurn turn, String reason) {

@@ -65,7 +65,7 @@ final class StallRules {
   }
 
   /** The standby needs WAL that only its archive could still have. */
-  static OperationResult.Learned.Judged judge(
+  static OperationResult.Learned.WalCompared judge(
       NodeTurn turn, OperationResult.Learned.NeedsArchive found) {
     var gap = found.gap();
     var isNewCopy = turn.rejoining.isNewCopy();
@@ -79,14 +79,14 @@ final class StallRules {
         .flatMap(Stall::gapSince)
         .filter(it -> turn.hasCome(it.plus(CLONE_AFTER)))
         .isPresent()) {
-      return new OperationResult.Learned.Judged(
+      return new OperationResult.Learned.WalCompared(
           gap.rejoin(isNewCopy), found.against(), Optional.of(gap.text(isNewCopy)));
     }
     var next =
         isNewCopy
             ? "run: matriarch reinit " + turn.member.id()
             : "the member is reinitialized after %d minutes".formatted(CLONE_AFTER.toMinutes());
-    return new OperationResult.Learned.Judged(
+    return new OperationResult.Learned.WalCompared(
         Rejoin.FOLLOW,
         found.against(),
         stall
@@ -122,7 +122,7 @@ final class StallRules {
     var standby = node.postgres().standby();
     var stall = node.rejoining().stall().filter(it -> it.hasLasted(REPORT_AFTER, now));
     if (stall.isEmpty()
-        || node.work().remakesData()
+        || node.work().rebuildsData()
         || (known.isPresent() && standby.isPresent())) {
       return known;
     }

@@ -125,7 +125,7 @@ public final class StandbyProvisions {
     if (node.postgres().primary().isPresent()) {
       return SlotView.Place.PRIMARY;
     }
-    if (node.work().becoming().isPresent()
+    if (node.work().becomingPrimaryOn().isPresent()
         || node.orders().fenceFor().filter(it -> it.candidate().equals(node.self())).isPresent()) {
       return SlotView.Place.PROMOTED_NOW;
     }

@@ -35,7 +35,7 @@ public final class WriteRules {
     var instance = node.instance(turn.now);
     // An unobserved server may have exited, and measuring early costs nothing.
     var disk =
-        before.disk().after(instance.isDown() || instance instanceof Instance.Unseen, turn.now);
+        before.disk().after(instance.isDown() || instance instanceof Instance.Unobserved, turn.now);
     if (disk.measuring() && !before.disk().measuring()) {
       turn.emit(new NodeEffect.MeasureSpace());
     }
@@ -81,9 +81,9 @@ public final class WriteRules {
   private static WritePathVerdict verdict(
       NodeState node, Writes.Tenure tenure, Instance instance, Duration now) {
     // The decision to leave holds until PostgreSQL is down, so that it is not started in between.
-    if (node.writes().verdict() instanceof WritePathVerdict.Leave leave
+    if (node.writes().verdict() instanceof WritePathVerdict.StepDown stepDown
         && (!(instance instanceof Instance.Primary) || !node.work().isIdle())) {
-      return leave;
+      return stepDown;
     }
     var dynamic = node.dynamic();
     var downtime = node.writes().downtime();
@@ -132,7 +132,7 @@ public final class WriteRules {
     }
     return WritePathRules.successor(
         node.members().all().values(),
-        new WritePathRules.Wanted(
+        new WritePathRules.Requirements(
             node.self(),
             tenure.end(),
             tenure.standbys().nodes(),
@@ -156,7 +156,7 @@ public final class WriteRules {
 
   private static Optional<Duration> endingFor(NodeState node, Duration now) {
     return node.postgres()
-        .endingSince()
+        .shuttingDownSince()
         .filter(_ -> node.holdsLease() && node.instance(now).runsAsPrimary())
         .map(now::minus);
   }
@@ -172,10 +172,10 @@ public final class WriteRules {
         switch (node.writes().verdict()) {
           case WritePathVerdict.Fine() ->
               isCalm ? Optional.empty() : Optional.of(failingText(node, now));
-          case WritePathVerdict.Look _ -> Optional.empty();
-          case WritePathVerdict.Endure(var because) -> Optional.of(because);
+          case WritePathVerdict.AwaitDiskCheck _ -> Optional.empty();
+          case WritePathVerdict.RemainLeader(var because) -> Optional.of(because);
           case WritePathVerdict.Restart(var because) -> Optional.of(because);
-          case WritePathVerdict.Leave(var to, var because, _) ->
+          case WritePathVerdict.StepDown(var to, var because, _) ->
               Optional.of("%s; stepping down in favor of %s".formatted(because, to));
         };
     return new WritePathStatus(

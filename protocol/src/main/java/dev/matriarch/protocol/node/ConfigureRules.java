@@ -23,7 +23,7 @@ final class ConfigureRules {
         view.task().equals(Optional.of(NodeTask.CONFIGURE))
             && view.busy().isEmpty()
             && !(view.goal() instanceof Goal.Down)
-            && !view.resting().contains(Operation.CONFIGURE);
+            && !view.backingOff().contains(Operation.CONFIGURE);
     return isDue && canWait(view, decision) && isOurs(view) && isReloadable(view)
         ? Optional.of(new Decision.Configure("the configuration has changed"))
         : Optional.empty();
@@ -32,7 +32,7 @@ final class ConfigureRules {
   /** Once WAL is cut off, a fence only measures the position, which may need the new settings. */
   private static boolean canWait(HaView view, Decision decision) {
     return decision instanceof Decision.Stay
-        || (decision instanceof Decision.Fence && view.sealed() != HaView.Seal.OPEN);
+        || (decision instanceof Decision.Fence && view.fenceState() != HaView.FenceState.OPEN);
   }
 
   /** The files of a server that is not adopted yet, or is another cluster's, are left alone. */
@@ -50,8 +50,8 @@ final class ConfigureRules {
           view.goal().handover().isEmpty()
               && (view.lease() instanceof LeaseView.Mine || view.pause().isPresent());
       case Instance.Standby _ -> view.goal().nextLeader().isEmpty();
-      case Instance.Starting _, Instance.Silent _ -> true;
-      case Instance.Unseen _,
+      case Instance.Starting _, Instance.Unresponsive _ -> true;
+      case Instance.Unobserved _,
           Instance.Absent _,
           Instance.Empty _,
           Instance.Unusable _,
@@ -66,8 +66,8 @@ final class ConfigureRules {
   static Optional<Decision> whileConfiguring(HaView view) {
     return view.lease() instanceof LeaseView.Mine
             && view.pause().isEmpty()
-            && view.instance() instanceof Instance.Silent(_, _, var since)
-            && since.compareTo(view.patience().silentPrimary().multipliedBy(2)) >= 0
+            && view.instance() instanceof Instance.Unresponsive(_, _, var since)
+            && since.compareTo(view.timeLimits().silentPrimary().multipliedBy(2)) >= 0
         ? Optional.of(
             new Decision.Resign("PostgreSQL does not respond, and its files cannot be written"))
         : Optional.empty();

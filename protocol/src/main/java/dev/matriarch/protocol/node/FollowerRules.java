@@ -13,11 +13,11 @@ import dev.matriarch.protocol.postgres.Instance.Killed;
 import dev.matriarch.protocol.postgres.Instance.Primary;
 import dev.matriarch.protocol.postgres.Instance.Promoting;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
-import dev.matriarch.protocol.postgres.Instance.Silent;
+import dev.matriarch.protocol.postgres.Instance.Unresponsive;
 import dev.matriarch.protocol.postgres.Instance.Standby;
 import dev.matriarch.protocol.postgres.Instance.Starting;
 import dev.matriarch.protocol.postgres.Instance.Stopped;
-import dev.matriarch.protocol.postgres.Instance.Unseen;
+import dev.matriarch.protocol.postgres.Instance.Unobserved;
 import dev.matriarch.protocol.postgres.Instance.Unusable;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.timeline.Divergence;
@@ -31,7 +31,7 @@ final class FollowerRules {
   static Decision decide(HaView view, Goal.Standby goal) {
     var source = goal.source().member();
     return switch (view.instance()) {
-      case Unseen _ -> new Stay(HaPolicy.LOOKING);
+      case Unobserved _ -> new Stay(HaPolicy.LOOKING);
       case Absent _ -> new Stay("this member is a witness; the leader is " + goal.leader());
       case Empty _ when view.superseded() ->
           goal.source().ready()
@@ -53,14 +53,14 @@ final class FollowerRules {
       case Primary _ -> primaryBehind(view, goal);
       case Standby standby -> standbyBehind(view, goal, standby);
       // The agent's password may be newer than the data, and arrive only with the WAL.
-      case Silent(var identifier, var primary, var since)
+      case Unresponsive(var identifier, var primary, var since)
           when !primary
               && identifier.isPresent()
-              && view.sealed() == HaView.Seal.CLOSED
-              && since.compareTo(view.patience().brokenStream()) >= 0
+              && view.fenceState() == HaView.FenceState.CLOSED
+              && since.compareTo(view.timeLimits().brokenStream()) >= 0
               && startingBehind(view, goal) instanceof Decision.Follow follow ->
           follow;
-      case Silent(_, var primary, _) ->
+      case Unresponsive(_, var primary, _) ->
           primary ? primaryBehind(view, goal) : new Stay("PostgreSQL does not respond");
     };
   }
@@ -103,7 +103,7 @@ final class FollowerRules {
     }
     return view.rejoin()
         .map(it -> rejoin(view, it, goal, goal.passive() || endIsKnown(stopped, record)))
-        .orElseGet(() -> new Decision.Judge(source, whoLeads(goal)));
+        .orElseGet(() -> new Decision.CompareWal(source, whoLeads(goal)));
   }
 
   /** A standby's control file gives only a lower bound for the end of its WAL. */
@@ -120,10 +120,10 @@ final class FollowerRules {
     var source = goal.source().member();
     var record = goal.record();
     var followsAnother =
-        record.sync().isEmpty() && view.told().filter(it -> !it.equals(source)).isPresent();
-    return (view.sealed() != HaView.Seal.OPEN || followsAnother)
+        record.sync().isEmpty() && view.configuredUpstream().filter(it -> !it.equals(source)).isPresent();
+    return (view.fenceState() != HaView.FenceState.OPEN || followsAnother)
             && goal.source().addressed()
-            && view.numbered()
+            && view.hasDataId()
             && record.systemIdentifier().isPresent()
         ? new Decision.Follow(source, record.sync().isEmpty(), whoLeads(goal))
         : new Stay("PostgreSQL is starting");
@@ -135,7 +135,7 @@ final class FollowerRules {
    */
   private static Decision follow(HaView view, Goal.Standby goal) {
     var source = goal.source().member();
-    if (!view.numbered()) {
+    if (!view.hasDataId()) {
       return awaitingId();
     }
     return goal.source().addressed()
@@ -173,10 +173,10 @@ final class FollowerRules {
     if (record.systemIdentifier().isEmpty()) {
       return awaitingBootstrap(goal);
     }
-    if (view.tooSmall()) {
+    if (view.needsHigherLimits()) {
       return HaPolicy.tooSmall();
     }
-    if (!standby.upstream().equals(Optional.of(source)) && !view.numbered()) {
+    if (!standby.upstream().equals(Optional.of(source)) && !view.hasDataId()) {
       return awaitingId();
     }
     if (goal.nextLeader().isPresent() && standby.position().timeline() == record.timeline()) {
@@ -192,7 +192,7 @@ final class FollowerRules {
     // proves that restore_command has this leader's limit.
     var isConfigured =
         isArchiveOnly
-            ? standby.upstream().isEmpty() && view.told().equals(Optional.of(source))
+            ? standby.upstream().isEmpty() && view.configuredUpstream().equals(Optional.of(source))
             : standby.upstream().equals(Optional.of(source));
     if (!isConfigured) {
       return goal.source().addressed() ? redirected(view, goal, standby) : awaitingAddress(source);
@@ -200,7 +200,7 @@ final class FollowerRules {
     if (isArchiveOnly && isCurrent) {
       return Stay.asStandby(view.self(), goal.leader());
     }
-    var waits = standby.notStreamingFor().compareTo(view.patience().brokenStream()) < 0;
+    var waits = standby.notStreamingFor().compareTo(view.timeLimits().brokenStream()) < 0;
     if (!goal.source().ready() || (waits && !view.isKnownToDiverge(standby, record))) {
       return Stay.asStandby(view.self(), goal.leader());
     }
@@ -214,7 +214,7 @@ final class FollowerRules {
               case REWIND -> new Stop(false, "the local WAL has diverged from the leader's");
               case CLONE -> new Stop(false, "the data directory cannot follow the leader");
             })
-        .orElseGet(() -> new Decision.Judge(source, "the standby is not streaming"));
+        .orElseGet(() -> new Decision.CompareWal(source, "the standby is not streaming"));
   }
 
   /**
@@ -234,10 +234,10 @@ final class FollowerRules {
     }
     if (goal.passive()
         || goal.record().sync().isEmpty()
-        || view.resting().contains(Operation.FOLLOW)) {
+        || view.backingOff().contains(Operation.FOLLOW)) {
       return follow;
     }
-    if (view.sealed() != HaView.Seal.MEASURED) {
+    if (view.fenceState() != HaView.FenceState.MEASURED) {
       return new Decision.Fence("its WAL position is needed before it can follow " + member);
     }
     return parent.holds().get().compareTo(standby.position().lsn()) >= 0 ? follow : waiting;
@@ -259,7 +259,7 @@ final class FollowerRules {
     var record = goal.record();
     var follow = new Decision.Follow(source, whoLeads(goal));
     // A change of the upstream that was just made may not be visible yet.
-    var justChanged = view.resting().contains(Operation.FOLLOW);
+    var justChanged = view.backingOff().contains(Operation.FOLLOW);
     var timeline = standby.position().timeline();
     if (justChanged
         || goal.passive()
@@ -268,7 +268,7 @@ final class FollowerRules {
         || Divergence.isImpossibleAfter(timeline, record)) {
       return follow;
     }
-    if (view.sealed() != HaView.Seal.MEASURED) {
+    if (view.fenceState() != HaView.FenceState.MEASURED) {
       return new Decision.Fence("its WAL position is needed before it can follow " + source);
     }
     if (Divergence.isRuledOut(standby.position(), record)) {
@@ -284,7 +284,7 @@ final class FollowerRules {
               case REWIND, CLONE -> new Stop(false, "the local WAL has diverged from the leader's");
             })
         .orElseGet(() ->
-            new Decision.Judge(
+            new Decision.CompareWal(
                 source, "the standby may have WAL that " + source + " does not have"));
   }
 }

@@ -5,7 +5,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
-import dev.matriarch.protocol.node.state.Decision.GiveUp;
+import dev.matriarch.protocol.node.state.Decision.ReleaseLease;
 import dev.matriarch.protocol.node.state.Decision.Stay;
 import dev.matriarch.protocol.node.state.Decision.Stop;
 import dev.matriarch.protocol.node.state.Goal;
@@ -19,11 +19,11 @@ import dev.matriarch.protocol.postgres.Instance.Killed;
 import dev.matriarch.protocol.postgres.Instance.Primary;
 import dev.matriarch.protocol.postgres.Instance.Promoting;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
-import dev.matriarch.protocol.postgres.Instance.Silent;
+import dev.matriarch.protocol.postgres.Instance.Unresponsive;
 import dev.matriarch.protocol.postgres.Instance.Standby;
 import dev.matriarch.protocol.postgres.Instance.Starting;
 import dev.matriarch.protocol.postgres.Instance.Stopped;
-import dev.matriarch.protocol.postgres.Instance.Unseen;
+import dev.matriarch.protocol.postgres.Instance.Unobserved;
 import dev.matriarch.protocol.postgres.Instance.Unusable;
 import dev.matriarch.protocol.record.ClusterRecord;
 import java.util.Optional;
@@ -49,14 +49,14 @@ public final class HaPolicy {
   private HaPolicy() {}
 
   public static Decision decide(HaView view) {
-    var intended = HandsOffRules.judged(view, WritePathRules.enduring(view, intended(view)));
-    if (isUnstoppable(view) && (intended instanceof Stop || view.instance() instanceof Unseen)) {
+    var intended = MaintenanceRules.restrict(view, WritePathRules.withCommitProblem(view, intended(view)));
+    if (isUnstoppable(view) && (intended instanceof Stop || view.instance() instanceof Unobserved)) {
       return new Decision.Resign("PostgreSQL could not be stopped, even with SIGKILL");
     }
     var decision =
         intended
             .operation()
-            .filter(it -> it != Operation.STOP && view.resting().contains(it))
+            .filter(it -> it != Operation.STOP && view.backingOff().contains(it))
             .<Decision>map(it ->
                 new Stay(
                     "waiting before the next attempt at " + it.noun() + ": " + intended.because()))
@@ -68,7 +68,7 @@ public final class HaPolicy {
   private static boolean isUnstoppable(HaView view) {
     return view.lease() instanceof LeaseView.Mine
         && view.busy().isEmpty()
-        && view.resting().contains(Operation.STOP);
+        && view.backingOff().contains(Operation.STOP);
   }
 
   private static Decision intended(HaView view) {
@@ -168,7 +168,7 @@ public final class HaPolicy {
                   .formatted(
                       view.instance().dataOf().orElse("-"), record.systemIdentifier().orElse("-"));
           return view.lease() instanceof LeaseView.Mine
-              ? new GiveUp(Optional.empty(), because)
+              ? new ReleaseLease(Optional.empty(), because)
               : new Stay(because);
         });
   }
@@ -180,7 +180,7 @@ public final class HaPolicy {
   private static Optional<Decision> obstructed(HaView view) {
     var idle = view.instance() instanceof Standby || view.instance().isDown();
     return view.goal() instanceof Goal.Primary && idle
-        ? view.obstacle().map(it -> new GiveUp(view.successor().or(view::predecessor), it))
+        ? view.obstacle().map(it -> new ReleaseLease(view.successor().or(view::predecessor), it))
         : Optional.empty();
   }
 
@@ -191,9 +191,9 @@ public final class HaPolicy {
     var standby =
         view.instance() instanceof Standby
             || (view.instance() instanceof Starting(_, var asPrimary) && !asPrimary);
-    return view.ending()
-        .filter(lasting -> standby && view.patience().ending().isPresent())
-        .filter(lasting -> lasting.compareTo(view.patience().ending().get()) >= 0)
+    return view.shuttingDownFor()
+        .filter(lasting -> standby && view.timeLimits().ending().isPresent())
+        .filter(lasting -> lasting.compareTo(view.timeLimits().ending().get()) >= 0)
         .map(_ ->
             new Stop(
                 false,
@@ -204,23 +204,23 @@ public final class HaPolicy {
   private static Decision stopping(HaView view) {
     var because = Departure.STOPPING;
     return switch (view.instance()) {
-      case Starting _, Promoting _, Primary _, Standby _, Silent _ -> new Stop(false, because);
-      case Unseen _ -> new Stay(because);
+      case Starting _, Promoting _, Primary _, Standby _, Unresponsive _ -> new Stop(false, because);
+      case Unobserved _ -> new Stay(because);
       case Absent _, Empty _, Unusable _, Stopped _, Killed _ ->
           view.lease() instanceof LeaseView.Mine
-              ? new GiveUp(view.successor(), because)
+              ? new ReleaseLease(view.successor(), because)
               : new Stay(because);
     };
   }
 
   static Decision withLease(HaView view, ClusterRecord record) {
     return switch (view.instance()) {
-      case Unseen _ -> new Stay(LOOKING);
-      case Absent _ -> new GiveUp(Optional.empty(), "a witness cannot lead");
+      case Unobserved _ -> new Stay(LOOKING);
+      case Absent _ -> new ReleaseLease(Optional.empty(), "a witness cannot lead");
       case Empty(_, var toRestore, _) -> emptyWithLease(record, toRestore);
-      case Unusable(var reason) -> new GiveUp(Optional.empty(), reason);
+      case Unusable(var reason) -> new ReleaseLease(Optional.empty(), reason);
       case Stopped stopped -> stoppedWithLease(view, record, stopped);
-      case Killed _ -> new GiveUp(view.successor(), KILLED_CAUSE);
+      case Killed _ -> new ReleaseLease(view.successor(), KILLED_CAUSE);
       case Starting _ -> new Stay("PostgreSQL is starting on the leader");
       case Promoting _ -> new Stop(true, "a promotion from an earlier term is still in progress");
       case Primary(var identifier, var position) -> {
@@ -239,8 +239,8 @@ public final class HaPolicy {
             : Stay.asLeader(view.self());
       }
       case Standby standby -> standbyWithLease(view, record, standby);
-      case Silent(_, var primary, var since) ->
-          since.compareTo(view.patience().silentPrimary()) < 0
+      case Unresponsive(_, var primary, var since) ->
+          since.compareTo(view.timeLimits().silentPrimary()) < 0
               ? new Stay("PostgreSQL does not respond; waiting")
               : new Stop(true, "PostgreSQL does not respond" + (primary ? " as primary" : ""));
     };
@@ -248,7 +248,7 @@ public final class HaPolicy {
 
   private static Decision emptyWithLease(ClusterRecord record, boolean toRestore) {
     if (record.systemIdentifier().isPresent()) {
-      return new GiveUp(Optional.empty(), "there are no data here");
+      return new ReleaseLease(Optional.empty(), "there are no data here");
     }
     var because = "the cluster has no data yet";
     return toRestore ? new Decision.Restore(because) : new Decision.Initialise(because);
@@ -266,7 +266,7 @@ public final class HaPolicy {
 
   private static Decision stoppedWithLease(HaView view, ClusterRecord record, Stopped stopped) {
     if (view.crashes() >= HaView.CRASHES_MAX) {
-      return new GiveUp(
+      return new ReleaseLease(
           Optional.empty(), "PostgreSQL crashed %d times in a row".formatted(view.crashes()));
     }
     var handedOver = handedOver(view);
@@ -289,7 +289,7 @@ public final class HaPolicy {
   }
 
   static Decision handOver(NodeId successor) {
-    return new GiveUp(Optional.of(successor), handingOver(successor));
+    return new ReleaseLease(Optional.of(successor), handingOver(successor));
   }
 
   private static String handingOver(NodeId successor) {
@@ -297,16 +297,16 @@ public final class HaPolicy {
   }
 
   private static Decision standbyWithLease(HaView view, ClusterRecord record, Standby standby) {
-    if (view.tooSmall()) {
+    if (view.needsHigherLimits()) {
       return tooSmall();
     }
     if (standby.position().timeline() >= record.timeline()) {
-      return new GiveUp(
+      return new ReleaseLease(
           Optional.empty(),
           "timeline %d is used here already".formatted(standby.position().timeline()));
     }
     if (view.crashes() >= HaView.CRASHES_MAX) {
-      return new GiveUp(view.predecessor(), "it could not be promoted");
+      return new ReleaseLease(view.predecessor(), "it could not be promoted");
     }
     return fenceAllows(view)
         ? new Decision.Promote(
@@ -322,13 +322,13 @@ public final class HaPolicy {
   }
 
   private static boolean fenceAllows(HaView view) {
-    return view.fence() instanceof GuardianDeadline.In(var left)
-        && left.compareTo(view.patience().promotionNeeds()) >= 0;
+    return view.guardianDeadline() instanceof GuardianDeadline.In(var left)
+        && left.compareTo(view.timeLimits().promotionNeeds()) >= 0;
   }
 
   private static Decision withoutLeader(HaView view, Optional<ClusterRecord> known) {
     return switch (view.instance()) {
-      case Unseen _ -> new Stay(LOOKING);
+      case Unobserved _ -> new Stay(LOOKING);
       case Absent _ -> new Stay("this member is a witness; the cluster has no leader");
       case Empty(_, _, var hasBackup)
           when hasBackup && known.flatMap(ClusterRecord::systemIdentifier).isPresent() ->
@@ -349,7 +349,7 @@ public final class HaPolicy {
           asPrimary ? stopUnlessFenced(view, known) : new Stay("PostgreSQL is starting");
       case Promoting _, Primary _ -> stopUnlessFenced(view, known);
       case Standby standby -> standbyWithoutLeader(view, known, standby);
-      case Silent(_, var primary, _) ->
+      case Unresponsive(_, var primary, _) ->
           primary ? stopUnlessFenced(view, known) : new Stay("PostgreSQL does not respond");
     };
   }
@@ -357,11 +357,11 @@ public final class HaPolicy {
   /** A synchronous election needs the standby's exact WAL position, which a fence measures. */
   private static Decision standbyWithoutLeader(
       HaView view, Optional<ClusterRecord> known, Standby standby) {
-    if (view.tooSmall()) {
+    if (view.needsHigherLimits()) {
       return tooSmall();
     }
     var synchronous = known.flatMap(ClusterRecord::sync).isPresent();
-    return synchronous && view.sealed() != HaView.Seal.MEASURED && !standby.measured()
+    return synchronous && view.fenceState() != HaView.FenceState.MEASURED && !standby.measured()
         ? new Decision.Fence("no leader; the election needs the local WAL position")
         : new Stay("running as a standby; the cluster has no leader");
   }
@@ -371,7 +371,7 @@ public final class HaPolicy {
    * known, or no cluster exists.
    */
   private static Decision stoppedWithoutLeader(HaView view, Optional<ClusterRecord> known) {
-    return known.flatMap(ClusterRecord::systemIdentifier).isPresent() || view.unfounded()
+    return known.flatMap(ClusterRecord::systemIdentifier).isPresent() || view.noClusterExists()
         ? new Decision.StartStandby(
             Optional.empty(), "no leader; the election needs the local WAL position")
         : new Stay(
@@ -387,10 +387,10 @@ public final class HaPolicy {
     var because =
         "this member has stopped voting. Check the disk of cluster.data_dir and the agent's log.";
     return switch (view.instance()) {
-      case Unseen _ -> new Stay(LOOKING);
+      case Unobserved _ -> new Stay(LOOKING);
       case Absent _, Empty _, Unusable _, Stopped _, Killed _, Standby _ -> new Stay(because);
       case Starting(_, var primary) -> primary ? stopOnceFenced(view) : new Stay(because);
-      case Silent(_, var primary, _) -> primary ? stopOnceFenced(view) : new Stay(because);
+      case Unresponsive(_, var primary, _) -> primary ? stopOnceFenced(view) : new Stay(because);
       case Promoting _, Primary _ -> stopOnceFenced(view);
     };
   }
@@ -418,10 +418,10 @@ public final class HaPolicy {
 
   /** A primary that an agent has started or adopted has a guardian with a deadline. */
   static boolean wasManaged(HaView view) {
-    return view.fence() instanceof GuardianDeadline.In;
+    return view.guardianDeadline() instanceof GuardianDeadline.In;
   }
 
   private static boolean fenceHolds(HaView view) {
-    return view.fence() instanceof GuardianDeadline.In(var left) && left.isPositive();
+    return view.guardianDeadline() instanceof GuardianDeadline.In(var left) && left.isPositive();
   }
 }

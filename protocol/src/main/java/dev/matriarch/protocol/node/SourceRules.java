@@ -40,7 +40,7 @@ public final class SourceRules {
    * @param site the site of {@code self}
    * @param members the latest status of each reachable member
    */
-  public static Optional<NodeId> copied(
+  public static Optional<NodeId> cloneSource(
       NodeId self, Optional<String> site, int timeline, Collection<MemberStatus> members) {
     Predicate<MemberStatus> isLocal = it -> site.isPresent() && it.tags().site().equals(site);
     var leaderIsLocal = members.stream().anyMatch(isLocal.and(it -> it.role().leads()));
@@ -65,7 +65,7 @@ public final class SourceRules {
    * @param leader the current leader, if known
    * @param silence how long {@code source} has sent neither data nor a response
    */
-  public static Optional<String> whyEnd(
+  public static Optional<String> reasonToAbort(
       NodeId source, NodeId behind, Optional<NodeId> leader, Duration silence) {
     var successor = leader.filter(it -> !it.equals(behind));
     if (successor.isPresent()) {

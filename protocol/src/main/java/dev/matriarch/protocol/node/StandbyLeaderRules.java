@@ -2,7 +2,7 @@ package dev.matriarch.protocol.node;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
-import dev.matriarch.protocol.node.state.Decision.GiveUp;
+import dev.matriarch.protocol.node.state.Decision.ReleaseLease;
 import dev.matriarch.protocol.node.state.Decision.Stay;
 import dev.matriarch.protocol.node.state.Decision.Stop;
 import dev.matriarch.protocol.node.state.Goal;
@@ -14,11 +14,11 @@ import dev.matriarch.protocol.postgres.Instance.Killed;
 import dev.matriarch.protocol.postgres.Instance.Primary;
 import dev.matriarch.protocol.postgres.Instance.Promoting;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
-import dev.matriarch.protocol.postgres.Instance.Silent;
+import dev.matriarch.protocol.postgres.Instance.Unresponsive;
 import dev.matriarch.protocol.postgres.Instance.Standby;
 import dev.matriarch.protocol.postgres.Instance.Starting;
 import dev.matriarch.protocol.postgres.Instance.Stopped;
-import dev.matriarch.protocol.postgres.Instance.Unseen;
+import dev.matriarch.protocol.postgres.Instance.Unobserved;
 import dev.matriarch.protocol.postgres.Instance.Unusable;
 import dev.matriarch.protocol.record.TimelineReservation;
 import dev.matriarch.protocol.timeline.Rejoin;
@@ -38,7 +38,7 @@ final class StandbyLeaderRules {
     var record = goal.record();
     var source = goal.source().id();
     return switch (view.instance()) {
-      case Unseen _, Absent _, Unusable _, Killed _, Promoting _, Silent _ ->
+      case Unobserved _, Absent _, Unusable _, Killed _, Promoting _, Unresponsive _ ->
           HaPolicy.withLease(view, record);
       // It keeps the lease: if the source has diverged, the next leader would lose its data too.
       case Empty _ when record.sync().isEmpty() ->
@@ -59,8 +59,8 @@ final class StandbyLeaderRules {
     if (goal.handover().isPresent() && stopped.history() != Shutdown.PRIMARY_UNCLEAN) {
       return HaPolicy.handOver(goal.handover().get());
     }
-    if (view.resting().contains(Operation.START_STANDBY)) {
-      return new GiveUp(view.successor(), "PostgreSQL could not be started");
+    if (view.backingOff().contains(Operation.START_STANDBY)) {
+      return new ReleaseLease(view.successor(), "PostgreSQL could not be started");
     }
     return switch (view.rejoin().orElse(Rejoin.FOLLOW)) {
       case FOLLOW -> new Decision.StartStandby(Optional.empty(), WHY);
@@ -78,12 +78,12 @@ final class StandbyLeaderRules {
       return new Decision.Identify(standby.systemIdentifier(), 0, WHY);
     }
     // Fenced standbys follow the winner of a synchronous election only once it is promoted.
-    if (view.tooSmall() || (record.sync().isPresent() && timeline < record.timeline())) {
+    if (view.needsHigherLimits() || (record.sync().isPresent() && timeline < record.timeline())) {
       return HaPolicy.withLease(view, record);
     }
     var needsEnd =
         record.sync().isPresent() || (goal.handover().isPresent() && !goal.source().isDelayed());
-    if (needsEnd && view.sealed() != HaView.Seal.MEASURED) {
+    if (needsEnd && view.fenceState() != HaView.FenceState.MEASURED) {
       return new Decision.Fence("the other members must reach the end of the local WAL");
     }
     if (goal.handover().isPresent()) {
@@ -93,20 +93,20 @@ final class StandbyLeaderRules {
       return new Stay(DEMOTING + ": waiting for the synchronous standbys to receive all WAL");
     }
     return TimelineReservation.isUsedUp(record, timeline)
-        ? new GiveUp(Optional.of(view.self()), "an election reserves a timeline for a promotion")
+        ? new ReleaseLease(Optional.of(view.self()), "an election reserves a timeline for a promotion")
         : following(view, goal.source().id(), standby);
   }
 
   private static Decision following(HaView view, NodeId source, Standby standby) {
-    if (!view.told().equals(Optional.of(source))) {
+    if (!view.configuredUpstream().equals(Optional.of(source))) {
       return new Decision.Follow(source, WHY);
     }
     if (view.rejoin().filter(it -> it != Rejoin.FOLLOW).isPresent()) {
       return new Stop(false, "the data directory cannot follow the source as it is");
     }
-    var isBroken = standby.notStreamingFor().compareTo(view.patience().brokenStream()) >= 0;
+    var isBroken = standby.notStreamingFor().compareTo(view.timeLimits().brokenStream()) >= 0;
     return isBroken && view.rejoin().isEmpty()
-        ? new Decision.Judge(source, "the standby leader is not streaming")
+        ? new Decision.CompareWal(source, "the standby leader is not streaming")
         : Stay.asStandbyLeader(view.self());
   }
 }

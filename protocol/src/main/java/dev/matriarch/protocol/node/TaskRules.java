@@ -31,9 +31,9 @@ final class TaskRules {
                   ? new Decision.Clone(source.member(), true, REBUILD)
                   : new Stay(
                       REBUILD + "; waiting for the leader " + source.member() + " to be ready"));
-      case Instance.Starting _, Instance.Standby _, Instance.Silent _ ->
+      case Instance.Starting _, Instance.Standby _, Instance.Unresponsive _ ->
           Optional.of(new Stop(true, REBUILD));
-      case Instance.Unseen _,
+      case Instance.Unobserved _,
           Instance.Absent _,
           Instance.Killed _,
           Instance.Promoting _,
@@ -56,10 +56,10 @@ final class TaskRules {
           view.goal() instanceof Goal.Primary primary && primary.handover().isEmpty();
       case Instance.Standby _ ->
           (view.goal() instanceof Goal.Standby || view.goal() instanceof Goal.StandbyLeader)
-              && view.sealed() == HaView.Seal.OPEN
+              && view.fenceState() == HaView.FenceState.OPEN
               && view.goal().nextLeader().isEmpty()
               && view.goal().handover().isEmpty();
-      case Instance.Unseen _,
+      case Instance.Unobserved _,
           Instance.Absent _,
           Instance.Empty _,
           Instance.Unusable _,
@@ -67,7 +67,7 @@ final class TaskRules {
           Instance.Killed _,
           Instance.Starting _,
           Instance.Promoting _,
-          Instance.Silent _ ->
+          Instance.Unresponsive _ ->
           false;
     };
   }

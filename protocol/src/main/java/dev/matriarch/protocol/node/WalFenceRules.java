@@ -4,7 +4,7 @@ import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Decision.Stay;
 import dev.matriarch.protocol.node.state.Decision.Stop;
 import dev.matriarch.protocol.node.state.HaView;
-import dev.matriarch.protocol.node.state.HaView.Seal;
+import dev.matriarch.protocol.node.state.HaView.FenceState;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.Instance.Absent;
@@ -12,11 +12,11 @@ import dev.matriarch.protocol.postgres.Instance.Empty;
 import dev.matriarch.protocol.postgres.Instance.Killed;
 import dev.matriarch.protocol.postgres.Instance.Primary;
 import dev.matriarch.protocol.postgres.Instance.Promoting;
-import dev.matriarch.protocol.postgres.Instance.Silent;
+import dev.matriarch.protocol.postgres.Instance.Unresponsive;
 import dev.matriarch.protocol.postgres.Instance.Standby;
 import dev.matriarch.protocol.postgres.Instance.Starting;
 import dev.matriarch.protocol.postgres.Instance.Stopped;
-import dev.matriarch.protocol.postgres.Instance.Unseen;
+import dev.matriarch.protocol.postgres.Instance.Unobserved;
 import dev.matriarch.protocol.postgres.Instance.Unusable;
 import dev.matriarch.protocol.record.Ballot;
 import java.util.Optional;
@@ -31,7 +31,7 @@ public final class WalFenceRules {
   static Decision fence(HaView view, Ballot ballot) {
     var because = ballot.candidate() + " is a candidate in the election for term " + ballot.term();
     return switch (view.instance()) {
-      case Unseen _ -> new Stay(HaPolicy.LOOKING);
+      case Unobserved _ -> new Stay(HaPolicy.LOOKING);
       case Absent _, Empty _ -> new Stay(because + "; there is no PostgreSQL to fence");
       case Unusable(var reason) -> new Stay(because + "; could not fence PostgreSQL: " + reason);
       case Killed _ -> new Stay(because + "; PostgreSQL has been killed");
@@ -40,14 +40,14 @@ public final class WalFenceRules {
               Optional.empty(), because + ", and the local WAL position is needed");
       case Primary _, Promoting _ -> new Stop(true, because);
       case Starting(_, var primary) ->
-          primary || view.sealed() == Seal.OPEN ? new Stop(true, because) : new Stay(because);
-      case Silent(_, var primary, _) -> primary ? new Stop(true, because) : standby(view, because);
+          primary || view.fenceState() == FenceState.OPEN ? new Stop(true, because) : new Stay(because);
+      case Unresponsive(_, var primary, _) -> primary ? new Stop(true, because) : standby(view, because);
       case Standby _ -> standby(view, because);
     };
   }
 
   private static Decision standby(HaView view, String because) {
-    if (view.sealed() != Seal.MEASURED) {
+    if (view.fenceState() != FenceState.MEASURED) {
       return new Decision.Fence(because);
     }
     return view.orders()
@@ -66,13 +66,13 @@ public final class WalFenceRules {
         .incarnation()
         .filter(_ -> holdsData(view.instance()))
         .map(number ->
-            new Decision.TakeIncarnation(number, "the data directory is new or has been replaced"));
+            new Decision.AssignDataId(number, "the data directory is new or has been replaced"));
   }
 
   private static boolean holdsData(Instance instance) {
     return switch (instance) {
       case Stopped _, Primary _, Standby _ -> true;
-      case Unseen _, Absent _, Empty _, Unusable _, Killed _, Starting _, Promoting _, Silent _ ->
+      case Unobserved _, Absent _, Empty _, Unusable _, Killed _, Starting _, Promoting _, Unresponsive _ ->
           false;
     };
   }
@@ -86,7 +86,7 @@ public final class WalFenceRules {
               case WRITTEN ->
                   Optional.of(new Stop(true, "an election started during " + operation.noun()));
               case RECEIVED_ONCE_OPEN ->
-                  view.sealed() == Seal.OPEN
+                  view.fenceState() == FenceState.OPEN
                       ? Optional.of(
                           new Stop(true, "an election started during " + operation.noun()))
                       : Optional.empty();
@@ -99,24 +99,24 @@ public final class WalFenceRules {
    *
    * @param busy the running operation
    */
-  public static boolean isKept(Instance instance, Seal sealed, Optional<Operation> busy) {
+  public static boolean isFenced(Instance instance, FenceState fenceState, Optional<Operation> busy) {
     return busy.map(operation ->
             switch (operation.wal()) {
               case WRITTEN, FLOWS -> false;
-              case RECEIVED_ONCE_OPEN -> sealed != Seal.OPEN;
-              case AS_IT_WAS -> isKept(instance, sealed);
+              case RECEIVED_ONCE_OPEN -> fenceState != FenceState.OPEN;
+              case AS_IT_WAS -> isFenced(instance, fenceState);
             })
-        .orElseGet(() -> isKept(instance, sealed));
+        .orElseGet(() -> isFenced(instance, fenceState));
   }
 
   /** An unusable data directory does not count as fenced: a server may be running in it. */
-  private static boolean isKept(Instance instance, Seal sealed) {
+  private static boolean isFenced(Instance instance, FenceState fenceState) {
     return switch (instance) {
       case Absent _, Empty _, Stopped _, Killed _ -> true;
       case Unusable _, Primary _, Promoting _ -> false;
-      case Starting(_, var primary) -> !primary && sealed != Seal.OPEN;
-      case Silent(_, var primary, _) -> !primary && sealed != Seal.OPEN;
-      case Standby _, Unseen _ -> sealed != Seal.OPEN;
+      case Starting(_, var primary) -> !primary && fenceState != FenceState.OPEN;
+      case Unresponsive(_, var primary, _) -> !primary && fenceState != FenceState.OPEN;
+      case Standby _, Unobserved _ -> fenceState != FenceState.OPEN;
     };
   }
 }

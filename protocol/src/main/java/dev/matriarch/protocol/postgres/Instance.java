@@ -16,8 +16,8 @@ public sealed interface Instance {
       case Starting(var identifier, _) -> identifier;
       case Primary(var identifier, _) -> Optional.of(identifier);
       case Standby(var identifier, _, _, _, _, _) -> Optional.of(identifier);
-      case Silent(var identifier, _, _) -> identifier;
-      case Unseen _, Absent _, Empty _, Unusable _, Promoting _, Killed _ -> Optional.empty();
+      case Unresponsive(var identifier, _, _) -> identifier;
+      case Unobserved _, Absent _, Empty _, Unusable _, Promoting _, Killed _ -> Optional.empty();
     };
   }
 
@@ -25,7 +25,7 @@ public sealed interface Instance {
   default boolean isDown() {
     return switch (this) {
       case Absent _, Empty _, Stopped _, Unusable _, Killed _ -> true;
-      case Unseen _, Starting _, Promoting _, Primary _, Standby _, Silent _ -> false;
+      case Unobserved _, Starting _, Promoting _, Primary _, Standby _, Unresponsive _ -> false;
     };
   }
 
@@ -34,8 +34,8 @@ public sealed interface Instance {
     return switch (this) {
       case Primary _ -> true;
       case Starting(_, var asPrimary) -> asPrimary;
-      case Silent(_, var asPrimary, _) -> asPrimary;
-      case Unseen _, Absent _, Empty _, Unusable _, Stopped _, Killed _, Promoting _, Standby _ ->
+      case Unresponsive(_, var asPrimary, _) -> asPrimary;
+      case Unobserved _, Absent _, Empty _, Unusable _, Stopped _, Killed _, Promoting _, Standby _ ->
           false;
     };
   }
@@ -47,7 +47,7 @@ public sealed interface Instance {
   }
 
   /** Not observed since the last operation; an observation is in progress. */
-  record Unseen() implements Instance {}
+  record Unobserved() implements Instance {}
 
   /** This node is a witness: it votes and has no PostgreSQL. */
   record Absent() implements Instance {}
@@ -123,6 +123,6 @@ public sealed interface Instance {
    *
    * @param primary whether it was the primary when it last answered
    */
-  record Silent(Optional<String> systemIdentifier, boolean primary, Duration since)
+  record Unresponsive(Optional<String> systemIdentifier, boolean primary, Duration since)
       implements Instance {}
 }

@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param epoch how many operations had begun or ended before it; an observation of an earlier epoch
  *     is out of date
  * @param postmaster the running server process
- * @param ending the postmaster is shutting down, and rejects connections
+ * @param shuttingDown the postmaster is shutting down, and rejects connections
  * @param incarnation the ID of the data directory; 0 for data without an ID, empty without data
  * @param generation the generation ID in the data directory, or {@link Generation#NONE}
  */
@@ -19,7 +19,7 @@ public record Observation(
     long epoch,
     Seen seen,
     Optional<Postmaster> postmaster,
-    boolean ending,
+    boolean shuttingDown,
     Optional<Long> incarnation,
     long generation) {
 
@@ -28,9 +28,9 @@ public record Observation(
       long epoch,
       Seen seen,
       Optional<Postmaster> postmaster,
-      boolean ending,
+      boolean shuttingDown,
       Optional<Long> incarnation) {
-    this(epoch, seen, postmaster, ending, incarnation, Generation.NONE);
+    this(epoch, seen, postmaster, shuttingDown, incarnation, Generation.NONE);
   }
 
   /** A server process. The start time tells it from a later process with the same pid. */
@@ -46,13 +46,13 @@ public record Observation(
       case Seen.Down down -> Optional.of(down.systemIdentifier());
       case Seen.Up up -> Optional.of(up.status().systemIdentifier());
       case Seen.Starting starting -> starting.systemIdentifier();
-      case Seen.Silent silent -> silent.systemIdentifier();
+      case Seen.Unresponsive unresponsive -> unresponsive.systemIdentifier();
       case Seen.NoData _, Seen.Unusable _, Seen.Killed _, Seen.Promoting _ -> Optional.empty();
     };
   }
 
   public Observation with(Seen other) {
-    return new Observation(epoch, other, postmaster, ending, incarnation, generation);
+    return new Observation(epoch, other, postmaster, shuttingDown, incarnation, generation);
   }
 
   /**
@@ -74,17 +74,17 @@ public record Observation(
    * timeline.
    */
   public Observation received(Position end) {
-    return seen instanceof Seen.Up(var status, var tooSmall)
+    return seen instanceof Seen.Up(var status, var needsHigherLimits)
             && status.role() instanceof InstanceStatus.Standby standby
             && standby.timeline() == end.timeline()
             && end.compareTo(standby.position()) > 0
-        ? with(new Seen.Up(status.received(end.lsn()), tooSmall))
+        ? with(new Seen.Up(status.received(end.lsn()), needsHigherLimits))
         : this;
   }
 
   /** See {@link Seen.Up}. */
-  public boolean isTooSmall() {
-    return seen instanceof Seen.Up(_, var tooSmall) && tooSmall;
+  public boolean needsHigherLimits() {
+    return seen instanceof Seen.Up(_, var needsHigherLimits) && needsHigherLimits;
   }
 
   /** The state of the server and its data directory. */
@@ -120,10 +120,10 @@ public record Observation(
     /**
      * The server answers queries.
      *
-     * @param tooSmall replay is paused, because parameters such as {@code max_connections} are
+     * @param needsHigherLimits replay is paused, because parameters such as {@code max_connections} are
      *     lower than on the primary
      */
-    record Up(InstanceStatus status, boolean tooSmall) implements Seen {}
+    record Up(InstanceStatus status, boolean needsHigherLimits) implements Seen {}
 
     /** A standby that was told to promote itself. */
     record Promoting() implements Seen {}
@@ -133,7 +133,7 @@ public record Observation(
      *
      * @param asPrimary it has no {@code standby.signal}
      */
-    record Silent(Optional<String> systemIdentifier, String why, boolean asPrimary)
+    record Unresponsive(Optional<String> systemIdentifier, String why, boolean asPrimary)
         implements Seen {}
   }
 }

@@ -6,8 +6,8 @@ public enum WalDiskState {
    * PostgreSQL has just exited, possibly because the disk is full; a measurement is in progress.
    */
   UNKNOWN,
-  THERE,
-  NONE,
+  AVAILABLE,
+  FULL,
   /** There is space now, but the disk was full at some time since PostgreSQL exited. */
-  AGAIN
+  FREED
 }

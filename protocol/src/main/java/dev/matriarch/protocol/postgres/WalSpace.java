@@ -22,7 +22,7 @@ public record WalSpace(long freeBytes, long segmentBytes) {
    * that it could take, or half of it on a disk with little room.
    */
   public boolean isExhaustedBy(long retainedBytes) {
-    return isThreatenedBy(retainedBytes) && retainedBytes > freeBytes * (isRoomy() ? 4 : 1);
+    return isThreatenedBy(retainedBytes) && retainedBytes > freeBytes * (hasAmpleSpace() ? 4 : 1);
   }
 
   /** Whether this much retained WAL has taken a third of the space that it could take. */
@@ -31,7 +31,7 @@ public record WalSpace(long freeBytes, long segmentBytes) {
   }
 
   /** Whether a primary could write here for a good while. */
-  public boolean isRoomy() {
+  public boolean hasAmpleSpace() {
     return freeBytes >= ROOMY_SEGMENTS * segmentBytes;
   }
 }

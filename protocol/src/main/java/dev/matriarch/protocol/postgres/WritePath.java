@@ -8,7 +8,7 @@ public sealed interface WritePath {
   record Unknown() implements WritePath {}
 
   /** A commit has succeeded, or the server is idle. */
-  record Well() implements WritePath {}
+  record Healthy() implements WritePath {}
 
   /**
    * Commits are failing.

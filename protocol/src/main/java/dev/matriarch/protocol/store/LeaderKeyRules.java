@@ -259,14 +259,14 @@ final class LeaderKeyRules {
       case StoreRole.Taking(var reign) -> onAcquired(turn, reign, outcome);
       case StoreRole.Leading leading when leading.retake().isPresent() ->
           onReacquired(turn, leading, leading.retake().get(), outcome);
-      case StoreRole.Releasing(var successor, var upTo, var reason, var sent) -> {
+      case StoreRole.Releasing(var successor, var walEnd, var reason, var sent) -> {
         var isDecided =
             outcome instanceof StoreWrite.Outcome.Done
                 || outcome instanceof StoreWrite.Outcome.Refused;
         if (sent && isDecided) {
           turn.follow(turn.now.plus(STEP_DOWN_BACKOFF), STEPPED_DOWN);
         } else {
-          turn.role = new StoreRole.Releasing(successor, upTo, reason, false);
+          turn.role = new StoreRole.Releasing(successor, walEnd, reason, false);
           turn.again(StoreCall.LEAD);
         }
       }
@@ -365,10 +365,10 @@ final class LeaderKeyRules {
   static void giveUp(
       StoreTurn turn,
       Optional<NodeId> successor,
-      Optional<Position> upTo,
+      Optional<Position> walEnd,
       Optional<String> reason) {
     if (turn.role instanceof StoreRole.Leading) {
-      turn.role = new StoreRole.Releasing(successor, upTo, reason, false);
+      turn.role = new StoreRole.Releasing(successor, walEnd, reason, false);
       turn.due(StoreCall.LEAD, turn.now);
     }
   }

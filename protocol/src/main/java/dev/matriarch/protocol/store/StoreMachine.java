@@ -79,8 +79,8 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
       case StoreInput.LocalChanged(_, var local) -> turn.local = local;
       case StoreInput.Propose(_, var id, var change) ->
           turn.requests.add(new StoreRequest(id, change, turn.now, turn.leadsUnder()));
-      case StoreInput.GiveUp(_, var successor, var upTo, var reason) ->
-          LeaderKeyRules.giveUp(turn, successor, upTo, reason);
+      case StoreInput.GiveUp(_, var successor, var walEnd, var reason) ->
+          LeaderKeyRules.giveUp(turn, successor, walEnd, reason);
       case StoreInput.Resign _ -> LeaderKeyRules.resign(turn);
       case StoreInput.Force _ -> LeaderKeyRules.force(turn);
     }

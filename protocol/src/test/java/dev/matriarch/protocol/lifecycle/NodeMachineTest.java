@@ -113,7 +113,7 @@ class NodeMachineTest {
     node.see(standby());
     assertThat(node.report().primaryOn()).contains(TIMELINE);
     node.end();
-    assertThat(node.instance()).isInstanceOf(Instance.Unseen.class);
+    assertThat(node.instance()).isInstanceOf(Instance.Unobserved.class);
     assertThat(node.report().primaryOn()).contains(TIMELINE);
     node.see(primary());
     assertThat(node.report().primaryOn()).contains(TIMELINE);
@@ -141,7 +141,7 @@ class NodeMachineTest {
     for (var seen :
         List.of(
             new Seen.Starting(Optional.empty(), true),
-            new Seen.Silent(Optional.empty(), "", true),
+            new Seen.Unresponsive(Optional.empty(), "", true),
             new Seen.Starting(Optional.empty(), true))) {
       node.see(seen);
       assertThat(node.report().primaryOn()).as("%s", seen).contains(TIMELINE);
@@ -155,7 +155,7 @@ class NodeMachineTest {
     for (var seen :
         List.of(
             new Seen.Starting(Optional.empty(), true),
-            new Seen.Silent(Optional.empty(), "", true),
+            new Seen.Unresponsive(Optional.empty(), "", true),
             new Seen.Promoting())) {
       node = DrivenNode.undecided();
       node.lease(new LeaseView.Vacant(Optional.of(record(TIMELINE))));
@@ -171,7 +171,7 @@ class NodeMachineTest {
     for (var seen : List.of(DOWN, new Seen.NoData(false), new Seen.Unusable("cannot be read"))) {
       node.see(seen, false, true);
       assertThat(node.instance())
-          .isEqualTo(new Instance.Silent(Optional.empty(), true, Duration.ZERO));
+          .isEqualTo(new Instance.Unresponsive(Optional.empty(), true, Duration.ZERO));
       assertThat(node.report().primaryOn()).contains(TIMELINE);
       assertThat(crashes()).isZero();
     }
@@ -213,10 +213,10 @@ class NodeMachineTest {
   void aStandbyThatHangsIsNoPrimary() {
     node.see(primary());
     node.see(DOWN);
-    node.see(new Seen.Silent(Optional.empty(), "", false));
+    node.see(new Seen.Unresponsive(Optional.empty(), "", false));
     assertThat(node.report().primaryOn()).isEmpty();
     assertThat(node.instance())
-        .isEqualTo(new Instance.Silent(Optional.empty(), false, Duration.ZERO));
+        .isEqualTo(new Instance.Unresponsive(Optional.empty(), false, Duration.ZERO));
   }
 
   @Test
@@ -304,9 +304,9 @@ class NodeMachineTest {
   void whoStreamsWasJudgedWronglyIfItShouldNotFollow() {
     node.lease(new LeaseView.Theirs(OTHER, record(TIMELINE)));
     for (var rejoin : Rejoin.values()) {
-      var judged =
-          new Learned.Judged(rejoin, new Against(OTHER, node.state.term()), Optional.empty());
-      var result = new OperationResult(Operation.JUDGE, new Outcome.Done(""), judged);
+      var walCompared =
+          new Learned.WalCompared(rejoin, new Against(OTHER, node.state.term()), Optional.empty());
+      var result = new OperationResult(Operation.JUDGE, new Outcome.Done(""), walCompared);
       node.end(result);
       node.see(standby());
       assertThat(node.view().rejoin()).contains(rejoin);
@@ -346,7 +346,7 @@ class NodeMachineTest {
     node.end();
     node.drain(NodeEffect.Observe.class);
     node.take(new NodeInput.Observed(node.now, stale, false));
-    assertThat(node.instance()).isInstanceOf(Instance.Unseen.class);
+    assertThat(node.instance()).isInstanceOf(Instance.Unobserved.class);
     assertThat(node.drain(NodeEffect.Observe.class))
         .containsExactly(new NodeEffect.Observe(node.state.work().epoch()));
   }
@@ -368,7 +368,7 @@ class NodeMachineTest {
     assertThat(node.state.postgres().shutDownAt()).contains(new Position(TIMELINE, new Lsn(8)));
 
     node.end();
-    assertThat(node.instance()).isInstanceOf(Instance.Unseen.class);
+    assertThat(node.instance()).isInstanceOf(Instance.Unobserved.class);
   }
 
   @Test
@@ -379,7 +379,7 @@ class NodeMachineTest {
             streaming(TIMELINE),
             streaming(TIMELINE - 1),
             standby(),
-            new Seen.Silent(Optional.empty(), "", false),
+            new Seen.Unresponsive(Optional.empty(), "", false),
             streaming(TIMELINE - 1))) {
       node.pass(SECOND);
       node.see(seen);

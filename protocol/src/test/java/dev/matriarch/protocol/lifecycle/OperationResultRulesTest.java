@@ -56,13 +56,13 @@ class OperationResultRulesTest {
   void aFailedOperationWaitsUntilItsTimeHasComeOrItSucceeds() {
     failed(Operation.REWIND, "test");
     node.pass(Duration.ofSeconds(2).minusNanos(1));
-    assertThat(node.view().resting()).containsExactly(Operation.REWIND);
+    assertThat(node.view().backingOff()).containsExactly(Operation.REWIND);
     node.pass(Duration.ofNanos(1));
-    assertThat(node.view().resting()).isEmpty();
+    assertThat(node.view().backingOff()).isEmpty();
 
     failed(Operation.REWIND, "test");
     succeeded(Operation.REWIND);
-    assertThat(node.view().resting()).isEmpty();
+    assertThat(node.view().backingOff()).isEmpty();
   }
 
   @Test
@@ -83,8 +83,8 @@ class OperationResultRulesTest {
     assertThat(node.state.work().rebuilding()).isEmpty();
 
     var why = "the leader has removed what it needs next";
-    node.begin(new Decision.Judge(B, "test"));
-    node.end(new Learned.Judged(Rejoin.CLONE, new Against(B, 7), Optional.of(why)));
+    node.begin(new Decision.CompareWal(B, "test"));
+    node.end(new Learned.WalCompared(Rejoin.CLONE, new Against(B, 7), Optional.of(why)));
     node.begin(new Decision.Clone(B, "it cannot be brought behind the leader"));
     var copied = new Rebuilding.Amount(1, 4);
     var agent =
@@ -153,7 +153,7 @@ class OperationResultRulesTest {
     }
 
     node.take(new NodeInput.TaskAsked(node.now, NodeTask.REBUILD));
-    assertThat(node.view().resting()).isEmpty();
+    assertThat(node.view().backingOff()).isEmpty();
     assertThat(waitAfterFailedClone()).isEqualTo(first);
   }
 

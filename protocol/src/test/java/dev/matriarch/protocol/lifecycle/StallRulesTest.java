@@ -99,7 +99,7 @@ class StallRulesTest {
   }
 
   private Optional<Rejoin> judged(long end) {
-    node.begin(new Decision.Judge(B, "test"));
+    node.begin(new Decision.CompareWal(B, "test"));
     node.end(
         new OperationResult.Learned.NeedsArchive(
             new WalGap(new Lsn(end), new Lsn(99)),

@@ -71,17 +71,17 @@ class WriteRulesTest {
     see(DOWN);
     assertThat(verdict())
         .as("of the disk as it was before")
-        .isInstanceOf(WritePathVerdict.Look.class);
+        .isInstanceOf(WritePathVerdict.AwaitDiskCheck.class);
     assertThat(measurements()).isEqualTo(2);
     measured(ROOM);
-    assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
+    assertThat(verdict()).isInstanceOf(WritePathVerdict.StepDown.class);
   }
 
   @Test
   void whatWasAskedBeforeTheEndIsAskedAgain() {
     see(DOWN);
     measured(ROOM);
-    assertThat(verdict()).isInstanceOf(WritePathVerdict.Look.class);
+    assertThat(verdict()).isInstanceOf(WritePathVerdict.AwaitDiskCheck.class);
     assertThat(measurements()).isEqualTo(2);
   }
 
@@ -90,14 +90,14 @@ class WriteRulesTest {
     measured(ROOM);
     see(DOWN);
     measured(FULL);
-    assertThat(verdict()).isNotInstanceOf(WritePathVerdict.Leave.class);
+    assertThat(verdict()).isNotInstanceOf(WritePathVerdict.StepDown.class);
   }
 
   @Test
   void whoStayedOnAFullDiskStartsInPlaceOnceThereIsRoom() {
     see(DOWN);
     node.take(new NodeInput.SpaceMeasured(node.now, Optional.of(FULL)));
-    assertThat(verdict()).isInstanceOf(WritePathVerdict.Endure.class);
+    assertThat(verdict()).isInstanceOf(WritePathVerdict.RemainLeader.class);
     node.fail("no space left on device");
     see(DOWN);
 
@@ -118,7 +118,7 @@ class WriteRulesTest {
     see(DOWN);
     measured(ROOM);
     assertThat(node.state.work().busy()).isEmpty();
-    assertThat(node.view().resting()).contains(Operation.START_PRIMARY);
+    assertThat(node.view().backingOff()).contains(Operation.START_PRIMARY);
   }
 
   @Test
@@ -127,7 +127,7 @@ class WriteRulesTest {
     see(DOWN);
     node.now = node.now.plusMillis(200);
     look();
-    assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
+    assertThat(verdict()).isInstanceOf(WritePathVerdict.StepDown.class);
   }
 
   @Test
@@ -139,14 +139,14 @@ class WriteRulesTest {
     var attempt = node.drain(NodeEffect.TryCommit.class).getLast().attempt();
     node.take(new NodeInput.CommitTried(node.now, attempt, timedOut));
     observeFor(11, true);
-    assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
+    assertThat(verdict()).isInstanceOf(WritePathVerdict.StepDown.class);
   }
 
   @Test
   void aServerThatStaysSilentAfterAnOverloadHandsOver() {
     observeFor(30, true);
     observeFor(13, false);
-    assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
+    assertThat(verdict()).isInstanceOf(WritePathVerdict.StepDown.class);
   }
 
   private void observeFor(int seconds, boolean waitsForCpu) {
@@ -191,7 +191,7 @@ class WriteRulesTest {
     measured(ROOM);
 
     assertThat(verdict())
-        .isEqualTo(new WritePathVerdict.Leave(B.node(), "PostgreSQL is down", true));
+        .isEqualTo(new WritePathVerdict.StepDown(B.node(), "PostgreSQL is down", true));
   }
 
   private void see(Seen seen) {

@@ -8,7 +8,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Goal;
-import dev.matriarch.protocol.node.state.HaView.Seal;
+import dev.matriarch.protocol.node.state.HaView.FenceState;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
@@ -25,7 +25,7 @@ class ConfigureRulesTest extends HaPolicySpace {
   private static final LeaseView LEADS = mine(Optional.of(OURS));
   private static final LeaseView FOLLOWS = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));
   private static final LeaseView VACANT = new LeaseView.Vacant(FOLLOWS.known());
-  private static final Instance SILENT = new Instance.Silent(Optional.of(OURS), false, PATIENCE);
+  private static final Instance SILENT = new Instance.Unresponsive(Optional.of(OURS), false, PATIENCE);
   private static final Instance STANDBY =
       standby(OURS, new Position(TIMELINE, new Lsn(7)), Optional.of(OTHER), Duration.ZERO);
 
@@ -35,10 +35,10 @@ class ConfigureRulesTest extends HaPolicySpace {
     return view;
   }
 
-  private static Decision duringAFence(ViewBuilder view, Seal seal) {
+  private static Decision duringAFence(ViewBuilder view, FenceState state) {
     var ballot = new Ballot(6, OTHER, StoreId.UNKNOWN);
     view.orders = new ElectionOrders(Optional.of(ballot), Optional.empty(), Optional.empty());
-    view.sealed = seal;
+    view.sealed = state;
     return HaPolicy.decide(view.build());
   }
 
@@ -69,26 +69,26 @@ class ConfigureRulesTest extends HaPolicySpace {
   }
 
   private static Instance silentPrimary(Duration since) {
-    return new Instance.Silent(Optional.of(OURS), true, since);
+    return new Instance.Unresponsive(Optional.of(OURS), true, since);
   }
 
   @Test
   void walIsCutOffFirstAndTheSettingsComeBeforeThePosition() {
     for (var instance : List.of(STANDBY, SILENT)) {
-      assertThat(duringAFence(changed(instance, VACANT), Seal.OPEN))
+      assertThat(duringAFence(changed(instance, VACANT), FenceState.OPEN))
           .isInstanceOf(Decision.Fence.class);
-      assertThat(duringAFence(changed(instance, VACANT).resting(Operation.FENCE), Seal.OPEN))
+      assertThat(duringAFence(changed(instance, VACANT).resting(Operation.FENCE), FenceState.OPEN))
           .isInstanceOf(Decision.Configure.class);
-      assertThat(duringAFence(changed(instance, VACANT), Seal.CLOSED))
+      assertThat(duringAFence(changed(instance, VACANT), FenceState.CLOSED))
           .isInstanceOf(Decision.Configure.class);
-      assertThat(duringAFence(changed(instance, VACANT), Seal.MEASURED))
+      assertThat(duringAFence(changed(instance, VACANT), FenceState.MEASURED))
           .isInstanceOf(Decision.Configure.class);
     }
   }
 
   @Test
   void settingsThatCannotBeWrittenDoNotBlockTheFence() {
-    assertThat(duringAFence(changed(SILENT, VACANT).resting(Operation.CONFIGURE), Seal.CLOSED))
+    assertThat(duringAFence(changed(SILENT, VACANT).resting(Operation.CONFIGURE), FenceState.CLOSED))
         .isInstanceOf(Decision.Fence.class);
   }
 

@@ -60,7 +60,7 @@ class FollowerRulesTest extends HaPolicySpace {
     view.leaderReady = false;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
     view.leaderReady = true;
-    assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Judge.class);
+    assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.CompareWal.class);
     view.rejoin = Optional.of(Rejoin.FOLLOW);
     assertThat(HaPolicy.decide(view.build())).isEqualTo(FOLLOW);
     for (var apart : List.of(Rejoin.REWIND, Rejoin.CLONE)) {
@@ -72,9 +72,9 @@ class FollowerRulesTest extends HaPolicySpace {
   @Test
   void aTimelineThatTheRecordDoesNotKnowIsJudged() {
     assertThat(HaPolicy.decide(sealedAt(1, TIMELINE - 2).build()))
-        .isInstanceOf(Decision.Judge.class);
+        .isInstanceOf(Decision.CompareWal.class);
     assertThat(HaPolicy.decide(sealedAt(1, TIMELINE + 1).build()))
-        .isInstanceOf(Decision.Judge.class);
+        .isInstanceOf(Decision.CompareWal.class);
   }
 
   @Test
@@ -96,8 +96,8 @@ class FollowerRulesTest extends HaPolicySpace {
     var theirs = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));
     var starting = new Instance.Starting(Optional.of(OURS), false);
     var view = view(starting, theirs, new HaView.GuardianDeadline.None());
-    for (var told : List.of(Optional.<NodeId>empty(), Optional.of(OTHER))) {
-      view.told = told;
+    for (var configuredUpstream : List.of(Optional.<NodeId>empty(), Optional.of(OTHER))) {
+      view.told = configuredUpstream;
       assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
     }
     view.told = Optional.of(FORMER);
@@ -112,7 +112,7 @@ class FollowerRulesTest extends HaPolicySpace {
             starting,
             standbyAt(FORK, TIMELINE - 1).build().lease(),
             new HaView.GuardianDeadline.None());
-    view.sealed = HaView.Seal.CLOSED;
+    view.sealed = HaView.FenceState.CLOSED;
     assertThat(HaPolicy.decide(view.build()))
         .isEqualTo(new Decision.Follow(OTHER, false, "b is the leader"));
   }
@@ -121,20 +121,20 @@ class FollowerRulesTest extends HaPolicySpace {
   void aStandbyThatRefusesItsAgentGetsWalAndConfirmsNoCommit() {
     var view =
         view(
-            new Instance.Silent(Optional.of(OURS), false, Duration.ofHours(1)),
+            new Instance.Unresponsive(Optional.of(OURS), false, Duration.ofHours(1)),
             standbyAt(FORK, TIMELINE - 1).build().lease(),
             new HaView.GuardianDeadline.None());
-    view.sealed = HaView.Seal.CLOSED;
+    view.sealed = HaView.FenceState.CLOSED;
     assertThat(HaPolicy.decide(view.build()))
         .isEqualTo(new Decision.Follow(OTHER, false, "b is the leader"));
-    view.sealed = HaView.Seal.OPEN;
+    view.sealed = HaView.FenceState.OPEN;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
   }
 
   @Test
   void oneThatIsCutOffAndNotMeasuredYetMayHoldMoreThanItShows() {
     var view = standbyAt(FORK, TIMELINE - 1);
-    view.sealed = HaView.Seal.CLOSED;
+    view.sealed = HaView.FenceState.CLOSED;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
   }
 
@@ -233,7 +233,7 @@ class FollowerRulesTest extends HaPolicySpace {
 
   private static ViewBuilder sealedAt(long lsn, int timeline) {
     var view = standbyAt(lsn, timeline);
-    view.sealed = HaView.Seal.MEASURED;
+    view.sealed = HaView.FenceState.MEASURED;
     return view;
   }
 

@@ -24,7 +24,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
   void noPromotionWithoutTheGuardiansLeave() {
     everywhere(view ->
         !(HaPolicy.decide(view) instanceof Decision.Promote)
-            || (view.fence() instanceof GuardianDeadline.In(var left)
+            || (view.guardianDeadline() instanceof GuardianDeadline.In(var left)
                 && left.compareTo(PATIENT.promotionNeeds()) >= 0));
   }
 
@@ -47,7 +47,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
           it ->
               it.busy().isPresent()
                   || (lease instanceof LeaseView.Mine
-                      ? HaPolicy.decide(it) instanceof Decision.GiveUp
+                      ? HaPolicy.decide(it) instanceof Decision.ReleaseLease
                       : HaPolicy.decide(it) instanceof Decision.Stay));
     }
   }
@@ -95,13 +95,13 @@ class HaPolicyRulesTest extends HaPolicySpace {
         !isForeign(view)
             || view.busy().isPresent()
             || HaPolicy.decide(view) instanceof Decision.Stay
-            || HaPolicy.decide(view) instanceof Decision.GiveUp);
+            || HaPolicy.decide(view) instanceof Decision.ReleaseLease);
   }
 
   @Test
   void dataThatMayBeAnotherClustersAreNotStarted() {
     everywhere(view ->
-        view.unfounded()
+        view.noClusterExists()
             || view.lease().known().flatMap(ClusterRecord::systemIdentifier).isPresent()
             || view.lease() instanceof LeaseView.Mine
             || !touchesData(HaPolicy.decide(view)));
@@ -110,7 +110,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
   @Test
   void theLeaseIsGivenUpOnlyWhilePostgresIsNotPrimary() {
     everywhere(view ->
-        !(HaPolicy.decide(view) instanceof Decision.GiveUp)
+        !(HaPolicy.decide(view) instanceof Decision.ReleaseLease)
             || (view.lease() instanceof LeaseView.Mine
                 && (!isPrimary(view.instance()) || isForeign(view))));
   }

@@ -48,8 +48,8 @@ public abstract class HaPolicySpace {
   static final String FOREIGN = "7000000000000000002";
   public static final int TIMELINE = 3;
   public static final Duration PATIENCE = Duration.ofSeconds(3);
-  static final HaView.Patience PATIENT =
-      new HaView.Patience(PATIENCE, PATIENCE, Optional.of(PATIENCE), Duration.ofSeconds(1));
+  static final HaView.TimeLimits PATIENT =
+      new HaView.TimeLimits(PATIENCE, PATIENCE, Optional.of(PATIENCE), Duration.ofSeconds(1));
   static final Endpoint ADDRESS = new Endpoint("localhost", 5432);
   public static final GuardianDeadline HELD = new GuardianDeadline.In(Duration.ofSeconds(4));
   static final GuardianDeadline PAST = new GuardianDeadline.In(Duration.ZERO);
@@ -92,8 +92,8 @@ public abstract class HaPolicySpace {
     var checked = 0;
     for (var instance : INSTANCES) {
       for (var lease : LEASES) {
-        for (var fence : FENCES) {
-          var builder = view(instance, lease, fence);
+        for (var guardianDeadline : FENCES) {
+          var builder = view(instance, lease, guardianDeadline);
           checked += everyMood(builder, rule.apply(builder));
         }
       }
@@ -158,8 +158,8 @@ public abstract class HaPolicySpace {
     return switch (instance) {
       case Instance.Primary _, Instance.Promoting _ -> true;
       case Instance.Starting(_, var asPrimary) -> asPrimary;
-      case Instance.Silent(_, var primary, _) -> primary;
-      case Instance.Unseen _,
+      case Instance.Unresponsive(_, var primary, _) -> primary;
+      case Instance.Unobserved _,
           Instance.Absent _,
           Instance.Empty _,
           Instance.Unusable _,
@@ -172,14 +172,14 @@ public abstract class HaPolicySpace {
 
   static boolean runsWithinItsFence(HaView view) {
     return !(view.lease() instanceof LeaseView.Theirs && view.busy().isEmpty())
-        && view.fence() instanceof GuardianDeadline.In(var left)
+        && view.guardianDeadline() instanceof GuardianDeadline.In(var left)
         && left.isPositive();
   }
 
   static boolean isOfNoClusterYet(HaView view) {
     return (view.lease() instanceof LeaseView.Vacant || view.lease() instanceof LeaseView.Theirs)
         && view.lease().known().flatMap(ClusterRecord::systemIdentifier).isEmpty()
-        && !(view.fence() instanceof GuardianDeadline.In);
+        && !(view.guardianDeadline() instanceof GuardianDeadline.In);
   }
 
   public static boolean isForeign(HaView view) {
@@ -189,7 +189,7 @@ public abstract class HaPolicySpace {
 
   static List<Instance> instances() {
     var all = new ArrayList<Instance>();
-    all.add(new Instance.Unseen());
+    all.add(new Instance.Unobserved());
     all.add(new Instance.Absent());
     all.add(new Instance.Empty(false));
     all.add(new Instance.Empty(true));
@@ -200,8 +200,8 @@ public abstract class HaPolicySpace {
     for (var id : List.of(Optional.<String>empty(), Optional.of(OURS), Optional.of(FOREIGN))) {
       for (var primary : List.of(true, false)) {
         all.add(new Instance.Starting(id, primary));
-        all.add(new Instance.Silent(id, primary, Duration.ZERO));
-        all.add(new Instance.Silent(id, primary, PATIENCE));
+        all.add(new Instance.Unresponsive(id, primary, Duration.ZERO));
+        all.add(new Instance.Unresponsive(id, primary, PATIENCE));
       }
     }
     for (var id : List.of(OURS, FOREIGN)) {
@@ -249,8 +249,8 @@ public abstract class HaPolicySpace {
         Map.of());
   }
 
-  public static ViewBuilder view(Instance instance, LeaseView lease, GuardianDeadline fence) {
-    return new ViewBuilder(instance, lease, fence);
+  public static ViewBuilder view(Instance instance, LeaseView lease, GuardianDeadline guardianDeadline) {
+    return new ViewBuilder(instance, lease, guardianDeadline);
   }
 
   public static final class ViewBuilder {
@@ -258,7 +258,7 @@ public abstract class HaPolicySpace {
     final LeaseView lease;
     final GuardianDeadline fence;
     ElectionOrders orders = ElectionOrders.NONE;
-    HaView.Seal sealed = HaView.Seal.OPEN;
+    HaView.FenceState sealed = HaView.FenceState.OPEN;
     Optional<NodeId> told = Optional.empty();
     boolean numbered = true;
     public Optional<Operation> busy = Optional.empty();
@@ -279,10 +279,10 @@ public abstract class HaPolicySpace {
     public Optional<NodeTask> task = Optional.empty();
     WritePathVerdict writePath = new WritePathVerdict.Fine();
 
-    ViewBuilder(Instance instance, LeaseView lease, GuardianDeadline fence) {
+    ViewBuilder(Instance instance, LeaseView lease, GuardianDeadline guardianDeadline) {
       this.instance = instance;
       this.lease = lease;
-      this.fence = fence;
+      this.fence = guardianDeadline;
     }
 
     ViewBuilder stopping() {

@@ -38,7 +38,7 @@ class HaPolicyTest extends HaPolicySpace {
         .isEqualTo(new Decision.Stop(false, "switchover to " + OTHER));
     var stopped = new Instance.Stopped(OURS, TIMELINE, Shutdown.PRIMARY_CLEAN);
     assertThat(HaPolicy.decide(view(stopped, lease, HELD).handingOverTo(OTHER).build()))
-        .isEqualTo(new Decision.GiveUp(Optional.of(OTHER), "switchover to " + OTHER));
+        .isEqualTo(new Decision.ReleaseLease(Optional.of(OTHER), "switchover to " + OTHER));
   }
 
   /** The last acknowledged commits may exist only on this server's disk. */
@@ -50,7 +50,7 @@ class HaPolicyTest extends HaPolicySpace {
       view.busy = Optional.of(Operation.STOP);
       assertThat(HaPolicy.decide(view.build()))
           .isInstanceOf(
-              how == Shutdown.PRIMARY_CLEAN ? Decision.GiveUp.class : Decision.Stay.class);
+              how == Shutdown.PRIMARY_CLEAN ? Decision.ReleaseLease.class : Decision.Stay.class);
     }
   }
 
@@ -83,7 +83,7 @@ class HaPolicyTest extends HaPolicySpace {
         var decision = HaPolicy.decide(view(instance, lease, HELD).stopping().build());
         assertThat(decision)
             .as("%s %s", instance, lease)
-            .isInstanceOfAny(Decision.Stop.class, Decision.GiveUp.class, Decision.Stay.class);
+            .isInstanceOfAny(Decision.Stop.class, Decision.ReleaseLease.class, Decision.Stay.class);
       }
     }
   }
@@ -91,9 +91,9 @@ class HaPolicyTest extends HaPolicySpace {
   @Test
   void nothingIsBegunBeforeTheVotersStateIsKnown() {
     for (var instance : INSTANCES) {
-      for (var fence : FENCES) {
-        assertThat(HaPolicy.decide(view(instance, new LeaseView.Loading(), fence).build()))
-            .as("%s %s", instance, fence)
+      for (var guardianDeadline : FENCES) {
+        assertThat(HaPolicy.decide(view(instance, new LeaseView.Loading(), guardianDeadline).build()))
+            .as("%s %s", instance, guardianDeadline)
             .isInstanceOf(Decision.Stay.class);
       }
     }
@@ -139,7 +139,7 @@ class HaPolicyTest extends HaPolicySpace {
         assertThat(HaPolicy.decide(view.build()))
             .as("%s", lease)
             .isInstanceOf(
-                lease instanceof LeaseView.Mine ? Decision.GiveUp.class : Decision.Stay.class);
+                lease instanceof LeaseView.Mine ? Decision.ReleaseLease.class : Decision.Stay.class);
       }
     }
   }
@@ -240,7 +240,7 @@ class HaPolicyTest extends HaPolicySpace {
     var down = new Instance.Stopped(OURS, TIMELINE, Shutdown.PRIMARY_UNCLEAN);
     var view = view(down, mine(Optional.of(OURS)), HELD);
     view.crashes = HaView.CRASHES_MAX;
-    assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.GiveUp.class);
+    assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.ReleaseLease.class);
   }
 
   @Test
@@ -252,7 +252,7 @@ class HaPolicyTest extends HaPolicySpace {
             standby(OURS, here, Optional.empty(), Duration.ZERO),
             new Instance.Stopped(OURS, TIMELINE, Shutdown.PRIMARY_CLEAN))) {
       assertThat(HaPolicy.decide(view(idle, lease, HELD).obstructedBy("no watchdog").build()))
-          .isEqualTo(new Decision.GiveUp(Optional.empty(), "no watchdog"));
+          .isEqualTo(new Decision.ReleaseLease(Optional.empty(), "no watchdog"));
     }
     var primary = new Instance.Primary(OURS, new Position(TIMELINE, new Lsn(7)));
     assertThat(HaPolicy.decide(view(primary, lease, HELD).obstructedBy("no watchdog").build()))
@@ -291,7 +291,7 @@ class HaPolicyTest extends HaPolicySpace {
     view.crashes = HaView.CRASHES_MAX;
     view.predecessor = Optional.of(OTHER);
     assertThat(HaPolicy.decide(view.build()))
-        .isEqualTo(new Decision.GiveUp(Optional.of(OTHER), "it could not be promoted"));
+        .isEqualTo(new Decision.ReleaseLease(Optional.of(OTHER), "it could not be promoted"));
   }
 
   @Test
@@ -300,7 +300,7 @@ class HaPolicyTest extends HaPolicySpace {
     var crashed = new Instance.Stopped(OURS, TIMELINE - 1, Shutdown.PRIMARY_UNCLEAN);
     assertThat(decide(crashed, theirs)).isInstanceOf(Decision.RecoverCrash.class);
     var clean = new Instance.Stopped(OURS, TIMELINE - 1, Shutdown.PRIMARY_CLEAN);
-    assertThat(decide(clean, theirs)).isInstanceOf(Decision.Judge.class);
+    assertThat(decide(clean, theirs)).isInstanceOf(Decision.CompareWal.class);
     var judged = view(clean, theirs, new GuardianDeadline.None());
     judged.rejoin = Optional.of(Rejoin.REWIND);
     assertThat(HaPolicy.decide(judged.build())).isInstanceOf(Decision.Rewind.class);

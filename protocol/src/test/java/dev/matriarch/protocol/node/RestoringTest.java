@@ -53,7 +53,7 @@ class RestoringTest extends HaPolicySpace {
         .isInstanceOf(Decision.Initialise.class);
     assertThat(decide(TO_RESTORE, mine(Optional.of(OURS))))
         .as("a cluster that has data")
-        .isInstanceOf(Decision.GiveUp.class);
+        .isInstanceOf(Decision.ReleaseLease.class);
   }
 
   @Test

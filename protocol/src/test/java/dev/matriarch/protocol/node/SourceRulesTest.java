@@ -19,19 +19,19 @@ class SourceRulesTest {
   @Test
   void goesOnWhileTheSourceLeadsOrNobodyDoes() {
     var almost = SourceRules.SILENCE_MAX.minusMillis(1);
-    assertThat(SourceRules.whyEnd(SOURCE, SOURCE, Optional.of(SOURCE), almost)).isEmpty();
-    assertThat(SourceRules.whyEnd(SOURCE, SOURCE, Optional.empty(), almost)).isEmpty();
+    assertThat(SourceRules.reasonToAbort(SOURCE, SOURCE, Optional.of(SOURCE), almost)).isEmpty();
+    assertThat(SourceRules.reasonToAbort(SOURCE, SOURCE, Optional.empty(), almost)).isEmpty();
   }
 
   @Test
   void endsAtOnceWhenAnotherLeads() {
-    assertThat(SourceRules.whyEnd(SOURCE, SOURCE, Optional.of(new NodeId("b")), NONE))
+    assertThat(SourceRules.reasonToAbort(SOURCE, SOURCE, Optional.of(new NodeId("b")), NONE))
         .hasValue("the leader has changed to b from a");
   }
 
   @Test
   void endsWhenTheSourceIsSilentThoughItMayLead() {
-    assertThat(SourceRules.whyEnd(SOURCE, SOURCE, Optional.of(SOURCE), SourceRules.SILENCE_MAX))
+    assertThat(SourceRules.reasonToAbort(SOURCE, SOURCE, Optional.of(SOURCE), SourceRules.SILENCE_MAX))
         .hasValue("a has sent no data and no response for 10 s");
   }
 
@@ -43,13 +43,13 @@ class SourceRulesTest {
     var plain = member("e", "streaming", 9, Map.of());
     var self = member("f", "streaming", 9, Map.of("clonefrom", true));
     var all = List.of(behind, best, apart, plain, self);
-    assertThat(SourceRules.copied(new NodeId("f"), Optional.empty(), 1, all))
+    assertThat(SourceRules.cloneSource(new NodeId("f"), Optional.empty(), 1, all))
         .contains(new NodeId("c"));
-    assertThat(SourceRules.copied(new NodeId("f"), Optional.empty(), 2, all))
+    assertThat(SourceRules.cloneSource(new NodeId("f"), Optional.empty(), 2, all))
         .as("of another timeline")
         .isEmpty();
     assertThat(
-            SourceRules.copied(new NodeId("f"), Optional.empty(), 1, List.of(apart, plain, self)))
+            SourceRules.cloneSource(new NodeId("f"), Optional.empty(), 1, List.of(apart, plain, self)))
         .isEmpty();
   }
 

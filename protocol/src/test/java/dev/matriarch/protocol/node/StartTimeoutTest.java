@@ -45,11 +45,11 @@ class StartTimeoutTest {
     assertThat(down(START.minusMillis(1)).judge()).isEqualTo(new WritePathVerdict.Fine());
     assertThat(down(START).judge())
         .isEqualTo(
-            new WritePathVerdict.Leave(
+            new WritePathVerdict.StepDown(
                 OTHER, "PostgreSQL has not come up again within 300 s", true));
     assertThat(down(START).alone().judge())
         .isInstanceOfSatisfying(
-            WritePathVerdict.Endure.class,
+            WritePathVerdict.RemainLeader.class,
             it -> assertThat(it.because()).contains("no failover candidate"));
   }
 
@@ -95,7 +95,7 @@ class StartTimeoutTest {
     for (var room : WalDiskState.values()) {
       assertThat(WritePathRules.handsOverFaster(CRASHED, IDLE, room, set, nodes("b", "c"), 0))
           .as("%s", room)
-          .isEqualTo(room != WalDiskState.AGAIN);
+          .isEqualTo(room != WalDiskState.FREED);
     }
   }
 
@@ -106,7 +106,7 @@ class StartTimeoutTest {
       Set<NodeId> streamed,
       long toReplay) {
     return WritePathRules.handsOverFaster(
-        instance, busy, WalDiskState.THERE, sync, streamed, toReplay);
+        instance, busy, WalDiskState.AVAILABLE, sync, streamed, toReplay);
   }
 
   private static Set<NodeId> nodes(String... names) {
@@ -122,7 +122,7 @@ class StartTimeoutTest {
   void whereAFullDiskKeepsItFromComingUpWhatIsSaidOfFullDisksCounts() {
     assertThat(down(START).full(OnDiskFull.STAY, Optional.of(THIRD)).judge())
         .isInstanceOfSatisfying(
-            WritePathVerdict.Endure.class,
+            WritePathVerdict.RemainLeader.class,
             it -> assertThat(it.because()).contains("on_disk_full keeps this member"));
   }
 
@@ -132,40 +132,40 @@ class StartTimeoutTest {
     view.timeout = Duration.ZERO;
     view.startTimeout = Duration.ZERO;
     assertThat(view.judge())
-        .isEqualTo(new WritePathVerdict.Leave(OTHER, "PostgreSQL is down", true));
+        .isEqualTo(new WritePathVerdict.StepDown(OTHER, "PostgreSQL is down", true));
   }
 
   @Test
   void theTimeCountsFromTheCrashUntilItIsPrimaryAgain() {
-    var down = Downtime.NONE.after(MINE, CRASHED, IDLE, WalDiskState.THERE, seconds(1));
-    down = down.after(MINE, new Instance.Unseen(), STARTING, WalDiskState.THERE, seconds(2));
-    down = down.after(MINE, new Instance.Unseen(), IDLE, WalDiskState.THERE, seconds(3));
+    var down = Downtime.NONE.after(MINE, CRASHED, IDLE, WalDiskState.AVAILABLE, seconds(1));
+    down = down.after(MINE, new Instance.Unobserved(), STARTING, WalDiskState.AVAILABLE, seconds(2));
+    down = down.after(MINE, new Instance.Unobserved(), IDLE, WalDiskState.AVAILABLE, seconds(3));
     down =
         down.after(
             MINE,
             new Instance.Starting(Optional.of(OURS), true),
             IDLE,
-            WalDiskState.THERE,
+            WalDiskState.AVAILABLE,
             seconds(4));
     assertThat(down.lasting(CRASHED, IDLE, seconds(4))).contains(seconds(3));
     var primary = new Instance.Primary(OURS, new Position(TIMELINE, new Lsn(7)));
-    assertThat(down.after(MINE, primary, IDLE, WalDiskState.THERE, seconds(5)).since()).isEmpty();
+    assertThat(down.after(MINE, primary, IDLE, WalDiskState.AVAILABLE, seconds(5)).since()).isEmpty();
   }
 
   /** The postmaster restarts recovery after each crash, and does not respond in between. */
   @Test
   void theTimeCountsOnWhileAServerCrashesInItsRecovery() {
     var recovering = new Instance.Starting(Optional.of(OURS), true);
-    var silent = new Instance.Silent(Optional.of(OURS), true, Duration.ZERO);
-    var down = Downtime.NONE.after(MINE, silent, IDLE, WalDiskState.THERE, seconds(1));
+    var unresponsive = new Instance.Unresponsive(Optional.of(OURS), true, Duration.ZERO);
+    var down = Downtime.NONE.after(MINE, unresponsive, IDLE, WalDiskState.AVAILABLE, seconds(1));
     assertThat(down.since()).as("it has not ended for all that is known").isEmpty();
     for (var second : List.of(2, 3, 4, 5)) {
-      var seen = second % 2 == 0 ? recovering : silent;
-      down = down.after(MINE, seen, IDLE, WalDiskState.THERE, seconds(second));
+      var seen = second % 2 == 0 ? recovering : unresponsive;
+      down = down.after(MINE, seen, IDLE, WalDiskState.AVAILABLE, seconds(second));
     }
-    assertThat(down.lasting(silent, IDLE, seconds(5))).as("it may be up again").isEmpty();
+    assertThat(down.lasting(unresponsive, IDLE, seconds(5))).as("it may be up again").isEmpty();
     assertThat(down.lasting(recovering, IDLE, seconds(5))).contains(seconds(3));
-    assertThat(down.lasting(silent, STARTING, seconds(5))).contains(seconds(3));
+    assertThat(down.lasting(unresponsive, STARTING, seconds(5))).contains(seconds(3));
   }
 
   /**
@@ -176,7 +176,7 @@ class StartTimeoutTest {
   void noTimeCountsWhileItIsBeingStopped() {
     var ending = new Instance.Starting(Optional.of(OURS), true);
     var stop = Optional.of(Operation.STOP);
-    assertThat(Downtime.NONE.after(MINE, ending, stop, WalDiskState.THERE, seconds(1)).since())
+    assertThat(Downtime.NONE.after(MINE, ending, stop, WalDiskState.AVAILABLE, seconds(1)).since())
         .isEmpty();
   }
 
@@ -184,41 +184,41 @@ class StartTimeoutTest {
   void noTimeCountsForWhoDoesNotLeadOrStoppedItInOrder() {
     var theirs = new LeaseView.Theirs(OTHER, HaPolicySpace.record(Optional.of(OURS)));
     assertThat(
-            Downtime.NONE.after(theirs, CRASHED, STARTING, WalDiskState.THERE, seconds(1)).since())
+            Downtime.NONE.after(theirs, CRASHED, STARTING, WalDiskState.AVAILABLE, seconds(1)).since())
         .isEmpty();
     for (var stopped :
         List.of(
             new Instance.Stopped(OURS, TIMELINE, Shutdown.PRIMARY_CLEAN),
             new Instance.Stopped(OURS, TIMELINE - 1, Shutdown.PRIMARY_UNCLEAN))) {
-      assertThat(Downtime.NONE.after(MINE, stopped, IDLE, WalDiskState.THERE, seconds(1)).since())
+      assertThat(Downtime.NONE.after(MINE, stopped, IDLE, WalDiskState.AVAILABLE, seconds(1)).since())
           .isEmpty();
     }
   }
 
   @Test
   void onceAFullDiskHasRoomAgainTheTimeBeginsAnew() {
-    var full = Downtime.NONE.after(MINE, CRASHED, IDLE, WalDiskState.NONE, seconds(1));
+    var full = Downtime.NONE.after(MINE, CRASHED, IDLE, WalDiskState.FULL, seconds(1));
     assertThat(
-            full.after(MINE, CRASHED, STARTING, WalDiskState.NONE, seconds(60))
+            full.after(MINE, CRASHED, STARTING, WalDiskState.FULL, seconds(60))
                 .lasting(CRASHED, IDLE, seconds(60)))
         .contains(seconds(59));
-    var roomy = full.after(MINE, CRASHED, IDLE, WalDiskState.THERE, seconds(61));
+    var roomy = full.after(MINE, CRASHED, IDLE, WalDiskState.AVAILABLE, seconds(61));
     assertThat(roomy.lasting(CRASHED, IDLE, seconds(62))).contains(seconds(1));
-    assertThat(full.hasRoomAgain(WalDiskState.THERE)).isTrue();
-    assertThat(roomy.hasRoomAgain(WalDiskState.THERE)).isFalse();
+    assertThat(full.hasRoomAgain(WalDiskState.AVAILABLE)).isTrue();
+    assertThat(roomy.hasRoomAgain(WalDiskState.AVAILABLE)).isFalse();
     var later = roomy.after(MINE, CRASHED, IDLE, WalDiskState.UNKNOWN, seconds(62));
     assertThat(later).as("it stayed for the room").isEqualTo(roomy);
-    assertThat(later.room()).isEqualTo(WalDiskState.AGAIN);
+    assertThat(later.room()).isEqualTo(WalDiskState.FREED);
   }
 
   @Test
   void aStartThatBeganOnAFullDiskCountsForTheFullDisk() {
-    var full = Downtime.NONE.after(MINE, CRASHED, IDLE, WalDiskState.NONE, seconds(1));
-    var starting = full.after(MINE, CRASHED, STARTING, WalDiskState.THERE, seconds(60));
-    assertThat(starting.room()).isEqualTo(WalDiskState.NONE);
+    var full = Downtime.NONE.after(MINE, CRASHED, IDLE, WalDiskState.FULL, seconds(1));
+    var starting = full.after(MINE, CRASHED, STARTING, WalDiskState.AVAILABLE, seconds(60));
+    assertThat(starting.room()).isEqualTo(WalDiskState.FULL);
     assertThat(starting.lasting(CRASHED, IDLE, seconds(60))).contains(seconds(59));
-    var failed = starting.after(MINE, new Instance.Unseen(), IDLE, WalDiskState.THERE, seconds(61));
-    assertThat(failed).isEqualTo(new Downtime(Optional.of(seconds(61)), WalDiskState.AGAIN));
+    var failed = starting.after(MINE, new Instance.Unobserved(), IDLE, WalDiskState.AVAILABLE, seconds(61));
+    assertThat(failed).isEqualTo(new Downtime(Optional.of(seconds(61)), WalDiskState.FREED));
   }
 
   private static Duration seconds(int count) {

@@ -10,7 +10,7 @@ import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.HaView.GuardianDeadline;
-import dev.matriarch.protocol.node.state.HaView.Seal;
+import dev.matriarch.protocol.node.state.HaView.FenceState;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.record.Ballot;
@@ -55,16 +55,16 @@ class WalFenceRulesTest extends HaPolicySpace {
 
   @Test
   void whatMayFollowIsNotTakenForFenced() {
-    everySeal((instance, seal, busy) -> {
-      var kept = WalFenceRules.isKept(instance, seal, busy);
+    everySeal((instance, state, busy) -> {
+      var kept = WalFenceRules.isFenced(instance, state, busy);
       var runs =
           isPrimary(instance)
               || instance instanceof Instance.Standby
               || instance instanceof Instance.Starting
-              || instance instanceof Instance.Silent
-              || instance instanceof Instance.Unseen
+              || instance instanceof Instance.Unresponsive
+              || instance instanceof Instance.Unobserved
               || instance instanceof Instance.Unusable;
-      assertThat(kept && runs && seal == Seal.OPEN).as("%s %s", instance, busy).isFalse();
+      assertThat(kept && runs && state == FenceState.OPEN).as("%s %s", instance, busy).isFalse();
       assertThat(kept && isPrimary(instance) && busy.isEmpty()).as("%s", instance).isFalse();
     });
   }
@@ -73,13 +73,13 @@ class WalFenceRulesTest extends HaPolicySpace {
   void anOperationThatEndsInFollowingBreaksTheFenceUnlessItWasSealed() {
     for (var operation :
         EnumSet.of(Operation.START_STANDBY, Operation.CLONE, Operation.REWIND, Operation.FOLLOW)) {
-      assertThat(WalFenceRules.isKept(new Instance.Empty(true), Seal.OPEN, Optional.of(operation)))
+      assertThat(WalFenceRules.isFenced(new Instance.Empty(true), FenceState.OPEN, Optional.of(operation)))
           .as("%s", operation)
           .isFalse();
     }
     for (var operation : EnumSet.of(Operation.CLONE, Operation.REWIND)) {
       assertThat(
-              WalFenceRules.isKept(new Instance.Empty(true), Seal.CLOSED, Optional.of(operation)))
+              WalFenceRules.isFenced(new Instance.Empty(true), FenceState.CLOSED, Optional.of(operation)))
           .as("%s", operation)
           .isTrue();
     }
@@ -101,9 +101,9 @@ class WalFenceRulesTest extends HaPolicySpace {
     var standby = standby(OURS, THERE, Optional.of(OTHER), Duration.ZERO);
     var view = fenced(standby, new LeaseView.Theirs(OTHER, record(Optional.of(OURS))));
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
-    view.sealed = Seal.CLOSED;
+    view.sealed = FenceState.CLOSED;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
-    view.sealed = Seal.MEASURED;
+    view.sealed = FenceState.MEASURED;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
   }
 
@@ -114,7 +114,7 @@ class WalFenceRulesTest extends HaPolicySpace {
     var fetch = new ElectionOrders.Fetch(OTHER, new Position(TIMELINE, new Lsn(9)));
     view.orders = new ElectionOrders(Optional.of(BALLOT), Optional.of(fetch), Optional.empty());
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
-    view.sealed = Seal.MEASURED;
+    view.sealed = FenceState.MEASURED;
     assertThat(HaPolicy.decide(view.build()))
         .isEqualTo(new Decision.Fetch(fetch, "b has more WAL but cannot become the leader"));
   }
@@ -140,7 +140,7 @@ class WalFenceRulesTest extends HaPolicySpace {
     view.orders = new ElectionOrders(Optional.empty(), Optional.empty(), Optional.of(42L));
     assertThat(HaPolicy.decide(view.build()))
         .isEqualTo(
-            new Decision.TakeIncarnation(42, "the data directory is new or has been replaced"));
+            new Decision.AssignDataId(42, "the data directory is new or has been replaced"));
     view.busy = Optional.of(Operation.CLONE);
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
   }
@@ -150,10 +150,10 @@ class WalFenceRulesTest extends HaPolicySpace {
     var standby = standby(OURS, THERE, Optional.empty(), Duration.ZERO);
     var view = view(standby, new LeaseView.Vacant(Optional.of(record(Optional.of(OURS)))), HELD);
     view.orders = new ElectionOrders(Optional.of(BALLOT), Optional.empty(), Optional.of(42L));
-    view.sealed = HaView.Seal.OPEN;
+    view.sealed = HaView.FenceState.OPEN;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
-    view.sealed = HaView.Seal.MEASURED;
-    assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.TakeIncarnation.class);
+    view.sealed = HaView.FenceState.MEASURED;
+    assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.AssignDataId.class);
   }
 
   @Test
@@ -181,11 +181,11 @@ class WalFenceRulesTest extends HaPolicySpace {
   private static void whileFenced(Predicate<HaView> rule) {
     for (var instance : INSTANCES) {
       for (var lease : LEASES) {
-        for (var fence : List.of(new GuardianDeadline.None(), HELD)) {
-          for (var seal : Seal.values()) {
-            var view = view(instance, lease, fence);
+        for (var guardianDeadline : List.of(new GuardianDeadline.None(), HELD)) {
+          for (var state : FenceState.values()) {
+            var view = view(instance, lease, guardianDeadline);
             view.orders = FENCE;
-            view.sealed = seal;
+            view.sealed = state;
             everyMood(view, rule);
           }
         }
@@ -194,15 +194,15 @@ class WalFenceRulesTest extends HaPolicySpace {
   }
 
   private interface Each {
-    void check(Instance instance, Seal seal, Optional<Operation> busy);
+    void check(Instance instance, FenceState state, Optional<Operation> busy);
   }
 
   private static void everySeal(Each each) {
     for (var instance : INSTANCES) {
-      for (var seal : Seal.values()) {
-        each.check(instance, seal, Optional.empty());
+      for (var state : FenceState.values()) {
+        each.check(instance, state, Optional.empty());
         for (var operation : Operation.values()) {
-          each.check(instance, seal, Optional.of(operation));
+          each.check(instance, state, Optional.of(operation));
         }
       }
     }

@@ -132,9 +132,9 @@ final class ElectionAgent extends Program implements Leadership {
     old.supervisor()
         .stop(
             it -> {
-              var end = it.upTo().or(() -> host.postgres.wal.map(Wal::position));
+              var end = it.walEnd().or(() -> host.postgres.wal.map(Wal::position));
               return new NodeEffect.ReleaseLease(
-                  successor, end, it.because(), it.occasion(), it.stopTook());
+                  successor, end, it.failure(), it.plannedReason(), it.stopTook());
             },
             () -> {
               var next = new Supervisor(host, this, world.members());
@@ -179,7 +179,7 @@ final class ElectionAgent extends Program implements Leadership {
   public void release(NodeEffect.ReleaseLease it) {
     handle(now ->
         new ElectionInput.StepDown(
-            now, it.successor(), it.upTo(), it.because(), it.occasion(), it.stopTook(), jitter()));
+            now, it.successor(), it.walEnd(), it.failure(), it.plannedReason(), it.stopTook(), jitter()));
   }
 
   @Override

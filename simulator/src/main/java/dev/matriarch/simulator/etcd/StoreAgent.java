@@ -205,14 +205,14 @@ final class StoreAgent extends StoreMember implements Leadership {
   @Override
   public void release(NodeEffect.ReleaseLease it) {
     ask(
-        now -> new StoreInput.GiveUp(now, it.successor(), it.upTo(), it.because().or(it::occasion)),
+        now -> new StoreInput.GiveUp(now, it.successor(), it.walEnd(), it.failure().or(it::plannedReason)),
         now ->
             new ElectionInput.StepDown(
                 now,
                 it.successor(),
-                it.upTo(),
-                it.because(),
-                it.occasion(),
+                it.walEnd(),
+                it.failure(),
+                it.plannedReason(),
                 it.stopTook(),
                 Duration.ZERO));
   }

@@ -20,8 +20,8 @@ final class MutantHeir {
    */
   static ElectionMessage.Release asIfItHadWritten(ElectionMessage.Release it, ElectionState state) {
     var local = state.local();
-    var upTo = it.upTo().or(() -> local.primaryOn().flatMap(_ -> local.position()));
-    return endingAt(it, upTo.map(end -> onNewestTimeline(end, state)));
+    var walEnd = it.upTo().or(() -> local.primaryOn().flatMap(_ -> local.position()));
+    return endingAt(it, walEnd.map(end -> onNewestTimeline(end, state)));
   }
 
   static ElectionMessage.Release endingAt(ElectionMessage.Release it, Optional<Position> end) {

@@ -104,7 +104,7 @@ final class Operations {
       case Decision.Fetch(var fetch, _) -> fencing.fetch(fetch);
       case Decision.RecoverCrash _ ->
           current.after(100_000, () -> current.end(postgres.recoverCrash()));
-      case Decision.Judge(var leader, _) ->
+      case Decision.CompareWal(var leader, _) ->
           current.after(20_000, () -> rejoining.judge(world.server(leader), node));
       case Decision.Rewind(var leader, _) -> rejoining.copy(world.server(leader), node);
       case Decision.Clone(var leader, _, _) -> {
@@ -117,12 +117,12 @@ final class Operations {
         postgres.wiped();
         rejoining.copy(world.server(leader), node);
       }
-      case Decision.TakeIncarnation(var id, _) ->
+      case Decision.AssignDataId(var id, _) ->
           current.after(
               3_000,
               () -> {
                 postgres.numbered(id);
-                current.end(true, new OperationResult.Learned.Numbered(id));
+                current.end(true, new OperationResult.Learned.DataIdAssigned(id));
               });
       case Decision.Configure _ -> current.after(10_000, () -> current.end(true));
       case Decision.Restore _,
@@ -130,7 +130,7 @@ final class Operations {
           Decision.Stop _,
           Decision.Stay _,
           Decision.Identify _,
-          Decision.GiveUp _,
+          Decision.ReleaseLease _,
           Decision.Resign _ ->
           throw new IllegalStateException("not simulated: " + decision);
     }
@@ -256,6 +256,6 @@ final class Operations {
         () ->
             current.await(
                 () -> !postgres.stopping,
-                operation.remakesData() ? rejoining::interruptCopy : () -> current.end(false)));
+                operation.rebuildsData() ? rejoining::interruptCopy : () -> current.end(false)));
   }
 }

@@ -104,7 +104,7 @@ final class Rejoining {
   private void judged(Rejoin rejoin, Host leader, NodeState node) {
     current.end(
         true,
-        new OperationResult.Learned.Judged(
+        new OperationResult.Learned.WalCompared(
             rejoin, new OperationResult.Against(leader.id, node.term()), Optional.empty()));
   }
 

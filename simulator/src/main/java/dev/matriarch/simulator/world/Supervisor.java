@@ -331,7 +331,7 @@ public final class Supervisor {
         }
       }
       case NodeEffect.ReleaseLease made -> {
-        made.because().ifPresent(_ -> world.marks.reached(Mark.LEFT_UNABLE_TO_COMMIT));
+        made.failure().ifPresent(_ -> world.marks.reached(Mark.LEFT_UNABLE_TO_COMMIT));
         var sent = release.apply(made);
         toElection.send(() -> leadership.release(sent));
       }

@@ -203,7 +203,7 @@ public sealed interface ElectionMessage {
   /**
    * The leader's PostgreSQL has stopped, and the leader releases its lease.
    *
-   * @param upTo the end of its WAL after a clean shutdown; empty if unknown
+   * @param walEnd the end of its WAL after a clean shutdown; empty if unknown
    * @param releaseReason the failure that made it step down; empty if there is none
    * @param plannedReason the reason for a planned step-down, for the history
    * @param stopMs the milliseconds that PostgreSQL took to stop, for the history; empty if unknown

@@ -20,7 +20,7 @@ record LocalInstance(NodeState node, Duration now) {
     if (node.work().is(Operation.PROMOTE)) {
       return promoting();
     }
-    return node.postgres().seen().map(this::instance).orElseGet(Instance.Unseen::new);
+    return node.postgres().seen().map(this::instance).orElseGet(Instance.Unobserved::new);
   }
 
   private Instance instance(Observation.Seen seen) {
@@ -35,10 +35,10 @@ record LocalInstance(NodeState node, Duration now) {
       case Observation.Seen.Killed() -> new Instance.Killed();
       case Observation.Seen.Starting(var id, var asPrimary) -> new Instance.Starting(id, asPrimary);
       case Observation.Seen.Promoting _ -> promoting();
-      case Observation.Seen.Silent(var id, _, var asPrimary) ->
-          new Instance.Silent(
+      case Observation.Seen.Unresponsive(var id, _, var asPrimary) ->
+          new Instance.Unresponsive(
               id,
-              asPrimary || node.work().becoming().isPresent(),
+              asPrimary || node.work().becomingPrimaryOn().isPresent(),
               now.minus(node.postgres().silentSince().orElse(now)));
       case Observation.Seen.Up(var status, _) ->
           switch (status.role()) {
@@ -50,7 +50,7 @@ record LocalInstance(NodeState node, Duration now) {
   }
 
   private Instance promoting() {
-    return new Instance.Promoting(node.work().becoming().orElse(node.timeline()));
+    return new Instance.Promoting(node.work().becomingPrimaryOn().orElse(node.timeline()));
   }
 
   private Instance standby(String systemIdentifier, InstanceStatus.Standby standby) {

@@ -10,13 +10,13 @@ import java.util.Set;
  *
  * @param witness whether it has no PostgreSQL
  * @param configured all members that the file names
- * @param foundingConfig the dynamic configuration of a new cluster
+ * @param bootstrapConfig the dynamic configuration of a new cluster
  */
 public record LocalMember(
     NodeId id,
     boolean witness,
     Set<NodeId> configured,
-    Map<String, Object> foundingConfig,
+    Map<String, Object> bootstrapConfig,
     boolean hasVirtualIp) {
   public LocalMember {
     configured = OrderedCopy.set(configured);

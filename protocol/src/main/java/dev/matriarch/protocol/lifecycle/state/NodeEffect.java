@@ -69,9 +69,9 @@ public sealed interface NodeEffect {
   /** See {@link dev.matriarch.protocol.election.state.ElectionInput.StepDown}. */
   record ReleaseLease(
       Optional<NodeId> successor,
-      Optional<Position> upTo,
-      Optional<String> because,
-      Optional<String> occasion,
+      Optional<Position> walEnd,
+      Optional<String> failure,
+      Optional<String> plannedReason,
       Optional<Duration> stopTook)
       implements OnElection {}
 

@@ -44,17 +44,17 @@ public sealed interface Decision {
           case Stop(var immediate, _) ->
               immediate ? "stopping PostgreSQL immediately: " : "stopping PostgreSQL: ";
           case RecoverCrash _ -> "running crash recovery in single-user mode: ";
-          case Judge(var leader, _) ->
+          case CompareWal(var leader, _) ->
               "comparing the local WAL with that of %s: ".formatted(leader);
           case Rewind(var leader, _) -> "running pg_rewind against %s: ".formatted(leader);
           case Clone(var leader, _, _) -> "creating a replica of %s: ".formatted(leader);
           case CloneFromBackup _ -> "creating a replica from a backup: ";
           case Fence _ -> "fencing the standby: ";
           case Fetch(var from, _) -> "fetching missing WAL from %s: ".formatted(from.from());
-          case TakeIncarnation _ -> "assigning an ID to the data directory: ";
+          case AssignDataId _ -> "assigning an ID to the data directory: ";
           case Configure _ -> "reloading PostgreSQL: ";
           case Resign _ -> "letting the leader lease expire: ";
-          case GiveUp _ -> "releasing the leader lease: ";
+          case ReleaseLease _ -> "releasing the leader lease: ";
         };
     return action + because();
   }
@@ -199,7 +199,7 @@ public sealed interface Decision {
   }
 
   /** Compare the local WAL with the leader's. */
-  record Judge(NodeId leader, String because) implements Decision {
+  record CompareWal(NodeId leader, String because) implements Decision {
 
     @Override
     public Optional<Operation> operation() {
@@ -259,7 +259,7 @@ public sealed interface Decision {
   }
 
   /** Write a new ID (the incarnation number) into the data directory. */
-  record TakeIncarnation(long number, String because) implements Decision {
+  record AssignDataId(long number, String because) implements Decision {
 
     @Override
     public Optional<Operation> operation() {
@@ -280,5 +280,5 @@ public sealed interface Decision {
   record Resign(String because) implements Decision {}
 
   /** Release the lease. PostgreSQL is not running as primary. */
-  record GiveUp(Optional<NodeId> successor, String because) implements Decision {}
+  record ReleaseLease(Optional<NodeId> successor, String because) implements Decision {}
 }

@@ -15,21 +15,21 @@ import java.util.Set;
  * The input of one decision: the node's goal, and what its agent observes at one moment.
  *
  * @param goal derived from the same {@code lease} and {@code orders}
- * @param fence the deadline that the guardian enforces on its own
+ * @param guardianDeadline the deadline that the guardian enforces on its own
  * @param orders what the election needs done to PostgreSQL
- * @param sealed whether the standby is cut off from WAL
- * @param told the upstream that this agent configured last; empty: none, or unknown
- * @param numbered the ID of the data directory is registered, and no new one is pending
+ * @param fenceState whether the standby is cut off from WAL
+ * @param configuredUpstream the upstream that this agent configured last; empty: none, or unknown
+ * @param hasDataId the ID of the data directory is registered, and no new one is pending
  * @param busy the running operation
- * @param resting operations that must not start yet, because they have just failed or have to wait
+ * @param backingOff operations that must not start yet, because they have just failed or have to wait
  *     for other members
  * @param rejoin the result of comparing the local WAL with the current leader's
  * @param crashes consecutive failed promotions, or crashes of the primary soon after its start
- * @param tooSmall WAL replay is paused until a restart with higher parameter values
- * @param unfounded a majority of the configured members, including this one, is reachable, and none
+ * @param needsHigherLimits WAL replay is paused until a restart with higher parameter values
+ * @param noClusterExists a majority of the configured members, including this one, is reachable, and none
  *     of them knows a system identifier
  * @param obstacle why the watchdog or the operator's script forbids this node to become the leader
- * @param ending how long PostgreSQL has been in a shutdown that this agent did not request
+ * @param shuttingDownFor how long PostgreSQL has been in a shutdown that this agent did not request
  * @param successor the best failover candidate
  * @param predecessor the previous leader, if reachable; it gets the lease back if this node cannot
  *     be promoted
@@ -43,31 +43,31 @@ public record HaView(
     Goal goal,
     Instance instance,
     LeaseView lease,
-    GuardianDeadline fence,
+    GuardianDeadline guardianDeadline,
     ElectionOrders orders,
-    Seal sealed,
-    Optional<NodeId> told,
-    boolean numbered,
+    FenceState fenceState,
+    Optional<NodeId> configuredUpstream,
+    boolean hasDataId,
     Optional<Operation> busy,
-    Set<Operation> resting,
+    Set<Operation> backingOff,
     Optional<Rejoin> rejoin,
     int crashes,
-    boolean tooSmall,
-    boolean unfounded,
+    boolean needsHigherLimits,
+    boolean noClusterExists,
     Optional<String> obstacle,
-    Optional<Duration> ending,
+    Optional<Duration> shuttingDownFor,
     Optional<NodeId> successor,
     Optional<NodeId> predecessor,
     Optional<NodeTask> task,
     WritePathVerdict writePath,
-    Patience patience,
+    TimeLimits timeLimits,
     Optional<Pause> pause,
     boolean superseded) {
   /** After this many consecutive crashes, the leader releases the lease. */
   public static final int CRASHES_MAX = 3;
 
   public HaView {
-    resting = OrderedCopy.set(resting);
+    backingOff = OrderedCopy.set(backingOff);
   }
 
   /**
@@ -80,7 +80,7 @@ public record HaView(
   }
 
   /** Whether the standby can receive WAL, judging by what the agent has configured. */
-  public enum Seal {
+  public enum FenceState {
     /** It can: an upstream is configured, or the configuration is unknown. */
     OPEN,
 
@@ -96,11 +96,11 @@ public record HaView(
    *
    * @param silentPrimary how long an unresponsive primary is left running
    * @param brokenStream how long a standby may fail to stream before its WAL is compared
-   * @param ending how long a standby may stay in a shutdown that the agent did not request; empty:
+   * @param shuttingDownFor how long a standby may stay in a shutdown that the agent did not request; empty:
    *     indefinitely
    * @param promotionNeeds the least time before the guardian's deadline for a promotion to start
    */
-  public record Patience(
+  public record TimeLimits(
       Duration silentPrimary,
       Duration brokenStream,
       Optional<Duration> ending,

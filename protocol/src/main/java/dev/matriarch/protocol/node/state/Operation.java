@@ -111,7 +111,7 @@ public enum Operation {
   }
 
   /** Whether the operation replaces or rewinds the data, which invalidates earlier observations. */
-  public boolean remakesData() {
+  public boolean rebuildsData() {
     return this == CLONE || this == REWIND;
   }
 

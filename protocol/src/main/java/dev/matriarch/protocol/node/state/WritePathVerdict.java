@@ -7,24 +7,24 @@ import java.util.Optional;
 public sealed interface WritePathVerdict {
   /** Why the leader steps down, or empty if it does not. */
   default Optional<String> reasonToLeave() {
-    return this instanceof Leave(_, var because, _) ? Optional.of(because) : Optional.empty();
+    return this instanceof StepDown(_, var because, _) ? Optional.of(because) : Optional.empty();
   }
 
   /** No action is needed. */
   record Fine() implements WritePathVerdict {}
 
   /** Leave PostgreSQL alone for a few milliseconds, until the free disk space is measured. */
-  record Look(String because) implements WritePathVerdict {}
+  record AwaitDiskCheck(String because) implements WritePathVerdict {}
 
   /** Remain the leader, and report the problem. */
-  record Endure(String because) implements WritePathVerdict {}
+  record RemainLeader(String because) implements WritePathVerdict {}
 
   /**
    * Stop PostgreSQL, and release the lease to {@code successor}.
    *
-   * @param atOnce use an immediate shutdown, because a clean one would hang
+   * @param immediate use an immediate shutdown, because a clean one would hang
    */
-  record Leave(NodeId successor, String because, boolean atOnce) implements WritePathVerdict {}
+  record StepDown(NodeId successor, String because, boolean immediate) implements WritePathVerdict {}
 
   /** Stop PostgreSQL, and start it again. */
   record Restart(String because) implements WritePathVerdict {}

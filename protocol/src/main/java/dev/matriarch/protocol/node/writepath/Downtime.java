@@ -17,7 +17,7 @@ import java.util.Optional;
  *     on a full disk, because that start fails even if space is freed meanwhile
  */
 public record Downtime(Optional<Duration> since, WalDiskState room) {
-  public static final Downtime NONE = new Downtime(Optional.empty(), WalDiskState.THERE);
+  public static final Downtime NONE = new Downtime(Optional.empty(), WalDiskState.AVAILABLE);
 
   /**
    * Returns the state after another observation.
@@ -33,18 +33,18 @@ public record Downtime(Optional<Duration> since, WalDiskState room) {
       WalDiskState found,
       Duration now) {
     var starting = busy.equals(Optional.of(Operation.START_PRIMARY));
-    var known = room == WalDiskState.NONE && starting ? room : found;
+    var known = room == WalDiskState.FULL && starting ? room : found;
     if (!(lease instanceof LeaseView.Mine mine) || busy.equals(Optional.of(Operation.STOP))) {
       return new Downtime(Optional.empty(), known);
     }
     var down = starting || isToStart(instance, mine);
     // A server that keeps crashing in recovery looks like this between two attempts.
-    var unknown = instance instanceof Instance.Unseen || instance instanceof Instance.Silent;
+    var unknown = instance instanceof Instance.Unobserved || instance instanceof Instance.Unresponsive;
     if (!down && !unknown) {
       return new Downtime(Optional.empty(), known);
     }
-    var lacked = room == WalDiskState.NONE || room == WalDiskState.AGAIN;
-    var next = lacked && known != WalDiskState.NONE ? WalDiskState.AGAIN : known;
+    var lacked = room == WalDiskState.FULL || room == WalDiskState.FREED;
+    var next = lacked && known != WalDiskState.FULL ? WalDiskState.FREED : known;
     var begun = down ? since.or(() -> Optional.of(now)) : since;
     // Restart the timeout when space is freed, because no start could succeed before.
     return new Downtime(hasRoomAgain(next) ? begun.map(_ -> now) : begun, next);
@@ -52,7 +52,7 @@ public record Downtime(Optional<Duration> since, WalDiskState room) {
 
   /** Whether a start that failed may succeed now. */
   public boolean hasRoomAgain(WalDiskState next) {
-    return room == WalDiskState.NONE && next != WalDiskState.NONE;
+    return room == WalDiskState.FULL && next != WalDiskState.FULL;
   }
 
   /**
@@ -60,7 +60,7 @@ public record Downtime(Optional<Duration> since, WalDiskState room) {
    * merely busy, and must not be stopped for that.
    */
   public Optional<Duration> lasting(Instance instance, Optional<Operation> busy, Duration now) {
-    var mayBeUp = instance instanceof Instance.Silent && busy.isEmpty();
+    var mayBeUp = instance instanceof Instance.Unresponsive && busy.isEmpty();
     return since.filter(_ -> !mayBeUp).map(now::minus);
   }
 
@@ -72,7 +72,7 @@ public record Downtime(Optional<Duration> since, WalDiskState room) {
       case Instance.Starting(_, var asPrimary) -> asPrimary;
       case Instance.Stopped(_, var timeline, var history) ->
           history == Shutdown.PRIMARY_UNCLEAN && lease.record().timeline() == timeline;
-      case Instance.Unseen _,
+      case Instance.Unobserved _,
           Instance.Absent _,
           Instance.Empty _,
           Instance.Unusable _,
@@ -80,7 +80,7 @@ public record Downtime(Optional<Duration> since, WalDiskState room) {
           Instance.Promoting _,
           Instance.Primary _,
           Instance.Standby _,
-          Instance.Silent _ ->
+          Instance.Unresponsive _ ->
           false;
     };
   }

@@ -72,7 +72,7 @@ public final class WritePathRules {
    * @param startTimeout the limit for {@code down}
    * @param ledFor how long this node has been the leader
    * @param successor the best failover candidate
-   * @param roomy the best failover candidate with free disk space
+   * @param successorWithSpace the best failover candidate with free disk space
    */
   public record View(
       Duration timeout,
@@ -86,9 +86,9 @@ public final class WritePathRules {
       Duration startTimeout,
       Duration ledFor,
       Optional<NodeId> successor,
-      Optional<NodeId> roomy) {
+      Optional<NodeId> successorWithSpace) {
     private boolean isFull() {
-      return room == WalDiskState.NONE;
+      return room == WalDiskState.FULL;
     }
   }
 
@@ -106,10 +106,10 @@ public final class WritePathRules {
   }
 
   /** The policy's time limits under {@code settings}. */
-  public static HaView.Patience patience(
+  public static HaView.TimeLimits timeLimits(
       DynamicSettings settings, Duration brokenStream, Duration promotionNeeds) {
     var start = startTimeout(settings.primaryStartTimeout(), false, false);
-    return new HaView.Patience(
+    return new HaView.TimeLimits(
         start.compareTo(SILENT_PRIMARY_AT_LEAST) > 0 ? start : SILENT_PRIMARY_AT_LEAST,
         brokenStream,
         Optional.of(settings.commitTimeout()).filter(it -> it.isPositive() && !settings.pause()),
@@ -137,7 +137,7 @@ public final class WritePathRules {
     var left = sync.members().stream().filter(it -> streamed.contains(it.node())).count();
     return busy.isEmpty()
         && instance instanceof Instance.Stopped
-        && room != WalDiskState.AGAIN
+        && room != WalDiskState.FREED
         && left >= sync.copies()
         && toReplay <= REPLAYED_BY_A_FENCE;
   }
@@ -149,7 +149,7 @@ public final class WritePathRules {
       return full(view, "PostgreSQL crashes, and the disk of its WAL is full");
     }
     if (watched && view.down().isPresent() && view.room() == WalDiskState.UNKNOWN) {
-      return new WritePathVerdict.Look("PostgreSQL has exited; checking the free space for WAL");
+      return new WritePathVerdict.AwaitDiskCheck("PostgreSQL has exited; checking the free space for WAL");
     }
     var tooLong = view.down().filter(it -> it.compareTo(view.startTimeout()) >= 0);
     if (tooLong.isPresent()) {
@@ -159,7 +159,7 @@ public final class WritePathRules {
       return new WritePathVerdict.Fine();
     }
     return switch (view.path()) {
-      case WritePath.Unknown _, WritePath.Well _ -> new WritePathVerdict.Fine();
+      case WritePath.Unknown _, WritePath.Healthy _ -> new WritePathVerdict.Fine();
       case WritePath.Failing(_, var lasting, _) when lasting.compareTo(view.timeout()) < 0 ->
           new WritePathVerdict.Fine();
       case WritePath.Failing(var fault, _, var because) ->
@@ -202,9 +202,9 @@ public final class WritePathRules {
       case SILENT, BROKEN, HANGING ->
           view.successor()
               .<WritePathVerdict>map(
-                  it -> new WritePathVerdict.Leave(it, problem, fault == Fault.HANGING))
+                  it -> new WritePathVerdict.StepDown(it, problem, fault == Fault.HANGING))
               .orElseGet(() ->
-                  new WritePathVerdict.Endure(problem + "; no failover candidate is available"));
+                  new WritePathVerdict.RemainLeader(problem + "; no failover candidate is available"));
     };
   }
 
@@ -215,16 +215,16 @@ public final class WritePathRules {
             ? "PostgreSQL is down"
             : "PostgreSQL has not come up again within " + shown(view.startTimeout());
     if (view.paused()) {
-      return new WritePathVerdict.Endure(
+      return new WritePathVerdict.RemainLeader(
           problem + "; the cluster is paused, so the agent does not intervene");
     }
     if (view.isFull() && view.timeout().isPositive()) {
       return full(view, problem + ", and the disk of its WAL is full");
     }
     return view.successor()
-        .<WritePathVerdict>map(it -> new WritePathVerdict.Leave(it, problem, true))
+        .<WritePathVerdict>map(it -> new WritePathVerdict.StepDown(it, problem, true))
         .orElseGet(
-            () -> new WritePathVerdict.Endure(problem + "; no failover candidate is available"));
+            () -> new WritePathVerdict.RemainLeader(problem + "; no failover candidate is available"));
   }
 
   /**
@@ -232,11 +232,11 @@ public final class WritePathRules {
    */
   private static WritePathVerdict ending(View view, String problem) {
     if (view.paused()) {
-      return new WritePathVerdict.Endure(
+      return new WritePathVerdict.RemainLeader(
           problem + "; the cluster is paused, so the agent does not intervene");
     }
     return view.successor()
-        .<WritePathVerdict>map(it -> new WritePathVerdict.Leave(it, problem, false))
+        .<WritePathVerdict>map(it -> new WritePathVerdict.StepDown(it, problem, false))
         .orElseGet(() ->
             new WritePathVerdict.Restart(
                 problem + "; no failover candidate is available, so PostgreSQL is restarted"));
@@ -244,19 +244,19 @@ public final class WritePathRules {
 
   private static WritePathVerdict full(View view, String problem) {
     if (view.onDiskFull() == OnDiskFull.STAY) {
-      return new WritePathVerdict.Endure(
+      return new WritePathVerdict.RemainLeader(
           problem + "; on_disk_full keeps this member as the leader. Free some disk space.");
     }
-    if (view.roomy().isEmpty()) {
-      return new WritePathVerdict.Endure(
+    if (view.successorWithSpace().isEmpty()) {
+      return new WritePathVerdict.RemainLeader(
           problem + "; no failover candidate has more free space. Free some disk space.");
     }
     return view.ledFor().compareTo(view.leadsAtLeast()) < 0
-        ? new WritePathVerdict.Endure(
+        ? new WritePathVerdict.RemainLeader(
             problem
                 + "; this member has been the leader for less than %s (disk_full_leads_at_least), so it does not step down yet. Free some disk space."
                     .formatted(shown(view.leadsAtLeast())))
-        : new WritePathVerdict.Leave(view.roomy().get(), problem, false);
+        : new WritePathVerdict.StepDown(view.successorWithSpace().get(), problem, false);
   }
 
   private static String shown(Duration timeout) {
@@ -271,9 +271,9 @@ public final class WritePathRules {
             && view.goal().handover().isEmpty()
         ? switch (view.writePath()) {
           case WritePathVerdict.Fine() -> Optional.empty();
-          case WritePathVerdict.Look(var because) -> Optional.of(new Decision.Stay(because));
-          case WritePathVerdict.Endure(var because) -> restarting(view, record, because);
-          case WritePathVerdict.Leave leave -> leaving(view, leave);
+          case WritePathVerdict.AwaitDiskCheck(var because) -> Optional.of(new Decision.Stay(because));
+          case WritePathVerdict.RemainLeader(var because) -> restarting(view, record, because);
+          case WritePathVerdict.StepDown stepDown -> leaving(view, stepDown);
           case WritePathVerdict.Restart(var because) ->
               view.instance().runsAsPrimary()
                   ? Optional.of(new Decision.Stop(false, because))
@@ -282,15 +282,15 @@ public final class WritePathRules {
         : Optional.empty();
   }
 
-  private static Optional<Decision> leaving(HaView view, WritePathVerdict.Leave leave) {
+  private static Optional<Decision> leaving(HaView view, WritePathVerdict.StepDown stepDown) {
     return switch (view.instance()) {
-      case Instance.Primary _, Instance.Silent _, Instance.Starting _ ->
+      case Instance.Primary _, Instance.Unresponsive _, Instance.Starting _ ->
           view.instance().runsAsPrimary()
-              ? Optional.of(new Decision.Stop(leave.atOnce(), leavingText(leave)))
+              ? Optional.of(new Decision.Stop(stepDown.immediate(), leavingText(stepDown)))
               : Optional.empty();
       case Instance.Stopped _, Instance.Killed _ ->
-          Optional.of(new Decision.GiveUp(Optional.of(leave.successor()), leave.because()));
-      case Instance.Unseen _,
+          Optional.of(new Decision.ReleaseLease(Optional.of(stepDown.successor()), stepDown.because()));
+      case Instance.Unobserved _,
           Instance.Absent _,
           Instance.Empty _,
           Instance.Unusable _,
@@ -302,14 +302,14 @@ public final class WritePathRules {
 
   /** Aborts a start that takes too long, so that another member can take over. */
   public static Optional<Decision> whileStarting(HaView view) {
-    return view.writePath() instanceof WritePathVerdict.Leave leave
+    return view.writePath() instanceof WritePathVerdict.StepDown stepDown
             && view.goal().handover().isEmpty()
-        ? Optional.of(new Decision.Stop(true, leavingText(leave)))
+        ? Optional.of(new Decision.Stop(true, leavingText(stepDown)))
         : Optional.empty();
   }
 
-  private static String leavingText(WritePathVerdict.Leave leave) {
-    return "%s; stepping down in favor of %s".formatted(leave.because(), leave.successor());
+  private static String leavingText(WritePathVerdict.StepDown stepDown) {
+    return "%s; stepping down in favor of %s".formatted(stepDown.because(), stepDown.successor());
   }
 
   /** Restarts the primary in place: releasing the lease would only move it to another full disk. */
@@ -323,11 +323,11 @@ public final class WritePathRules {
   }
 
   /** If the leader stays despite failing commits, makes that problem the reason of the decision. */
-  public static Decision enduring(HaView view, Decision intended) {
+  public static Decision withCommitProblem(HaView view, Decision intended) {
     return intended instanceof Decision.Stay
             && view.lease() instanceof LeaseView.Mine
             && view.instance().runsAsPrimary()
-            && view.writePath() instanceof WritePathVerdict.Endure(var because)
+            && view.writePath() instanceof WritePathVerdict.RemainLeader(var because)
         ? new Decision.Stay(because)
         : intended;
   }
@@ -342,7 +342,7 @@ public final class WritePathRules {
    * @param sync the synchronous set; without one, {@code lagMaxBytes} applies
    * @param room whether the successor needs free disk space
    */
-  public record Wanted(
+  public record Requirements(
       NodeId self,
       Optional<Lsn> written,
       Set<NodeId> streamed,
@@ -350,7 +350,7 @@ public final class WritePathRules {
       Optional<SyncSet> sync,
       long lagMaxBytes,
       boolean room) {
-    public Wanted {
+    public Requirements {
       streamed = OrderedCopy.set(streamed);
       confirmed = OrderedCopy.map(confirmed);
     }
@@ -363,26 +363,26 @@ public final class WritePathRules {
   }
 
   /** The best failover candidate among the eligible standbys that were streaming. */
-  public static Optional<NodeId> successor(Collection<MemberStatus> members, Wanted wanted) {
+  public static Optional<NodeId> successor(Collection<MemberStatus> members, Requirements requirements) {
     return SuccessorRules.best(
-        wanted.self(),
+        requirements.self(),
         members,
         it ->
-            mayHaveStreamed(it, wanted)
+            mayHaveStreamed(it, requirements)
                 && it.inability().isEmpty()
-                && (!wanted.room() || it.ability().filter(Ability::roomForWal).isPresent())
-                && holdsEnough(it, wanted),
-        Comparator.comparing(it -> wanted.heldBy(it).orElse(Lsn.ZERO)));
+                && (!requirements.room() || it.ability().filter(Ability::roomForWal).isPresent())
+                && holdsEnough(it, requirements),
+        Comparator.comparing(it -> requirements.heldBy(it).orElse(Lsn.ZERO)));
   }
 
   /**
    * A primary may crash before any standby was seen streaming. The synchronous set still has every
    * acknowledged commit, and the election finds the member that has them.
    */
-  private static boolean mayHaveStreamed(MemberStatus member, Wanted wanted) {
+  private static boolean mayHaveStreamed(MemberStatus member, Requirements requirements) {
     return member.streams()
-        || wanted.streamed().contains(member.node())
-        || (wanted.streamed().isEmpty() && wanted.sync().isPresent());
+        || requirements.streamed().contains(member.node())
+        || (requirements.streamed().isEmpty() && requirements.sync().isPresent());
   }
 
   /**
@@ -398,15 +398,15 @@ public final class WritePathRules {
             .isPresent();
   }
 
-  private static boolean holdsEnough(MemberStatus member, Wanted wanted) {
-    return wanted
+  private static boolean holdsEnough(MemberStatus member, Requirements requirements) {
+    return requirements
         .sync()
         .map(member::isIn)
         .orElseGet(() ->
-            wanted
+            requirements
                 .written()
-                .flatMap(end -> wanted.heldBy(member).map(held -> end.bytes() - held.bytes()))
-                .filter(lag -> lag <= wanted.lagMaxBytes())
+                .flatMap(end -> requirements.heldBy(member).map(held -> end.bytes() - held.bytes()))
+                .filter(lag -> lag <= requirements.lagMaxBytes())
                 .isPresent());
   }
 }

@@ -26,7 +26,7 @@ public final class LeaderViewBuilder {
   boolean paused;
   OnDiskFull onDiskFull = OnDiskFull.HAND_OVER;
   WritePath path = new WritePath.Unknown();
-  WalDiskState room = WalDiskState.THERE;
+  WalDiskState room = WalDiskState.AVAILABLE;
   int crashes;
   public Optional<Duration> down = Optional.empty();
   public Duration startTimeout = START;
@@ -48,7 +48,7 @@ public final class LeaderViewBuilder {
   }
 
   public LeaderViewBuilder full(OnDiskFull policy, Optional<NodeId> whoHasRoom) {
-    room = WalDiskState.NONE;
+    room = WalDiskState.FULL;
     onDiskFull = policy;
     roomy = whoHasRoom;
     return this;

@@ -39,10 +39,10 @@ class SuccessorTest extends HaPolicySpace {
 
   @Test
   void whoStreamedWhenPostgresWasLastUpCounts() {
-    var wanted =
-        new WritePathRules.Wanted(
+    var requirements =
+        new WritePathRules.Requirements(
             ME, Optional.of(new Lsn(1000)), Set.of(OTHER), Map.of(), Optional.empty(), 100, false);
-    assertThat(WritePathRules.successor(List.of(silent(OTHER), silent(THIRD)), wanted))
+    assertThat(WritePathRules.successor(List.of(silent(OTHER), silent(THIRD)), requirements))
         .contains(OTHER);
   }
 
@@ -65,10 +65,10 @@ class SuccessorTest extends HaPolicySpace {
   @Test
   void inSynchronousModeOnlyTheSetCountsAndNoLag() {
     var set = new SyncSet(Set.of(new Incarnation(ME, 1), new Incarnation(THIRD, 1)), 2);
-    var wanted =
-        new WritePathRules.Wanted(
+    var requirements =
+        new WritePathRules.Requirements(
             ME, Optional.of(new Lsn(1000)), Set.of(), Map.of(), Optional.of(set), 100, false);
-    assertThat(WritePathRules.successor(List.of(member(OTHER, 990), member(THIRD, 10)), wanted))
+    assertThat(WritePathRules.successor(List.of(member(OTHER, 990), member(THIRD, 10)), requirements))
         .contains(THIRD);
   }
 
@@ -84,15 +84,15 @@ class SuccessorTest extends HaPolicySpace {
     assertThat(WritePathRules.successor(members, after(Set.of(), Optional.empty()))).isEmpty();
   }
 
-  private static WritePathRules.Wanted after(Set<NodeId> streamed, Optional<SyncSet> sync) {
-    return new WritePathRules.Wanted(
+  private static WritePathRules.Requirements after(Set<NodeId> streamed, Optional<SyncSet> sync) {
+    return new WritePathRules.Requirements(
         ME, Optional.of(new Lsn(1000)), streamed, Map.of(), sync, 100, false);
   }
 
   private static Optional<NodeId> successor(boolean room, MemberStatus... members) {
     return WritePathRules.successor(
         List.of(members),
-        new WritePathRules.Wanted(
+        new WritePathRules.Requirements(
             ME, Optional.of(new Lsn(1000)), Set.of(), Map.of(), Optional.empty(), 100, room));
   }
 

@@ -31,12 +31,12 @@ import org.junit.jupiter.api.Test;
 class WritePathRulesTest extends HaPolicySpace {
   private static final Position HERE = new Position(TIMELINE, new Lsn(1000));
   private static final WritePathVerdict LEAVE =
-      new WritePathVerdict.Leave(OTHER, "no commit", false);
+      new WritePathVerdict.StepDown(OTHER, "no commit", false);
   private static final WritePathVerdict LEAVE_AT_ONCE =
-      new WritePathVerdict.Leave(OTHER, "no commit", true);
+      new WritePathVerdict.StepDown(OTHER, "no commit", true);
   private static final WritePathVerdict RESTART =
       new WritePathVerdict.Restart("no connection was accepted");
-  private static final WritePathVerdict ENDURE = new WritePathVerdict.Endure("no commit");
+  private static final WritePathVerdict ENDURE = new WritePathVerdict.RemainLeader("no commit");
 
   @Test
   void aWritePathThatFailsForLessThanTheTimeoutIsLeftAlone() {
@@ -51,7 +51,7 @@ class WritePathRulesTest extends HaPolicySpace {
     for (var fault : List.of(Fault.SILENT, Fault.BROKEN)) {
       assertThat(failing(fault, TIMEOUT).judge())
           .isEqualTo(
-              new WritePathVerdict.Leave(
+              new WritePathVerdict.StepDown(
                   OTHER, "no commit has succeeded for 10 s: it hangs", false));
     }
   }
@@ -60,14 +60,14 @@ class WritePathRulesTest extends HaPolicySpace {
   void whatHangsInItsDiskIsNotAskedToEndInOrder() {
     assertThat(failing(Fault.HANGING, TIMEOUT).judge())
         .isEqualTo(
-            new WritePathVerdict.Leave(OTHER, "no commit has succeeded for 10 s: it hangs", true));
+            new WritePathVerdict.StepDown(OTHER, "no commit has succeeded for 10 s: it hangs", true));
   }
 
   @Test
   void aServerThatWaitsForItsClientsToGoIsLeftToThemForTheTimeoutOnly() {
     assertThat(failing(Fault.ENDING, TIMEOUT).judge())
         .isEqualTo(
-            new WritePathVerdict.Leave(
+            new WritePathVerdict.StepDown(
                 OTHER, "no connection was accepted for 10 s: it hangs", false));
     assertThat(ending().alone().judge())
         .isInstanceOfSatisfying(
@@ -81,7 +81,7 @@ class WritePathRulesTest extends HaPolicySpace {
       var view = ending();
       view.paused = true;
       view.successor = successor;
-      assertThat(view.judge()).isInstanceOf(WritePathVerdict.Endure.class);
+      assertThat(view.judge()).isInstanceOf(WritePathVerdict.RemainLeader.class);
     }
   }
 
@@ -89,7 +89,7 @@ class WritePathRulesTest extends HaPolicySpace {
   void theLeaderStaysWhereNobodyCanTakeOver() {
     assertThat(failing(Fault.SILENT, LONG).alone().judge())
         .isInstanceOfSatisfying(
-            WritePathVerdict.Endure.class,
+            WritePathVerdict.RemainLeader.class,
             it -> assertThat(it.because()).contains("no failover candidate"));
   }
 
@@ -107,7 +107,7 @@ class WritePathRulesTest extends HaPolicySpace {
 
   @Test
   void whatSaysNothingOfCommitsIsNoReason() {
-    for (var path : List.of(new WritePath.Unknown(), new WritePath.Well())) {
+    for (var path : List.of(new WritePath.Unknown(), new WritePath.Healthy())) {
       var view = new LeaderViewBuilder();
       view.path = path;
       assertThat(view.judge()).isEqualTo(new WritePathVerdict.Fine());
@@ -118,24 +118,24 @@ class WritePathRulesTest extends HaPolicySpace {
   void aFullDiskGoesOnlyToSomebodyWithRoom() {
     assertThat(full(OnDiskFull.HAND_OVER, LONG, Optional.of(THIRD)))
         .isEqualTo(
-            new WritePathVerdict.Leave(THIRD, "no commit has succeeded for 10 s: it hangs", false));
+            new WritePathVerdict.StepDown(THIRD, "no commit has succeeded for 10 s: it hangs", false));
     assertThat(full(OnDiskFull.HAND_OVER, LONG, Optional.empty()))
-        .isInstanceOf(WritePathVerdict.Endure.class);
+        .isInstanceOf(WritePathVerdict.RemainLeader.class);
   }
 
   @Test
   void whateverFailsOnAFullDiskIsTreatedAsTheFullDisk() {
     assertThat(full(Fault.BROKEN, OnDiskFull.HAND_OVER, LONG, Optional.of(THIRD)))
         .isEqualTo(
-            new WritePathVerdict.Leave(
+            new WritePathVerdict.StepDown(
                 THIRD,
                 "no commit has succeeded for 10 s: it hangs, and the disk of its WAL is full",
                 false));
-    for (var roomy : List.of(Optional.<NodeId>empty(), Optional.of(THIRD))) {
-      assertThat(full(Fault.BROKEN, OnDiskFull.STAY, LONG, roomy))
-          .isInstanceOf(WritePathVerdict.Endure.class);
-      assertThat(full(Fault.BROKEN, OnDiskFull.HAND_OVER, Duration.ZERO, roomy))
-          .isInstanceOf(WritePathVerdict.Endure.class);
+    for (var successorWithSpace : List.of(Optional.<NodeId>empty(), Optional.of(THIRD))) {
+      assertThat(full(Fault.BROKEN, OnDiskFull.STAY, LONG, successorWithSpace))
+          .isInstanceOf(WritePathVerdict.RemainLeader.class);
+      assertThat(full(Fault.BROKEN, OnDiskFull.HAND_OVER, Duration.ZERO, successorWithSpace))
+          .isInstanceOf(WritePathVerdict.RemainLeader.class);
     }
   }
 
@@ -165,17 +165,17 @@ class WritePathRulesTest extends HaPolicySpace {
     var young = LEADS_AT_LEAST.minusMillis(1);
     assertThat(full(OnDiskFull.HAND_OVER, young, Optional.of(THIRD)))
         .isInstanceOfSatisfying(
-            WritePathVerdict.Endure.class,
+            WritePathVerdict.RemainLeader.class,
             it -> assertThat(it.because()).contains("has been the leader for less than 90 s"));
     assertThat(full(OnDiskFull.HAND_OVER, LEADS_AT_LEAST, Optional.of(THIRD)))
-        .isInstanceOf(WritePathVerdict.Leave.class);
+        .isInstanceOf(WritePathVerdict.StepDown.class);
   }
 
   @Test
   void whoIsToStayOnAFullDiskStays() {
     assertThat(full(OnDiskFull.STAY, LONG, Optional.of(THIRD)))
         .isInstanceOfSatisfying(
-            WritePathVerdict.Endure.class, it -> assertThat(it.because()).contains("on_disk_full"));
+            WritePathVerdict.RemainLeader.class, it -> assertThat(it.because()).contains("on_disk_full"));
   }
 
   @Test
@@ -183,7 +183,7 @@ class WritePathRulesTest extends HaPolicySpace {
     assertThat(crashed(1, true)).isEqualTo(new WritePathVerdict.Fine());
     assertThat(crashed(2, true))
         .isEqualTo(
-            new WritePathVerdict.Leave(
+            new WritePathVerdict.StepDown(
                 THIRD, "PostgreSQL crashes, and the disk of its WAL is full", false));
     assertThat(crashed(2, false)).isEqualTo(new WritePathVerdict.Fine());
   }
@@ -193,13 +193,13 @@ class WritePathRulesTest extends HaPolicySpace {
     var view = LeaderViewBuilder.down(Duration.ZERO);
     view.startTimeout = Duration.ZERO;
     view.room = WalDiskState.UNKNOWN;
-    assertThat(view.judge()).isInstanceOf(WritePathVerdict.Look.class);
+    assertThat(view.judge()).isInstanceOf(WritePathVerdict.AwaitDiskCheck.class);
     var crashed = new Instance.Stopped(OURS, TIMELINE, Shutdown.PRIMARY_UNCLEAN);
     var decided =
         HaPolicy.decide(view(crashed, mine(Optional.of(OURS)), HELD).writing(view.judge()).build());
     assertThat(decided).isInstanceOf(Decision.Stay.class);
     view.timeout = Duration.ZERO;
-    assertThat(view.judge()).as("nobody looks").isInstanceOf(WritePathVerdict.Leave.class);
+    assertThat(view.judge()).as("nobody looks").isInstanceOf(WritePathVerdict.StepDown.class);
   }
 
   @Test
@@ -209,7 +209,7 @@ class WritePathRulesTest extends HaPolicySpace {
         List.of(
             new Instance.Primary(OURS, HERE),
             new Instance.Starting(Optional.of(OURS), true),
-            new Instance.Silent(Optional.of(OURS), true, Duration.ZERO))) {
+            new Instance.Unresponsive(Optional.of(OURS), true, Duration.ZERO))) {
       assertThat(HaPolicy.decide(view(sick, lease, HELD).writing(LEAVE).build()))
           .isEqualTo(new Decision.Stop(false, "no commit; stepping down in favor of b"));
       assertThat(HaPolicy.decide(view(sick, lease, HELD).writing(LEAVE_AT_ONCE).build()))
@@ -218,11 +218,11 @@ class WritePathRulesTest extends HaPolicySpace {
     assertThat(
             HaPolicy.decide(
                 view(new Instance.Killed(), lease, HELD).writing(LEAVE_AT_ONCE).build()))
-        .isEqualTo(new Decision.GiveUp(Optional.of(OTHER), "no commit"));
+        .isEqualTo(new Decision.ReleaseLease(Optional.of(OTHER), "no commit"));
     for (var history : List.of(Shutdown.PRIMARY_CLEAN, Shutdown.PRIMARY_UNCLEAN)) {
       var stopped = new Instance.Stopped(OURS, TIMELINE, history);
       assertThat(HaPolicy.decide(view(stopped, lease, HELD).writing(LEAVE).build()))
-          .isEqualTo(new Decision.GiveUp(Optional.of(OTHER), "no commit"));
+          .isEqualTo(new Decision.ReleaseLease(Optional.of(OTHER), "no commit"));
     }
   }
 
@@ -247,7 +247,7 @@ class WritePathRulesTest extends HaPolicySpace {
     assertThat(HaPolicy.decide(again.build()))
         .isEqualTo(new Decision.StartPrimary(TIMELINE, "no commit"));
     again.crashes = HaView.CRASHES_MAX;
-    assertThat(HaPolicy.decide(again.build())).isInstanceOf(Decision.GiveUp.class);
+    assertThat(HaPolicy.decide(again.build())).isInstanceOf(Decision.ReleaseLease.class);
   }
 
   @Test
@@ -276,17 +276,17 @@ class WritePathRulesTest extends HaPolicySpace {
   @Test
   void aServerThatCannotBeEndedCostsTheLeaseAndIsNotWaitedFor() {
     var lease = mine(Optional.of(OURS));
-    var hung = new Instance.Silent(Optional.of(OURS), true, Duration.ZERO);
+    var hung = new Instance.Unresponsive(Optional.of(OURS), true, Duration.ZERO);
     assertThat(
             HaPolicy.decide(view(hung, lease, HELD).writing(LEAVE).resting(Operation.STOP).build()))
         .isInstanceOf(Decision.Resign.class);
     assertThat(
             HaPolicy.decide(
-                view(new Instance.Unseen(), lease, HELD).resting(Operation.STOP).build()))
+                view(new Instance.Unobserved(), lease, HELD).resting(Operation.STOP).build()))
         .as("a look at it would take seconds")
         .isInstanceOf(Decision.Resign.class);
-    var silent = new Instance.Silent(Optional.of(OURS), true, PATIENCE);
-    assertThat(HaPolicy.decide(view(silent, lease, HELD).resting(Operation.STOP).build()))
+    var unresponsive = new Instance.Unresponsive(Optional.of(OURS), true, PATIENCE);
+    assertThat(HaPolicy.decide(view(unresponsive, lease, HELD).resting(Operation.STOP).build()))
         .isInstanceOf(Decision.Resign.class);
   }
 
@@ -312,9 +312,9 @@ class WritePathRulesTest extends HaPolicySpace {
               Instance.Stopped _,
               Instance.Killed _,
               Instance.Starting _,
-              Instance.Silent _ ->
+              Instance.Unresponsive _ ->
               true;
-          case Instance.Unseen _,
+          case Instance.Unobserved _,
               Instance.Absent _,
               Instance.Empty _,
               Instance.Unusable _,
@@ -335,7 +335,7 @@ class WritePathRulesTest extends HaPolicySpace {
               it -> {
                 var decision = HaPolicy.decide(it);
                 var held = lease instanceof LeaseView.Mine;
-                var gives = decision instanceof Decision.GiveUp;
+                var gives = decision instanceof Decision.ReleaseLease;
                 return (held || !becomesPrimary(decision))
                     && (!gives || (held && (!isPrimary(instance) || isForeign(it))))
                     && (!isForeign(it) || !touchesData(decision) || it.busy().isPresent());
@@ -349,13 +349,13 @@ class WritePathRulesTest extends HaPolicySpace {
     return failing(Fault.ENDING, TIMEOUT);
   }
 
-  private static WritePathVerdict full(OnDiskFull policy, Duration ledFor, Optional<NodeId> roomy) {
-    return full(Fault.FULL, policy, ledFor, roomy);
+  private static WritePathVerdict full(OnDiskFull policy, Duration ledFor, Optional<NodeId> successorWithSpace) {
+    return full(Fault.FULL, policy, ledFor, successorWithSpace);
   }
 
   private static WritePathVerdict full(
-      Fault fault, OnDiskFull policy, Duration ledFor, Optional<NodeId> roomy) {
-    var view = failing(fault, TIMEOUT).full(policy, roomy);
+      Fault fault, OnDiskFull policy, Duration ledFor, Optional<NodeId> successorWithSpace) {
+    var view = failing(fault, TIMEOUT).full(policy, successorWithSpace);
     view.ledFor = ledFor;
     return view.judge();
   }
@@ -363,7 +363,7 @@ class WritePathRulesTest extends HaPolicySpace {
   private static WritePathVerdict crashed(int crashes, boolean full) {
     var view = new LeaderViewBuilder();
     view.crashes = crashes;
-    view.room = full ? WalDiskState.NONE : WalDiskState.THERE;
+    view.room = full ? WalDiskState.FULL : WalDiskState.AVAILABLE;
     view.roomy = Optional.of(THIRD);
     return view.judge();
   }

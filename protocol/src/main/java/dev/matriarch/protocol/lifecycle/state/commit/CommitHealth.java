@@ -10,7 +10,7 @@ import java.util.Optional;
  *
  * @param failingFor for how long attempts have not succeeded
  * @param untriedFor from the last success until the first of those attempts
- * @param wasWell whether a success preceded them
+ * @param wasHealthy whether a success preceded them
  * @param refused the last attempt was rejected for a reason unrelated to commits
  * @param flushed the end of the flushed WAL at the last success
  * @param writtenAt when WAL was last seen to reach the disk
@@ -18,7 +18,7 @@ import java.util.Optional;
 public record CommitHealth(
     Duration failingFor,
     Duration untriedFor,
-    boolean wasWell,
+    boolean wasHealthy,
     boolean refused,
     Optional<CommitAnswer.Failed> trouble,
     Optional<Lsn> flushed,
@@ -49,8 +49,8 @@ public record CommitHealth(
     var failing = trying || (trouble.isPresent() && !refused);
     return new CommitHealth(
         failing ? failingFor.plus(elapsed) : failingFor,
-        !failing && wasWell ? untriedFor.plus(elapsed) : untriedFor,
-        wasWell,
+        !failing && wasHealthy ? untriedFor.plus(elapsed) : untriedFor,
+        wasHealthy,
         refused,
         trouble,
         flushed,
@@ -83,7 +83,7 @@ public record CommitHealth(
               writtenAt);
       case CommitAnswer.Failed failed ->
           new CommitHealth(
-              failingFor, untriedFor, wasWell, false, Optional.of(failed), flushed, writtenAt);
+              failingFor, untriedFor, wasHealthy, false, Optional.of(failed), flushed, writtenAt);
     };
   }
 

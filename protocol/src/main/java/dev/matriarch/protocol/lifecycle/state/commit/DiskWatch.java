@@ -44,14 +44,14 @@ public record DiskWatch(
   /** As last measured. A disk that does not answer in time counts as unchanged. */
   public WalDiskState room(Duration now) {
     if (space.filter(WalSpace::isFull).isPresent()) {
-      return WalDiskState.NONE;
+      return WalDiskState.FULL;
     }
     var pending =
         downSince.filter(it -> !measuredWhileDown && now.minus(it).compareTo(MEASURED_WITHIN) < 0);
-    return pending.isPresent() ? WalDiskState.UNKNOWN : WalDiskState.THERE;
+    return pending.isPresent() ? WalDiskState.UNKNOWN : WalDiskState.AVAILABLE;
   }
 
-  public boolean isRoomy() {
-    return space.filter(WalSpace::isRoomy).isPresent();
+  public boolean hasAmpleSpace() {
+    return space.filter(WalSpace::hasAmpleSpace).isPresent();
   }
 }

@@ -28,7 +28,7 @@ public record Writes(
 
   /** Whether PostgreSQL could not start for lack of space; see {@link Downtime#room}. */
   public boolean isDiskFull() {
-    return downtime.room() == WalDiskState.NONE;
+    return downtime.room() == WalDiskState.FULL;
   }
 
   public Writes with(DiskWatch next) {

@@ -28,7 +28,7 @@ public record OperationResult(Operation operation, Outcome outcome, Learned lear
      *
      * @param obstacle why the data cannot follow as they are, for operators; empty if it can
      */
-    record Judged(Rejoin rejoin, Against against, Optional<String> obstacle) implements Learned {}
+    record WalCompared(Rejoin rejoin, Against against, Optional<String> obstacle) implements Learned {}
 
     /** WAL may arrive. */
     record Open() implements Learned {}
@@ -39,25 +39,25 @@ public record OperationResult(Operation operation, Outcome outcome, Learned lear
     /**
      * The end of the WAL of a fenced standby.
      *
-     * @param whole whether no partial record follows that position
+     * @param atRecordBoundary whether no partial record follows that position
      */
-    record Measured(Position position, boolean whole) implements Learned {}
+    record Measured(Position position, boolean atRecordBoundary) implements Learned {}
 
     /** PostgreSQL was killed, but its processes are stuck in the kernel. */
-    record Held() implements Learned {}
+    record StuckInKernel() implements Learned {}
 
     /** The script {@code pre_promote} has rejected the promotion. */
     record Refused(String why) implements Learned {}
 
     /** The ID that is in the data directory now. */
-    record Numbered(long incarnation) implements Learned {}
+    record DataIdAssigned(long incarnation) implements Learned {}
   }
 
   public static OperationResult of(Operation operation, Outcome outcome) {
     return new OperationResult(operation, outcome, new Learned.Nothing());
   }
 
-  public static Outcome unheard(NodeId leader) {
+  public static Outcome addressUnknown(NodeId leader) {
     return new Outcome.Failed("%s has not reported its PostgreSQL address".formatted(leader));
   }
 

@@ -32,7 +32,7 @@ public record Rejoining(
         .map(Judgement::rejoin);
   }
 
-  public Rejoining judged(OperationResult.Learned.Judged result, Duration now) {
+  public Rejoining judged(OperationResult.Learned.WalCompared result, Duration now) {
     return new Rejoining(
         Optional.of(new Judgement(result.against(), result.rejoin(), now)),
         result.obstacle(),

@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param shutDown what a stop in progress has found: the server writes nothing more
  * @param incarnation the ID in the data directory; 0 for data without one
  * @param primarySince present if the server was a primary when it last answered
- * @param endingSince since when it has been shutting down on a request from outside the agent
+ * @param shuttingDownSince since when it has been shutting down on a request from outside the agent
  */
 public record SeenPostgres(
     Optional<Observation> observed,
@@ -22,7 +22,7 @@ public record SeenPostgres(
     Optional<Long> incarnation,
     Optional<Duration> primarySince,
     Optional<Duration> silentSince,
-    Optional<Duration> endingSince,
+    Optional<Duration> shuttingDownSince,
     Optional<Duration> notStreamingSince) {
   public static final SeenPostgres NOTHING =
       new SeenPostgres(
@@ -96,7 +96,7 @@ public record SeenPostgres(
    */
   public SeenPostgres with(Observation observation, boolean idle, boolean streaming, Duration now) {
     var role = observation.status().map(InstanceStatus::role);
-    var silent = observation.seen() instanceof Observation.Seen.Silent;
+    var silent = observation.seen() instanceof Observation.Seen.Unresponsive;
     var standby = role.filter(InstanceStatus.Standby.class::isInstance).isPresent();
     return new SeenPostgres(
         Optional.of(observation),
@@ -106,7 +106,7 @@ public record SeenPostgres(
             : observation.incarnation(),
         role.isEmpty() ? primarySince : since(primarySince, !standby, now),
         since(silentSince, silent, now),
-        since(endingSince, observation.ending() && idle, now),
+        since(shuttingDownSince, observation.shuttingDown() && idle, now),
         silent ? notStreamingSince : since(notStreamingSince, standby && !streaming, now));
   }
 
@@ -122,7 +122,7 @@ public record SeenPostgres(
         incarnation,
         primarySince,
         silentSince,
-        endingSince,
+        shuttingDownSince,
         notStreamingSince);
   }
 
@@ -133,7 +133,7 @@ public record SeenPostgres(
         incarnation,
         primarySince,
         silentSince,
-        endingSince,
+        shuttingDownSince,
         notStreamingSince);
   }
 
@@ -156,7 +156,7 @@ public record SeenPostgres(
         Optional.of(id),
         primarySince,
         silentSince,
-        endingSince,
+        shuttingDownSince,
         notStreamingSince);
   }
 
@@ -167,7 +167,7 @@ public record SeenPostgres(
         incarnation,
         Optional.empty(),
         silentSince,
-        endingSince,
+        shuttingDownSince,
         notStreamingSince);
   }
 }

@@ -11,18 +11,18 @@ import java.util.Optional;
  * not.
  *
  * @param least the position that the last fence measured, as long as the same standby runs
- * @param whole whether no partial record follows that position. Only then may standbys stream from
+ * @param atRecordBoundary whether no partial record follows that position. Only then may standbys stream from
  *     here during the promotion: they would otherwise report WAL that the new timeline lacks
  * @param upstream the member that PostgreSQL was last told to stream from, if known
  */
 public record WalFence(
-    HaView.Seal seal,
+    HaView.FenceState state,
     Optional<Position> least,
-    boolean whole,
+    boolean atRecordBoundary,
     Optional<NodeId> upstream,
     Gate gate) {
   public static final WalFence OPEN =
-      new WalFence(HaView.Seal.OPEN, Optional.empty(), false, Optional.empty(), Gate.PASSED);
+      new WalFence(HaView.FenceState.OPEN, Optional.empty(), false, Optional.empty(), Gate.PASSED);
 
   /** Whether a clone or rewind in progress may end by following its source. */
   public enum Gate {
@@ -33,7 +33,7 @@ public record WalFence(
 
   /** The end of all local WAL, which is known only while none can arrive. */
   public Optional<Position> measured() {
-    return least.filter(_ -> seal == HaView.Seal.MEASURED);
+    return least.filter(_ -> state == HaView.FenceState.MEASURED);
   }
 
   /**
@@ -42,17 +42,17 @@ public record WalFence(
    */
   public Position position(Position shown) {
     return least
-        .filter(it -> seal == HaView.Seal.MEASURED || it.compareTo(shown) > 0)
+        .filter(it -> state == HaView.FenceState.MEASURED || it.compareTo(shown) > 0)
         .orElse(shown);
   }
 
   public WalFence begun(Decision decision) {
-    var open = HaView.Seal.OPEN;
+    var open = HaView.FenceState.OPEN;
     var none = Optional.<Position>empty();
     return switch (decision) {
       case Decision.Follow(var source, _, _) ->
           new WalFence(open, least, false, Optional.of(source), gate);
-      case Decision.Promote _ -> new WalFence(open, none, whole, upstream, gate);
+      case Decision.Promote _ -> new WalFence(open, none, atRecordBoundary, upstream, gate);
       case Decision.Initialise _, Decision.StartPrimary _, Decision.RecoverCrash _ ->
           new WalFence(open, none, false, upstream, gate);
       case Decision.Clone(var source, _, _) ->
@@ -61,17 +61,17 @@ public record WalFence(
           new WalFence(open, none, false, Optional.of(source), Gate.UNDECIDED);
       case Decision.CloneFromBackup _ -> new WalFence(open, none, false, upstream, Gate.UNDECIDED);
       case Decision.StartStandby(var source, _) ->
-          new WalFence(source.isEmpty() ? HaView.Seal.CLOSED : open, none, false, source, gate);
+          new WalFence(source.isEmpty() ? HaView.FenceState.CLOSED : open, none, false, source, gate);
       case Decision.Restore _,
           Decision.Stop _,
-          Decision.Judge _,
+          Decision.CompareWal _,
           Decision.Fence _,
           Decision.Fetch _,
-          Decision.TakeIncarnation _,
+          Decision.AssignDataId _,
           Decision.Configure _,
           Decision.Stay _,
           Decision.Identify _,
-          Decision.GiveUp _,
+          Decision.ReleaseLease _,
           Decision.Resign _ ->
           this;
     };
@@ -83,19 +83,19 @@ public record WalFence(
   }
 
   public WalFence with(Gate next) {
-    return new WalFence(seal, least, whole, upstream, next);
+    return new WalFence(state, least, atRecordBoundary, upstream, next);
   }
 
   /** No WAL can arrive, and the end of the local WAL is not known yet. */
   public WalFence closed() {
-    return new WalFence(HaView.Seal.CLOSED, least, whole, Optional.empty(), gate);
+    return new WalFence(HaView.FenceState.CLOSED, least, atRecordBoundary, Optional.empty(), gate);
   }
 
   public WalFence measured(Position end, boolean isWhole) {
-    return new WalFence(HaView.Seal.MEASURED, Optional.of(end), isWhole, Optional.empty(), gate);
+    return new WalFence(HaView.FenceState.MEASURED, Optional.of(end), isWhole, Optional.empty(), gate);
   }
 
   public WalFence opened() {
-    return new WalFence(HaView.Seal.OPEN, least, false, upstream, gate);
+    return new WalFence(HaView.FenceState.OPEN, least, false, upstream, gate);
   }
 }

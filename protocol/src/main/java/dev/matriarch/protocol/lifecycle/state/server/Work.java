@@ -10,7 +10,7 @@ import java.util.Optional;
  * The operation in progress.
  *
  * @param epoch counts changes of the server; an observation of an earlier epoch is out of date
- * @param becoming the timeline on which an operation makes a primary, from before it begins until
+ * @param becomingPrimaryOn the timeline on which an operation makes a primary, from before it begins until
  *     its result has been observed
  * @param stoppedByAgent whether PostgreSQL is down because this agent stopped it
  * @param stopBegan when the stop began, if the last operation was a stop
@@ -19,7 +19,7 @@ public record Work(
     long epoch,
     Optional<Operation> busy,
     boolean canceled,
-    Optional<Integer> becoming,
+    Optional<Integer> becomingPrimaryOn,
     boolean stoppedByAgent,
     Optional<Duration> stopBegan,
     Optional<Rebuilding> rebuilding) {
@@ -35,8 +35,8 @@ public record Work(
     return busy.isPresent() && busy.get() == operation;
   }
 
-  public boolean remakesData() {
-    return busy.filter(Operation::remakesData).isPresent();
+  public boolean rebuildsData() {
+    return busy.filter(Operation::rebuildsData).isPresent();
   }
 
   public Work begun(Decision decision, Optional<Rebuilding> copy, Duration now) {
@@ -53,22 +53,22 @@ public record Work(
   }
 
   public Work cancel() {
-    return new Work(epoch, busy, true, becoming, stoppedByAgent, stopBegan, rebuilding);
+    return new Work(epoch, busy, true, becomingPrimaryOn, stoppedByAgent, stopBegan, rebuilding);
   }
 
   /** In a pause, PostgreSQL then stays down as if an operator had stopped it. */
   public Work withoutRestart() {
-    return new Work(epoch, busy, canceled, becoming, false, stopBegan, rebuilding);
+    return new Work(epoch, busy, canceled, becomingPrimaryOn, false, stopBegan, rebuilding);
   }
 
   public Work ended() {
     return new Work(
-        epoch + 1, Optional.empty(), false, becoming, stoppedByAgent, stopBegan, Optional.empty());
+        epoch + 1, Optional.empty(), false, becomingPrimaryOn, stoppedByAgent, stopBegan, Optional.empty());
   }
 
   /** The postmaster has exited, which may justify canceling the operation again. */
   public Work nextEpoch() {
-    return new Work(epoch + 1, busy, false, becoming, stoppedByAgent, stopBegan, rebuilding);
+    return new Work(epoch + 1, busy, false, becomingPrimaryOn, stoppedByAgent, stopBegan, rebuilding);
   }
 
   /** PostgreSQL was observed in a state that does not lead to a new primary by itself. */

@@ -13,7 +13,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** The agent does not undo an operator's manual changes during a pause. */
-class HandsOffRulesTest extends HaPolicySpace {
+class MaintenanceRulesTest extends HaPolicySpace {
   private static final LeaseView LEADS = mine(Optional.of(OURS));
   private static final LeaseView FOLLOWS = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));
   private static final LeaseView NOBODY =
@@ -87,10 +87,10 @@ class HandsOffRulesTest extends HaPolicySpace {
   @Test
   void theAgentMayEndWithoutPostgresOnceNothingEndsThat() {
     var stopping = view(primaryOn(TIMELINE), LEADS, HELD).paused(false);
-    assertThat(HandsOffRules.leavesRunning(stopping.build())).isFalse();
+    assertThat(MaintenanceRules.leavesRunning(stopping.build())).isFalse();
     stopping = view(primaryOn(TIMELINE), NOBODY, PAST).paused(false);
-    assertThat(HandsOffRules.leavesRunning(stopping.build())).isTrue();
-    assertThat(HandsOffRules.leavesRunning(view(primaryOn(TIMELINE), NOBODY, PAST).build()))
+    assertThat(MaintenanceRules.leavesRunning(stopping.build())).isTrue();
+    assertThat(MaintenanceRules.leavesRunning(view(primaryOn(TIMELINE), NOBODY, PAST).build()))
         .isFalse();
   }
 

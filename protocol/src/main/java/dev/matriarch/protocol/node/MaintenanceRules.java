@@ -20,13 +20,13 @@ import java.util.stream.Collectors;
  * Restricts the agent in maintenance mode to what operators request, and what follows from that.
  * Manual changes are left alone, even a promotion.
  */
-public final class HandsOffRules {
+public final class MaintenanceRules {
   private static final String VERSION_IGNORING_PAUSE = "0.1.";
 
-  private HandsOffRules() {}
+  private MaintenanceRules() {}
 
   /** Returns {@code intended}, or a {@code Stay} if maintenance mode forbids it. */
-  static Decision judged(HaView view, Decision intended) {
+  static Decision restrict(HaView view, Decision intended) {
     return view.pause()
         .filter(it -> !isAllowed(view, it, intended))
         .<Decision>map(_ -> new Decision.Stay("maintenance mode: not " + intended.text()))
@@ -49,9 +49,9 @@ public final class HandsOffRules {
           Decision.Restore _,
           Decision.Promote _,
           Decision.Follow _,
-          Decision.Judge _,
+          Decision.CompareWal _,
           Decision.Fetch _,
-          Decision.TakeIncarnation _,
+          Decision.AssignDataId _,
           Decision.Configure _,
           Decision.Resign _ ->
           true;
@@ -69,7 +69,7 @@ public final class HandsOffRules {
               || wants(view, NodeTask.RESTART)
               || wants(view, NodeTask.REBUILD)
               || isSuperseded(view);
-      case Decision.GiveUp _ ->
+      case Decision.ReleaseLease _ ->
           view.goal().handover().isPresent() || view.instance() instanceof Instance.Standby;
     };
   }
@@ -129,7 +129,7 @@ public final class HandsOffRules {
   /** Whether the agent may exit and leave PostgreSQL running. */
   public static boolean leavesRunning(HaView view) {
     var isBound =
-        view.lease() instanceof LeaseView.Mine && view.fence() instanceof GuardianDeadline.In;
+        view.lease() instanceof LeaseView.Mine && view.guardianDeadline() instanceof GuardianDeadline.In;
     return view.pause().isPresent() && view.busy().isEmpty() && !isBound;
   }
 }

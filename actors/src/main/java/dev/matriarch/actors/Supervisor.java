@@ -302,7 +302,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
           server.flatMap(it -> it.fork(fork)).ifPresent(this::propose);
       case NodeEffect.ChangeSyncSet(var set) ->
           election.tell(
-              new LeadershipRequest.Change(new RecordChange.Synchronise(set), syncVerdicts));
+              new LeadershipRequest.Change(new RecordChange.SetSyncSet(set), syncVerdicts));
       case NodeEffect.ReleaseLease(var successor, var walEnd, var because, var occasion, var took) ->
           election.tell(new LeadershipRequest.GiveUp(successor, walEnd, because, occasion, took));
       case NodeEffect.ProposeUpgrade(var change) ->

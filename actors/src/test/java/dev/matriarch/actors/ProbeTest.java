@@ -218,7 +218,7 @@ class ProbeTest {
         Optional.empty(),
         Optional.empty(),
         2,
-        VoterSet.ofUnheard(Set.of()),
+        VoterSet.withUnknownStores(Set.of()),
         Optional.empty(),
         Optional.empty(),
         history,

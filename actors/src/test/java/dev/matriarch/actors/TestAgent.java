@@ -171,7 +171,7 @@ public final class TestAgent {
         Optional.of(leader),
         Optional.of(leader),
         timeline,
-        VoterSet.ofUnheard(host.agent.cluster().members().keySet()),
+        VoterSet.withUnknownStores(host.agent.cluster().members().keySet()),
         Optional.empty(),
         Optional.empty(),
         List.of(),

@@ -362,7 +362,7 @@ class WireMessageTest {
       phasesMs.put(phase.text(), 123_456L);
     }
     return Optional.of(new FailoverSummary(true, 12, Failover.State.LOST.text(), phasesMs))
-        .filter(_ -> later < RecordChange.Measured.COURSES_MAX);
+        .filter(_ -> later < RecordChange.Measured.SUMMARIES_MAX);
   }
 
   private static ClusterRecord emptyRecord() {

@@ -262,7 +262,7 @@ class FailoverTrackerTest {
         Optional.of(ME),
         Optional.of(ME),
         TIMELINE,
-        VoterSet.ofUnheard(List.of(ME, B)),
+        VoterSet.withUnknownStores(List.of(ME, B)),
         Optional.empty(),
         Optional.empty(),
         List.of(),

@@ -44,7 +44,7 @@ class JournalTest {
           Optional.of(ME),
           Optional.of(ME),
           3,
-          VoterSet.ofUnheard(List.of(ME, B, C)),
+          VoterSet.withUnknownStores(List.of(ME, B, C)),
           Optional.empty(),
           Optional.empty(),
           List.of(),

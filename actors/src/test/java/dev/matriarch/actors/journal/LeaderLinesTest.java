@@ -66,7 +66,7 @@ class LeaderLinesTest {
             Optional.of(leader),
             Optional.of(leader),
             term,
-            VoterSet.ofUnheard(List.of(ME, B, C)),
+            VoterSet.withUnknownStores(List.of(ME, B, C)),
             Optional.empty(),
             Optional.empty(),
             List.of(new HistoryEntry(term, term, Lsn.ZERO, leader, Optional.empty(), reason)),

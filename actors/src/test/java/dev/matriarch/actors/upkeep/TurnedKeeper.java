@@ -133,7 +133,7 @@ final class TurnedKeeper {
         Optional.of(leader),
         Optional.of(leader),
         1,
-        VoterSet.ofUnheard(Set.of(SyncScene.A.node(), SyncScene.B.node(), new NodeId("c"))),
+        VoterSet.withUnknownStores(Set.of(SyncScene.A.node(), SyncScene.B.node(), new NodeId("c"))),
         Optional.empty(),
         set,
         List.of(),

@@ -74,8 +74,8 @@ final class FailoverJson {
    * The time from the old leader's stop or last contact until writes were accepted; empty before
    * the promotion.
    */
-  private static Optional<Long> untilWritableMs(FailoverSummary course) {
-    var phases = course.phasesMs();
+  private static Optional<Long> untilWritableMs(FailoverSummary summary) {
+    var phases = summary.phasesMs();
     var all = phases.values().stream().reduce(0L, Long::sum);
     return phases.containsKey(FailoverPhase.PROMOTED.text())
         ? Optional.of(all - phases.getOrDefault(FailoverPhase.ATTACHED.text(), 0L))

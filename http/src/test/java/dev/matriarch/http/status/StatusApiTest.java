@@ -229,7 +229,7 @@ class StatusApiTest {
     var second = entry(4, 2, "0/3000060", "db2", "the leader handed over");
     var released = Optional.of(new FailoverSummary(true, 1, "complete", Map.of()));
     var picture =
-        Views.leader().history(List.of(first, second.withCourse(released))).picture().orElseThrow();
+        Views.leader().history(List.of(first, second.withSummary(released))).picture().orElseThrow();
     assertThat(Json.write(Overview.of(Views.IDENTITY, picture.view(), picture.now())))
         .contains("\"cause\": \"the leader handed over\"")
         .contains("\"cause_text\": \"the leader stepped down\"", "\"kind_text\": \"switchover\"");
@@ -253,7 +253,7 @@ class StatusApiTest {
             measured.ballots(),
             measured.state(),
             new TreeMap<>(measured.phasesMs()));
-    var told = third.withCourse(Optional.of(stored));
+    var told = third.withSummary(Optional.of(stored));
     assertGolden("failovers.json", body("/failovers", views.history(List.of(first, second, told))));
     assertThat(body("/failovers", Views.replica())).isEqualTo("[]");
     assertThat(answer("GET", "/failovers", Optional.empty()).status()).isEqualTo(503);

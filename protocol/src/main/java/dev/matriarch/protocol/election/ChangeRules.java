@@ -25,13 +25,13 @@ final class ChangeRules {
    */
   private static boolean needsLeader(RecordChange change) {
     return switch (change) {
-      case RecordChange.Synchronise _, RecordChange.Disenfranchise _, RecordChange.Identify _ ->
+      case RecordChange.SetSyncSet _, RecordChange.RemoveVoter _, RecordChange.Identify _ ->
           true;
       case RecordChange.Forked _,
           RecordChange.Measured _,
           RecordChange.Configure _,
-          RecordChange.Enfranchise _,
-          RecordChange.Settle _,
+          RecordChange.AddVoter _,
+          RecordChange.LeaveJointConsensus _,
           RecordChange.Replace _,
           RecordChange.Upgrade _,
           RecordChange.Confirm _ ->
@@ -58,8 +58,8 @@ final class ChangeRules {
   /** Why the leader must not propose the change now; empty if it may. */
   static Optional<String> obstacle(Transition turn, ClusterRecord record, RecordChange change) {
     return switch (change) {
-      case RecordChange.Synchronise(var set) -> syncSetObstacle(turn, record, set);
-      case RecordChange.Disenfranchise leaving -> removalObstacle(turn, record, leaving);
+      case RecordChange.SetSyncSet(var set) -> syncSetObstacle(turn, record, set);
+      case RecordChange.RemoveVoter leaving -> removalObstacle(turn, record, leaving);
       case RecordChange.Configure _ -> outdated(record, change);
       case RecordChange.Replace replace ->
           Optional.of("the leader cannot replace the data").filter(_ -> !replace.isIn(record));
@@ -68,8 +68,8 @@ final class ChangeRules {
           RecordChange.Identify _,
           RecordChange.Forked _,
           RecordChange.Measured _,
-          RecordChange.Enfranchise _,
-          RecordChange.Settle _ ->
+          RecordChange.AddVoter _,
+          RecordChange.LeaveJointConsensus _ ->
           Optional.empty();
     };
   }
@@ -115,7 +115,7 @@ final class ChangeRules {
   }
 
   private static Optional<String> removalObstacle(
-      Transition turn, ClusterRecord record, RecordChange.Disenfranchise change) {
+      Transition turn, ClusterRecord record, RecordChange.RemoveVoter change) {
     var node = change.node();
     if (node.equals(turn.self())) {
       return Optional.of("the leader cannot be removed. Switch over first.");

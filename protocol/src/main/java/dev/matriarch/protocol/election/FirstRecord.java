@@ -31,7 +31,7 @@ final class FirstRecord {
 
   /** The record to start from if no voter has one. The configured members are its voters. */
   static ClusterRecord initial(Transition turn, Set<Voter> answered) {
-    var electorate = VoterSet.ofUnheard(turn.machine.members());
+    var electorate = VoterSet.withUnknownStores(turn.machine.members());
     for (var voter : answered) {
       if (turn.machine.members().contains(voter.node())) {
         electorate = electorate.with(voter);

@@ -30,10 +30,10 @@ final class IncarnationRules {
         found.filter(it -> it == known).isPresent()
             && turn.local.position().filter(turn::isLessThanReported).isPresent();
     if (wasRecreated || wasRolledBack) {
-      turn.voter = turn.voter.holding(new Incarnation(turn.self(), next(turn)));
+      turn.voter = turn.voter.withIncarnation(new Incarnation(turn.self(), next(turn)));
     }
     if (wasRecreated && found.get() != UNNUMBERED) {
-      turn.voter = turn.voter.succeeding(found.get());
+      turn.voter = turn.voter.withPredecessor(found.get());
     }
   }
 

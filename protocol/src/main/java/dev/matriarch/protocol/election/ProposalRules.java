@@ -148,7 +148,7 @@ final class ProposalRules {
     if (LeaderRules.hasLostQuorum(leading)) {
       return leading;
     }
-    var settled = new RecordChange.Settle().apply(leading.chosen().record());
+    var settled = new RecordChange.LeaveJointConsensus().apply(leading.chosen().record());
     var proposal = propose(turn, Optional.empty(), leading.chosen(), settled);
     return with(leading, Optional.of(proposal), leading.queue());
   }
@@ -165,13 +165,13 @@ final class ProposalRules {
     if (!(turn.role instanceof ElectionRole.Leading leading)
         || leading.proposal().isPresent()
         || leading.chosen().record().outgoing().isPresent()
-        || leading.chosen().record().voters().counts(voter)
+        || leading.chosen().record().voters().contains(voter)
         || !turn.machine.members().contains(voter.node())
         || !grantedByNewest(leading, number)
         || outlastsNewGrants(turn, leading)) {
       return;
     }
-    var changed = new RecordChange.Enfranchise(voter).apply(leading.chosen().record());
+    var changed = new RecordChange.AddVoter(voter).apply(leading.chosen().record());
     if (changed.voters().hasMajority(LeaderRules.reachableVoters(turn, leading))) {
       var proposal = propose(turn, Optional.empty(), leading.chosen(), changed);
       turn.role = with(leading, Optional.of(proposal), leading.queue());

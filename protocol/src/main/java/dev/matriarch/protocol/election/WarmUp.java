@@ -124,7 +124,7 @@ public final class WarmUp {
     var members = cluster.keySet().stream().map(it -> new Incarnation(it, 1)).toList();
     setting = Optional.of(new SyncSet(OrderedCopy.set(members), copies));
     until("a setting", () -> true);
-    propose(new RecordChange.Synchronise(setting), record -> record.sync().isPresent());
+    propose(new RecordChange.SetSyncSet(setting), record -> record.sync().isPresent());
   }
 
   private void switchOver(NodeId from) {

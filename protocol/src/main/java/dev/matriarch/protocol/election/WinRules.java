@@ -93,7 +93,7 @@ final class WinRules {
                   reason -> turn.becomeFollower(turn.now, reason),
                   () ->
                       propose(
-                          turn, request.change().apply(adopted.inCare(preparing.ballot().term()))));
+                          turn, request.change().apply(adopted.withoutLeader(preparing.ballot().term()))));
       case ElectionRole.Purpose.Lead lead -> {
         switch (FirstRecord.of(turn, adopted, promises.values(), preparing.ballot(), lead)) {
           case WinCheck.Wins(var record) -> propose(turn, record);
@@ -187,7 +187,7 @@ final class WinRules {
 
   /** Proposes the first record of the next term as the named successor, without a prepare phase. */
   static void inherit(Transition turn, NodeId from, String reason) {
-    var ballot = CandidateRules.nextBallot(turn).asHeirOf(from);
+    var ballot = CandidateRules.nextBallot(turn).asSuccessorOf(from);
     turn.observeTerm(ballot.term());
     var record = FirstRecord.inherited(turn, ballot, reason);
     var value =

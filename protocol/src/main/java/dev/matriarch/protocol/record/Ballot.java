@@ -36,7 +36,7 @@ public record Ballot(
     this(term, candidate, store, Optional.empty());
   }
 
-  public Ballot asHeirOf(NodeId leader) {
+  public Ballot asSuccessorOf(NodeId leader) {
     return new Ballot(term, candidate, store, Optional.of(leader));
   }
 

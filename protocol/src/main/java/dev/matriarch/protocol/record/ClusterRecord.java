@@ -201,7 +201,7 @@ public record ClusterRecord(
   /**
    * The record of a caretaker's term: it has no leader, and the last elected leader is unchanged.
    */
-  public ClusterRecord inCare(long newTerm) {
+  public ClusterRecord withoutLeader(long newTerm) {
     return new ClusterRecord(
         newTerm,
         Optional.empty(),

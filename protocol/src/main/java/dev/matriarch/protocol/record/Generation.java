@@ -34,7 +34,7 @@ public record Generation(
     formerIdentifiers = List.copyOf(formerIdentifiers);
     var excess = Math.max(0, formerHistory.size() - FORMER_HISTORY_MAX);
     formerHistory =
-        formerHistory.stream().skip(excess).map(it -> it.withCourse(Optional.empty())).toList();
+        formerHistory.stream().skip(excess).map(it -> it.withSummary(Optional.empty())).toList();
   }
 
   /** The reason that the history gives for the first leader. */

@@ -83,7 +83,7 @@ public record HistoryEntry(
         term, timeline, fork, leader, at, reason, parent, Optional.of(fork), course);
   }
 
-  public HistoryEntry withCourse(Optional<FailoverSummary> summary) {
+  public HistoryEntry withSummary(Optional<FailoverSummary> summary) {
     return new HistoryEntry(term, timeline, fork, leader, at, reason, parent, parentEnd, summary);
   }
 }

@@ -46,7 +46,7 @@ public final class MajorityRecovery {
     var newest = Math.max(survivor.promised().term(), record.term());
     var ballot =
         new Ballot((count(newest) + 1) * TERMS_PER_RECOVERY, survivor.node(), survivor.store());
-    var alone = VoterSet.ofUnheard(Set.of()).with(survivor.voter());
+    var alone = VoterSet.withUnknownStores(Set.of()).with(survivor.voter());
 
     var recovered =
         record
@@ -54,7 +54,7 @@ public final class MajorityRecovery {
             .withVoters(alone, Optional.empty())
             .withSync(Optional.empty()) // the next leader builds a new set
             .withTimeline(record.timeline() + SKIPPED_TIMELINES)
-            .inCare(ballot.term());
+            .withoutLeader(ballot.term());
     return survivor.accepting(new VersionedRecord(new Version(ballot, 1), recovered)).fenced(false);
   }
 }

@@ -48,12 +48,12 @@ public sealed interface RecordChange {
    * Records the exact fork point after a promotion.
    *
    * @param at ISO 8601 with zone
-   * @param way PostgreSQL's timeline history: each ancestor and its switch point; empty if unknown
+   * @param ancestors PostgreSQL's timeline history: each ancestor and its switch point; empty if unknown
    */
-  record Forked(int timeline, Lsn fork, String at, SortedMap<Integer, Lsn> way)
+  record Forked(int timeline, Lsn fork, String at, SortedMap<Integer, Lsn> ancestors)
       implements RecordChange {
     public Forked {
-      way = Collections.unmodifiableSortedMap(new TreeMap<>(way));
+      ancestors = Collections.unmodifiableSortedMap(new TreeMap<>(ancestors));
     }
 
     /** For a timeline whose ancestors are unknown. */
@@ -65,7 +65,7 @@ public sealed interface RecordChange {
     public ClusterRecord apply(ClusterRecord record) {
       var entries = new ArrayList<>(record.history());
       if (timeline == record.timeline() && TimelineReservation.isOpen(record)) {
-        var parent = Optional.ofNullable(way.lastEntry()).map(Map.Entry::getKey);
+        var parent = Optional.ofNullable(ancestors.lastEntry()).map(Map.Entry::getKey);
         var leader = record.elected().orElseThrow();
         entries.add(
             new HistoryEntry(
@@ -83,19 +83,19 @@ public sealed interface RecordChange {
   }
 
   /** Adds the summary of a completed failover to the history entry of {@code term}. */
-  record Measured(long term, FailoverSummary course) implements RecordChange {
+  record Measured(long term, FailoverSummary summary) implements RecordChange {
     /**
      * Only this many recent entries keep their summary, because the record is sent as one message.
      */
-    public static final int COURSES_MAX = 50;
+    public static final int SUMMARIES_MAX = 50;
 
     @Override
     public ClusterRecord apply(ClusterRecord record) {
       var entries = new ArrayList<HistoryEntry>();
-      var old = record.history().size() - COURSES_MAX;
+      var old = record.history().size() - SUMMARIES_MAX;
       for (var it : record.history()) {
-        var its = it.term() == term ? Optional.of(course) : it.course();
-        entries.add(it.withCourse(its.filter(_ -> entries.size() >= old)));
+        var its = it.term() == term ? Optional.of(summary) : it.course();
+        entries.add(it.withSummary(its.filter(_ -> entries.size() >= old)));
       }
       return record.withHistory(entries);
     }
@@ -105,14 +105,14 @@ public sealed interface RecordChange {
    * Replaces the dynamic configuration.
    *
    * @param ttlMs the length of the lease that it sets, in milliseconds
-   * @param over the expected current configuration, so that a concurrent change is not overwritten;
+   * @param expected the expected current configuration, so that a concurrent change is not overwritten;
    *     empty to replace any
    */
-  record Configure(Map<String, Object> config, long ttlMs, Optional<Map<String, Object>> over)
+  record Configure(Map<String, Object> config, long ttlMs, Optional<Map<String, Object>> expected)
       implements RecordChange {
     public Configure {
       config = OrderedCopy.map(config);
-      over = over.map(OrderedCopy::map);
+      expected = expected.map(OrderedCopy::map);
     }
 
     public Configure(Map<String, Object> config, long ttlMs) {
@@ -120,7 +120,7 @@ public sealed interface RecordChange {
     }
 
     public boolean isOutdated(ClusterRecord record) {
-      return over.filter(it -> !it.equals(record.config())).isPresent();
+      return expected.filter(it -> !it.equals(record.config())).isPresent();
     }
 
     @Override
@@ -136,7 +136,7 @@ public sealed interface RecordChange {
    *
    * @param set empty for asynchronous mode
    */
-  record Synchronise(Optional<SyncSet> set) implements RecordChange {
+  record SetSyncSet(Optional<SyncSet> set) implements RecordChange {
     @Override
     public ClusterRecord apply(ClusterRecord record) {
       return record.withSync(set);
@@ -257,8 +257,8 @@ public sealed interface RecordChange {
     }
   }
 
-  /** Removes a voter permanently. This begins a joint consensus, which {@link Settle} ends. */
-  record Disenfranchise(NodeId node) implements RecordChange {
+  /** Removes a voter permanently. This begins a joint consensus, which {@link LeaveJointConsensus} ends. */
+  record RemoveVoter(NodeId node) implements RecordChange {
     @Override
     public ClusterRecord apply(ClusterRecord record) {
       return record.withVoters(record.voters().without(node), Optional.of(record.voters()));
@@ -266,10 +266,10 @@ public sealed interface RecordChange {
   }
 
   /**
-   * Adds a voter or replaces its store ID. This begins a joint consensus, which {@link Settle}
+   * Adds a voter or replaces its store ID. This begins a joint consensus, which {@link LeaveJointConsensus}
    * ends.
    */
-  record Enfranchise(Voter voter) implements RecordChange {
+  record AddVoter(Voter voter) implements RecordChange {
     @Override
     public ClusterRecord apply(ClusterRecord record) {
       return record.withVoters(record.voters().with(voter), Optional.of(record.voters()));
@@ -277,7 +277,7 @@ public sealed interface RecordChange {
   }
 
   /** Ends the joint consensus of a membership change: the outgoing voters are dropped. */
-  record Settle() implements RecordChange {
+  record LeaveJointConsensus() implements RecordChange {
     @Override
     public ClusterRecord apply(ClusterRecord record) {
       return record.withVoters(record.voters(), Optional.empty());

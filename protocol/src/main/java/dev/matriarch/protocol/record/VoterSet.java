@@ -18,19 +18,19 @@ public record VoterSet(@JsonValue SortedMap<NodeId, StoreId> stores) {
   }
 
   /** A set of configured members whose store IDs are not known yet. */
-  public static VoterSet ofUnheard(Collection<NodeId> members) {
+  public static VoterSet withUnknownStores(Collection<NodeId> members) {
     var stores = new TreeMap<NodeId, StoreId>();
     members.forEach(member -> stores.put(member, StoreId.UNKNOWN));
     return new VoterSet(stores);
   }
 
-  public boolean counts(Voter voter) {
+  public boolean contains(Voter voter) {
     return voter.store().equals(stores.get(voter.node()));
   }
 
   /** Whether {@code voters} hold more than half of the votes. */
   public boolean hasMajority(Collection<Voter> voters) {
-    return voters.stream().filter(this::counts).distinct().count() >= majority();
+    return voters.stream().filter(this::contains).distinct().count() >= majority();
   }
 
   @JsonIgnore

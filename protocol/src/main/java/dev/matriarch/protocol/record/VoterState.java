@@ -109,7 +109,7 @@ public record VoterState(
   }
 
   /** Switches to a new incarnation, for which no position has been reported. */
-  public VoterState holding(Incarnation other) {
+  public VoterState withIncarnation(Incarnation other) {
     return new VoterState(
         node,
         store,
@@ -123,7 +123,7 @@ public record VoterState(
   }
 
   /** Notes that an earlier state file existed, unless this one already has a record. */
-  public VoterState succeeding(long number) {
+  public VoterState withPredecessor(long number) {
     return new VoterState(
         node,
         store,

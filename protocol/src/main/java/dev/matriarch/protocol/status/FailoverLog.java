@@ -33,7 +33,7 @@ public record FailoverLog(
 
   /** The timings of a finished failover that are not in the history of {@code record} yet. */
   public Optional<RecordChange.Measured> untold(ClusterRecord record) {
-    var newest = record.history().reversed().stream().limit(RecordChange.Measured.COURSES_MAX);
+    var newest = record.history().reversed().stream().limit(RecordChange.Measured.SUMMARIES_MAX);
     var without =
         newest.filter(it -> it.course().isEmpty()).map(HistoryEntry::term).collect(toSet());
     return last.stream()

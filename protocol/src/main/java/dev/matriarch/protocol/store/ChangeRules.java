@@ -56,7 +56,7 @@ final class ChangeRules {
       case RecordChange.Identify _,
           RecordChange.Forked _,
           RecordChange.Measured _,
-          RecordChange.Synchronise _ -> {
+          RecordChange.SetSyncSet _ -> {
         if (turn.role instanceof StoreRole.Leading leading && leading.isLive(turn.now)) {
           asLeader(turn, request, leading.reign());
         } else {
@@ -65,7 +65,7 @@ final class ChangeRules {
       }
       case RecordChange.Replace _, RecordChange.Upgrade _, RecordChange.Confirm _ ->
           end(turn, new Verdict.Refused(RecordChange.Replace.NOT_WITH_ETCD));
-      case RecordChange.Disenfranchise _, RecordChange.Enfranchise _, RecordChange.Settle _ ->
+      case RecordChange.RemoveVoter _, RecordChange.AddVoter _, RecordChange.LeaveJointConsensus _ ->
           end(turn, new Verdict.Refused("the cluster uses etcd, so its members have no votes"));
     }
   }
@@ -188,15 +188,15 @@ final class ChangeRules {
           send(turn, conditions, List.of(new StoreChange.Chronicle(rows)));
         }
       }
-      case RecordChange.Measured(_, var course) -> {
-        turn.memory = turn.memory.map(it -> it.with(reign.timeline(), course));
+      case RecordChange.Measured(_, var summary) -> {
+        turn.memory = turn.memory.map(it -> it.with(reign.timeline(), summary));
         end(turn, chosen(turn, keys.revision()));
       }
-      case RecordChange.Synchronise(var set) -> changeSyncSet(turn, request, conditions, set);
+      case RecordChange.SetSyncSet(var set) -> changeSyncSet(turn, request, conditions, set);
       case RecordChange.Configure _,
-          RecordChange.Disenfranchise _,
-          RecordChange.Enfranchise _,
-          RecordChange.Settle _,
+          RecordChange.RemoveVoter _,
+          RecordChange.AddVoter _,
+          RecordChange.LeaveJointConsensus _,
           RecordChange.Replace _,
           RecordChange.Upgrade _,
           RecordChange.Confirm _ ->
@@ -238,7 +238,7 @@ final class ChangeRules {
    * applied, and the leader cannot plan the next change without knowing the current set.
    */
   private static boolean mustLearnOutcome(StoreTurn turn, StoreRequest request) {
-    return request.change() instanceof RecordChange.Synchronise
+    return request.change() instanceof RecordChange.SetSyncSet
         && request.unsure()
         && request.done() == 0
         && turn.role instanceof StoreRole.Leading leading

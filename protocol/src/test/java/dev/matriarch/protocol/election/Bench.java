@@ -175,7 +175,7 @@ public final class Bench {
   }
 
   public static VoterSet voters() {
-    return VoterSet.ofUnheard(List.of())
+    return VoterSet.withUnknownStores(List.of())
         .with(new Voter(A, store(A)))
         .with(new Voter(B, store(B)))
         .with(new Voter(C, store(C)));

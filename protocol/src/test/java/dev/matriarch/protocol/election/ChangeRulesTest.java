@@ -27,24 +27,24 @@ class ChangeRulesTest {
   void theModeIsSwitchedOnOnceEveryCommitIsProven() {
     var wanted = Optional.of(set(2, A, B));
     runsWith(Set.of(Optional.empty(), wanted), Optional.empty());
-    assertThat(refusal(new RecordChange.Synchronise(wanted)))
+    assertThat(refusal(new RecordChange.SetSyncSet(wanted)))
         .hasValueSatisfying(it -> assertThat(it).contains("would not cover"));
     runsWith(Set.of(wanted), Optional.empty());
-    assertThat(refusal(new RecordChange.Synchronise(wanted)))
+    assertThat(refusal(new RecordChange.SetSyncSet(wanted)))
         .hasValueSatisfying(it -> assertThat(it).contains("not known to be on 2"));
     runsWith(Set.of(wanted), wanted);
-    assertThat(proposed(new RecordChange.Synchronise(wanted)).sync()).isEqualTo(wanted);
+    assertThat(proposed(new RecordChange.SetSyncSet(wanted)).sync()).isEqualTo(wanted);
   }
 
   @Test
   void theModeIsSwitchedOffInTheRecordFirst() {
     runsWith(Set.of(Optional.of(set(2, A, B))), Optional.empty());
-    assertThat(refusal(new RecordChange.Synchronise(Optional.empty()))).isEmpty();
+    assertThat(refusal(new RecordChange.SetSyncSet(Optional.empty()))).isEmpty();
   }
 
   @Test
   void aSetIsNotProposedBeforePostgresIsKnownToGoByAnything() {
-    assertThat(refusal(new RecordChange.Synchronise(Optional.of(set(1, A))))).isPresent();
+    assertThat(refusal(new RecordChange.SetSyncSet(Optional.of(set(1, A))))).isPresent();
   }
 
   @Test
@@ -52,7 +52,7 @@ class ChangeRulesTest {
     var wanted = Optional.of(set(2, A, B));
     runsWith(Set.of(wanted), wanted);
     var turn = new Transition(leader.machine, leader.state, leader.now, Duration.ZERO);
-    var change = new RecordChange.Synchronise(wanted);
+    var change = new RecordChange.SetSyncSet(wanted);
     var named = leader.state.voter().record().orElseThrow();
     assertThat(ChangeRules.obstacle(turn, named, change)).isEmpty();
     assertThat(ChangeRules.obstacle(turn, ofNoCluster(named), change))
@@ -61,10 +61,10 @@ class ChangeRulesTest {
 
   @Test
   void aVoterIsRemovedWhileAMajorityOfTheOthersAnswers() {
-    assertThat(refusal(new RecordChange.Disenfranchise(C)))
+    assertThat(refusal(new RecordChange.RemoveVoter(C)))
         .contains("the remaining members would have no quorum");
     answers(B);
-    var record = proposed(new RecordChange.Disenfranchise(C));
+    var record = proposed(new RecordChange.RemoveVoter(C));
     assertThat(record.voters().stores()).containsOnlyKeys(A, B);
     assertThat(record.outgoing()).isPresent();
   }
@@ -72,7 +72,7 @@ class ChangeRulesTest {
   @Test
   void theLeaderKeepsItsVote() {
     answers(B);
-    assertThat(refusal(new RecordChange.Disenfranchise(A)))
+    assertThat(refusal(new RecordChange.RemoveVoter(A)))
         .contains("the leader cannot be removed. Switch over first.");
   }
 
@@ -80,7 +80,7 @@ class ChangeRulesTest {
   void aFollowerDoesNotEvenBegin() {
     var follower = Bench.following(B);
     follower.ticksAfter(5_000);
-    follower.takes(new ElectionInput.Propose(follower.now, 1, new RecordChange.Disenfranchise(C)));
+    follower.takes(new ElectionInput.Propose(follower.now, 1, new RecordChange.RemoveVoter(C)));
     assertThat(follower.decided())
         .singleElement()
         .satisfies(

@@ -146,7 +146,7 @@ class ElectionJsonTest {
             .promising(ballot(4, C))
             .accepting(value(ballot(5, B), 2, record()))
             .reporting(Optional.of(POSITION));
-    for (var state : Set.of(fresh, used, fresh.succeeding(7))) {
+    for (var state : Set.of(fresh, used, fresh.withPredecessor(7))) {
       var text = MAPPER.writeValueAsString(state);
       assertThat(MAPPER.readValue(text, VoterState.class)).isEqualTo(state);
     }
@@ -154,7 +154,7 @@ class ElectionJsonTest {
 
   private static ClusterRecord record() {
     var changing =
-        new RecordChange.Enfranchise(new Voter(C, new StoreId("a new one")))
+        new RecordChange.AddVoter(new Voter(C, new StoreId("a new one")))
             .apply(Bench.record(5, B, 3));
     return changing.withConfig(
         Map.of("loop_wait", 10, "postgresql", Map.of("use_slots", true)), 5_000);

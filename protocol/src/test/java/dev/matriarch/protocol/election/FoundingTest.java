@@ -46,7 +46,7 @@ class FoundingTest {
     first.stands().hears(promise(C, first.ballot(), Optional.empty()));
     var record = first.state.voter().record().orElseThrow();
     assertThat(record.timeline()).isEqualTo(1);
-    assertThat(record.voters().counts(new Voter(C, Bench.store(C)))).isTrue();
+    assertThat(record.voters().contains(new Voter(C, Bench.store(C)))).isTrue();
     assertThat(record.voters().stores()).containsEntry(B, StoreId.UNKNOWN);
   }
 

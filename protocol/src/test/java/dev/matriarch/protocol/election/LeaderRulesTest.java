@@ -195,7 +195,7 @@ class LeaderRulesTest {
     leader.hears(granted(C, NEW_STORE, beat.version(), beat.number()));
     var joint = proposed();
     assertThat(joint.outgoing()).contains(Bench.voters());
-    assertThat(joint.voters().counts(new Voter(C, NEW_STORE))).isTrue();
+    assertThat(joint.voters().contains(new Voter(C, NEW_STORE))).isTrue();
     leader.hears(accepted(B, store(B)));
     assertThat(proposed().outgoing()).isEmpty();
     leader.hears(accepted(C, NEW_STORE));
@@ -284,7 +284,7 @@ class LeaderRulesTest {
   @Test
   void aChangeOfVotersThatWasAdoptedUnfinishedIsFinished() {
     var changing =
-        new RecordChange.Enfranchise(new Voter(C, NEW_STORE)).apply(Bench.record(6, B, 4));
+        new RecordChange.AddVoter(new Voter(C, NEW_STORE)).apply(Bench.record(6, B, 4));
     var bench = Bench.following(A).stands();
     var adopted = value(Bench.ballot(5, B), 9, changing);
     bench.hears(promise(B, bench.ballot(), Optional.of(adopted)));

@@ -129,8 +129,8 @@ class SuccessionRulesTest {
    */
   @Test
   void whatAnHeirHasWrittenCountsForLessThanAnyOtherRecordOfItsTerm() {
-    assertThat(ballot(6, A).isAbove(ballot(6, C).asHeirOf(B))).isTrue();
-    assertThat(ballot(6, C).asHeirOf(B).isAbove(ballot(5, C))).isTrue();
+    assertThat(ballot(6, A).isAbove(ballot(6, C).asSuccessorOf(B))).isTrue();
+    assertThat(ballot(6, C).asSuccessorOf(B).isAbove(ballot(5, C))).isTrue();
   }
 
   @Test
@@ -138,7 +138,7 @@ class SuccessionRulesTest {
     var node = Bench.following(B).hears(beatAt(100)).hears(leaving(100));
     assertThat(node.sent(C, ElectionMessage.Prepare.class)).isEmpty();
     var inherited = node.sent(C, ElectionMessage.Inherit.class).getFirst().value();
-    assertThat(inherited.version()).isEqualTo(new Version(ballot(6, A).asHeirOf(B), 1));
+    assertThat(inherited.version()).isEqualTo(new Version(ballot(6, A).asSuccessorOf(B), 1));
     assertThat(inherited.record().timeline()).isEqualTo(4);
     assertThat(inherited.record().history().getLast().fork()).isEqualTo(new Lsn(100));
     node.hears(new ElectionMessage.Accepted(C, Bench.store(C), inherited.version()));

@@ -103,7 +103,7 @@ public final class Members {
   }
 
   static VoterSet votersAmong(List<NodeId> all, NodeId... nodes) {
-    var voters = VoterSet.ofUnheard(all);
+    var voters = VoterSet.withUnknownStores(all);
     for (var node : nodes) {
       voters = voters.with(new Voter(node, new StoreId("store-" + node)));
     }

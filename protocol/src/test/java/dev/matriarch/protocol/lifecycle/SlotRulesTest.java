@@ -39,7 +39,7 @@ class SlotRulesTest {
         new SyncSet(Set.of(new Incarnation(DrivenNode.B, 1), new Incarnation(DrivenNode.C, 1)), 2);
     var record =
         Samples.record(Samples.TIMELINE)
-            .withVoters(VoterSet.ofUnheard(node.present), Optional.empty())
+            .withVoters(VoterSet.withUnknownStores(node.present), Optional.empty())
             .withSync(Optional.of(set));
     var view =
         new ElectionView(

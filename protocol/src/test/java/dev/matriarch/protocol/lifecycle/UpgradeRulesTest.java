@@ -28,7 +28,7 @@ class UpgradeRulesTest {
   private static final ClusterRecord OLD = Samples.record(5, A, Samples.TIMELINE);
   private static final RecordChange.Replace CHANGE =
       new RecordChange.Replace(42, "8002", 17, 1, List.of(A, B));
-  private static final ClusterRecord NEW = CHANGE.apply(OLD.inCare(6));
+  private static final ClusterRecord NEW = CHANGE.apply(OLD.withoutLeader(6));
   private static final PreparedUpgrade PREPARED =
       new PreparedUpgrade(CHANGE, new Position(Samples.TIMELINE, new Lsn(9)));
 
@@ -102,7 +102,7 @@ class UpgradeRulesTest {
     assertThat(node.drain(NodeEffect.AdoptUpgrade.class))
         .as("the record of term 7 may differ")
         .isEmpty();
-    node.lease(new LeaseView.Vacant(Optional.of(NEW.inCare(7))));
+    node.lease(new LeaseView.Vacant(Optional.of(NEW.withoutLeader(7))));
 
     assertThat(node.drain(NodeEffect.AdoptUpgrade.class)).hasSize(1);
   }

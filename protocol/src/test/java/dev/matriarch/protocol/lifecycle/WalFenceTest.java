@@ -227,7 +227,7 @@ class WalFenceTest {
                     Optional.of(OTHER),
                     Optional.of(OTHER),
                     3,
-                    VoterSet.ofUnheard(Set.of(ME, OTHER)),
+                    VoterSet.withUnknownStores(Set.of(ME, OTHER)),
                     Optional.empty(),
                     Optional.of(set),
                     List.of(),

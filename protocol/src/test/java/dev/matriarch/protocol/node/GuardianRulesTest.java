@@ -30,7 +30,7 @@ class GuardianRulesTest {
   private static final Instance PRIMARY = new Instance.Primary("7", new Position(1, new Lsn(1)));
 
   private static LeaseView mine(Duration until, Optional<SyncSet> sync) {
-    return mine(until, sync, VoterSet.ofUnheard(Set.of(HaPolicySpace.ME)));
+    return mine(until, sync, VoterSet.withUnknownStores(Set.of(HaPolicySpace.ME)));
   }
 
   private static LeaseView mine(Duration until, Optional<SyncSet> sync, VoterSet voters) {
@@ -101,7 +101,7 @@ class GuardianRulesTest {
   void whereAStoreKeepsTheLeaseItNeverOutlastsTheDeadline() {
     var until = Duration.ofSeconds(100);
     var alone = Optional.of(new SyncSet(Set.of(Incarnation.ofMember(HaPolicySpace.ME)), 1));
-    var byStore = mine(until, alone, VoterSet.ofUnheard(Set.of()));
+    var byStore = mine(until, alone, VoterSet.withUnknownStores(Set.of()));
 
     assertThat(GuardianRules.order(byStore, PRIMARY, Optional.empty(), false, FENCE, NOW))
         .isEqualTo(new GuardianRules.Order.StopBefore(until, Duration.ofSeconds(5), Duration.ZERO));

@@ -34,7 +34,7 @@ class RestoringTest extends HaPolicySpace {
           Optional.of(ME),
           Optional.of(ME),
           1,
-          VoterSet.ofUnheard(Set.of(ME)).with(new Voter(ME, new StoreId("s"))),
+          VoterSet.withUnknownStores(Set.of(ME)).with(new Voter(ME, new StoreId("s"))),
           Optional.empty(),
           Optional.empty(),
           List.of(new HistoryEntry(5, 1, Lsn.ZERO, ME, Optional.empty(), "a new cluster")),

@@ -66,7 +66,7 @@ class AcceptDataPolicyTest {
     hears(member(B).witness());
     assertThat(problems(false)).singleElement().asString().contains("b is a witness");
 
-    record = record.withVoters(VoterSet.ofUnheard(Set.of()), Optional.empty());
+    record = record.withVoters(VoterSet.withUnknownStores(Set.of()), Optional.empty());
     assertThat(problems(false)).singleElement().asString().contains("etcd");
   }
 

@@ -16,7 +16,7 @@ class MajorityRecoveryTest {
   private static final VoterState FRESH = VoterState.fresh(A, new StoreId("a-1"), 7);
 
   private static VoterState survivor() {
-    var voters = VoterSet.ofUnheard(Set.of(A, B, new NodeId("c")));
+    var voters = VoterSet.withUnknownStores(Set.of(A, B, new NodeId("c")));
     var record =
         new ClusterRecord(
             4,

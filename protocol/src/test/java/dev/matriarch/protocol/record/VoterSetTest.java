@@ -35,17 +35,17 @@ class VoterSetTest {
 
   @Test
   void aMemberThatWasNeverHeardCountsForNobody() {
-    var unheard = VoterSet.ofUnheard(List.of(A, B, C)).with(A_VOTES);
+    var unheard = VoterSet.withUnknownStores(List.of(A, B, C)).with(A_VOTES);
     assertThat(unheard.majority()).isEqualTo(2);
     assertThat(unheard.hasMajority(List.of(A_VOTES, B_VOTES))).isFalse();
   }
 
   @Test
   void whileVotersChangeAQuorumNeedsBothLists() {
-    var changing = new RecordChange.Enfranchise(NEW_C).apply(Bench.record(5, A, 3));
+    var changing = new RecordChange.AddVoter(NEW_C).apply(Bench.record(5, A, 3));
     assertThat(changing.isQuorum(List.of(A_VOTES, NEW_C))).isFalse();
     assertThat(changing.isQuorum(List.of(A_VOTES, B_VOTES))).isTrue();
-    var settled = new RecordChange.Settle().apply(changing);
+    var settled = new RecordChange.LeaveJointConsensus().apply(changing);
     assertThat(settled.isQuorum(List.of(A_VOTES, NEW_C))).isTrue();
   }
 }

@@ -46,13 +46,13 @@ class FailoverLogTest {
   @Test
   void oneThatWasFollowedToNoEndIsToldAsThat() {
     var told = log(failover(2, Failover.State.LOST)).untold(record(3)).orElseThrow();
-    assertThat(told.course().state()).isEqualTo("not followed to its end");
+    assertThat(told.summary().state()).isEqualTo("not followed to its end");
   }
 
   @Test
   void onlyTheNewestEntriesKeepTheirs() {
     var record = record(0);
-    var all = RecordChange.Measured.COURSES_MAX + 10;
+    var all = RecordChange.Measured.SUMMARIES_MAX + 10;
     for (var term = 1; term <= all; term++) {
       record = withTerms(record, term);
       record =
@@ -60,7 +60,7 @@ class FailoverLogTest {
     }
     assertThat(record.history()).hasSize(all);
     assertThat(record.history().stream().filter(it -> it.course().isPresent()))
-        .hasSize(RecordChange.Measured.COURSES_MAX);
+        .hasSize(RecordChange.Measured.SUMMARIES_MAX);
     assertThat(record.history().get(9).course()).isEmpty();
     assertThat(record.history().get(10).course()).isPresent();
     assertThat(log(failover(5, Failover.State.COMPLETE)).untold(record))
@@ -98,7 +98,7 @@ class FailoverLogTest {
             Optional.of(A),
             Optional.of(A),
             terms,
-            VoterSet.ofUnheard(List.of(A)),
+            VoterSet.withUnknownStores(List.of(A)),
             Optional.empty(),
             Optional.empty(),
             List.of(),

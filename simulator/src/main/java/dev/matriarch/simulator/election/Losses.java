@@ -108,7 +108,7 @@ final class Losses {
       nextAtUs = world.time.nowUs() + APART_US;
       var node = dice.of(List.copyOf(world.members()));
       faults.note(leader, "an operator takes the vote of " + node);
-      leader.agent.ask(new RecordChange.Disenfranchise(node));
+      leader.agent.ask(new RecordChange.RemoveVoter(node));
     }
   }
 

@@ -61,7 +61,7 @@ final class MajorityLoss {
     var recovered = MajorityRecovery.of(survivor);
     var term = survivor.promised().term() + 1;
     var ballot = new Ballot(term, survivor.node(), survivor.store());
-    var record = recovered.record().orElseThrow().inCare(term);
+    var record = recovered.record().orElseThrow().withoutLeader(term);
     return survivor.accepting(new VersionedRecord(new Version(ballot, 1), record)).fenced(false);
   }
 

@@ -183,7 +183,7 @@ final class SyncDriver {
   }
 
   private void ask(Optional<SyncSet> set) {
-    var id = host.agent.ask(new RecordChange.Synchronise(set));
+    var id = host.agent.ask(new RecordChange.SetSyncSet(set));
     asked = Optional.of(new Asked(id, set));
   }
 

@@ -21,7 +21,7 @@ public final class RecordText {
           Optional.empty(),
           Optional.empty(),
           0,
-          VoterSet.ofUnheard(Set.of()),
+          VoterSet.withUnknownStores(Set.of()),
           Optional.empty(),
           Optional.empty(),
           List.of(),

@@ -318,7 +318,7 @@ public final class Supervisor {
                 || world.mutation == Mutation.DEMOTED_WITHOUT_WAITING)) {
           StandbyDrill.requireCopies(host, node.syncSet().orElseThrow());
         }
-        toElection.send(() -> syncChange = leadership.propose(new RecordChange.Synchronise(set)));
+        toElection.send(() -> syncChange = leadership.propose(new RecordChange.SetSyncSet(set)));
       }
       case NodeEffect.ProposeUpgrade(var change) -> {
         toElection.send(() -> upgradeChange = leadership.propose(change));

@@ -111,7 +111,7 @@ class StoreChangeTest {
 
   @Test
   void theVotesOfMembersAreNotTheStores() {
-    var id = a.asks(new RecordChange.Settle());
+    var id = a.asks(new RecordChange.LeaveJointConsensus());
 
     assertThat(a.verdicts.get(id)).isInstanceOf(Verdict.Refused.class);
   }

@@ -50,7 +50,7 @@ class SynchronousLeadershipTest {
     bench.starts("b", standby(2, 100));
     bench.starts("c", standby(2, 100));
     bench.passes(SECOND);
-    var asked = a.asks(new RecordChange.Synchronise(Optional.of(set(copies, members))));
+    var asked = a.asks(new RecordChange.SetSyncSet(Optional.of(set(copies, members))));
     bench.passes(SECOND);
     assertThat(a.verdicts.get(asked)).isInstanceOf(Verdict.Chosen.class);
     return a;
@@ -109,7 +109,7 @@ class SynchronousLeadershipTest {
   void asynchronousModeHasNoKey() {
     var a = settled(SyncMode.QUORUM, 2, "a", "b", "c");
 
-    a.asks(new RecordChange.Synchronise(Optional.empty()));
+    a.asks(new RecordChange.SetSyncSet(Optional.empty()));
 
     assertThat(bench.store.keys().sync().modified()).isZero();
   }
@@ -119,7 +119,7 @@ class SynchronousLeadershipTest {
   void aChangeWhoseAnswerIsLostIsNotGivenUpWhileTheNodeLeads() {
     var a = settled(SyncMode.PRIORITY, 2, "a", "b");
     a.late = SynchronousLeadershipTest::isOfSet;
-    var asked = a.asks(new RecordChange.Synchronise(Optional.of(set(1, "a"))));
+    var asked = a.asks(new RecordChange.SetSyncSet(Optional.of(set(1, "a"))));
 
     bench.passes(Duration.ofSeconds(15));
     assertThat(a.verdicts).doesNotContainKey(asked);
@@ -135,7 +135,7 @@ class SynchronousLeadershipTest {
   void whatAnOldLeaderWritesLateChangesNothing() {
     var a = settled(SyncMode.PRIORITY, 2, "a", "b");
     a.late = SynchronousLeadershipTest::isOfSet;
-    a.asks(new RecordChange.Synchronise(Optional.of(set(2, "a", "c"))));
+    a.asks(new RecordChange.SetSyncSet(Optional.of(set(2, "a", "c"))));
     dies("a");
     bench.untilLeads(node("b"));
 
@@ -337,7 +337,7 @@ class SynchronousLeadershipTest {
     var a = bench.starts("a", standby(1, 100));
     bench.untilLeads(a);
     a.promotes();
-    a.asks(new RecordChange.Synchronise(Optional.of(set(1, "a"))));
+    a.asks(new RecordChange.SetSyncSet(Optional.of(set(1, "a"))));
     dies("a");
     var b = bench.starts("b", empty());
     bench.passes(LONG);

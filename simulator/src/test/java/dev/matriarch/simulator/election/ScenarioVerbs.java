@@ -172,7 +172,7 @@ final class ScenarioVerbs {
   }
 
   private static void remove(ElectionHost host, NodeId member) {
-    host.agent.ask(new RecordChange.Disenfranchise(member));
+    host.agent.ask(new RecordChange.RemoveVoter(member));
   }
 
   /** Forces a failover. That may lose commits, so the earlier ones are no longer checked. */

@@ -141,7 +141,7 @@ final class Machines {
               site,
               present,
               _ ->
-                  new ElectionInput.Propose(Normal.NOW, 2, new RecordChange.Disenfranchise(other)));
+                  new ElectionInput.Propose(Normal.NOW, 2, new RecordChange.RemoveVoter(other)));
       case Stimulus.Restarts(var disk, var lost) -> {
         var booted = Normal.of(machines.get(node).booted(disk, Normal.NOW));
         yield Optional.of(numbered(Site.booted(booted, disk, lost), List.of(), Facts.NONE));

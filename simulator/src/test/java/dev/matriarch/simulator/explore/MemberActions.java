@@ -101,7 +101,7 @@ final class MemberActions {
         continue;
       }
       var present = present(now, leading.lease().ballot());
-      var votes = leading.chosen().record().voters().counts(voter);
+      var votes = leading.chosen().record().voters().contains(voter);
       if (!votes && present.contains(voter)) {
         model.act(
             state,

@@ -138,7 +138,7 @@ final class Model {
   }
 
   private ClusterRecord record(NodeId leader) {
-    var voters = VoterSet.ofUnheard(List.of());
+    var voters = VoterSet.withUnknownStores(List.of());
     for (var node : scene.voters()) {
       voters = voters.with(new Voter(node, storeOf(node)));
     }

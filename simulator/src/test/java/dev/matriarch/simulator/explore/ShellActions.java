@@ -345,6 +345,6 @@ final class ShellActions {
   }
 
   private boolean ask(Draft draft, int node, SyncSet target) {
-    return draft.react(node, new Stimulus.Asked(new RecordChange.Synchronise(Optional.of(target))));
+    return draft.react(node, new Stimulus.Asked(new RecordChange.SetSyncSet(Optional.of(target))));
   }
 }

@@ -32,7 +32,7 @@ public final class HistoryRows {
       RecordChange.Forked forked,
       Optional<HistoryEntry> begun,
       NodeId self) {
-    var way = new TreeMap<>(forked.way());
+    var way = new TreeMap<>(forked.ancestors());
     var parent = begun.flatMap(HistoryEntry::parent);
     if (way.isEmpty() && parent.isPresent()) {
       rows.stream()

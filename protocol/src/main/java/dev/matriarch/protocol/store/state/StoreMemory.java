@@ -77,9 +77,9 @@ public record StoreMemory(
         full);
   }
 
-  public StoreMemory with(int ofTimeline, FailoverSummary course) {
+  public StoreMemory with(int ofTimeline, FailoverSummary summary) {
     var all = new HashMap<>(courses);
-    all.put(ofTimeline, course);
+    all.put(ofTimeline, summary);
     return new StoreMemory(keys, signAt, released, led, timeline, company, all, full);
   }
 

@@ -22,12 +22,12 @@ class HistoryRowsTest {
   private static final String AT = "2026-12-22T15:00:00Z";
 
   private static List<HistoryRow> written(
-      List<HistoryRow> before, int timeline, int parent, SortedMap<Integer, Lsn> way) {
-    var fork = way.isEmpty() ? new Lsn(300) : way.lastEntry().getValue();
+      List<HistoryRow> before, int timeline, int parent, SortedMap<Integer, Lsn> ancestors) {
+    var fork = ancestors.isEmpty() ? new Lsn(300) : ancestors.lastEntry().getValue();
     var begun =
         new HistoryEntry(0, timeline, fork, SELF, Optional.empty(), "won", Optional.of(parent));
     return HistoryRows.with(
-        before, new RecordChange.Forked(timeline, fork, AT, way), Optional.of(begun), SELF);
+        before, new RecordChange.Forked(timeline, fork, AT, ancestors), Optional.of(begun), SELF);
   }
 
   private static SortedMap<Integer, Lsn> way(Map<Integer, Integer> forks) {

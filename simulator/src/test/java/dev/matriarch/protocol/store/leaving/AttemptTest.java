@@ -58,7 +58,7 @@ class AttemptTest {
             Optional.of(A),
             Optional.of(A),
             1,
-            VoterSet.ofUnheard(Set.of()),
+            VoterSet.withUnknownStores(Set.of()),
             Optional.empty(),
             Optional.empty(),
             List.of(),

@@ -157,12 +157,12 @@ class LeavingMachineTest {
   }
 
   private static ElectionView byStore(Duration until) {
-    return mine(until, record(VoterSet.ofUnheard(Set.of())), Set.of());
+    return mine(until, record(VoterSet.withUnknownStores(Set.of())), Set.of());
   }
 
   private static ElectionView byMembers(Duration until, Set<NodeId> reachableVoters, SyncSet... sync) {
     var voters =
-        VoterSet.ofUnheard(Set.of())
+        VoterSet.withUnknownStores(Set.of())
             .with(new Voter(A, new StoreId("sa")))
             .with(new Voter(B, new StoreId("sb")));
     return mine(until, record(voters).withSync(Stream.of(sync).findFirst()), reachableVoters);
@@ -382,7 +382,7 @@ class LeavingMachineTest {
     assertThat(state.toldMembers().orElseThrow().promotable()).isTrue();
     var theirs =
         new ElectionView(
-            new LeaseView.Theirs(B, record(VoterSet.ofUnheard(Set.of()))),
+            new LeaseView.Theirs(B, record(VoterSet.withUnknownStores(Set.of()))),
             ElectionOrders.NONE,
             Optional.empty(),
             Set.of(),

@@ -144,7 +144,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
       silent.put(
           node,
           earlier
-              .flatMap(it -> Optional.ofNullable(it.silent().get(node)))
+              .flatMap(it -> Optional.ofNullable(it.unreachable().get(node)))
               .orElseGet(() -> new Silence(now, last)));
     }
     silent.remove(self);
@@ -163,7 +163,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
         var before = own;
         own = Optional.of(status);
         if (!own.equals(before)
-            && (!batching || before.filter(it -> !status.isNewsAfter(it)).isEmpty())) {
+            && (!batching || before.filter(it -> !status.hasUrgentChangeSince(it)).isEmpty())) {
           sendOwn();
           batching = true;
           timers.startSingleTimer(new BatchEnded(), BATCH_INTERVAL);

@@ -447,7 +447,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   }
 
   private Duration patience() {
-    return OperatorAnswer.patience(
+    return OperatorAnswer.timeout(
         view().map(NodeView::settings).orElse(with.founding()).loopWait());
   }
 }

@@ -320,7 +320,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
 
   private void proposeReplacement(RecordChange.Replace change) {
     var silence = new ElectionEffect.Verdict.Unknown("the election did not respond");
-    var timeout = OperatorAnswer.patience(node.dynamic().loopWait());
+    var timeout = OperatorAnswer.timeout(node.dynamic().loopWait());
     getContext()
         .pipeToSelf(
             election.propose(change, timeout, getContext().getSystem().scheduler()),

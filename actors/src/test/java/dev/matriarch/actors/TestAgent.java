@@ -61,7 +61,7 @@ public final class TestAgent {
         new StatusPublisher(
             () -> host.agent,
             "test",
-            () -> new FormationView.Life("life", Set.of()),
+            () -> new FormationView.ActorSystemInstance("life", Set.of()),
             new Members.Ref(hub.ref),
             new Latest<>(new TreeMap<>()),
             new Latest<>(Optional.empty()),

@@ -71,7 +71,7 @@ public final class Views {
   private Optional<Lsn> replayed = Optional.of(LEADER_LSN);
   private Optional<String> replicationState = Optional.of("streaming");
   private InstanceDetail detail = InstanceDetail.NONE;
-  private WritePathStatus writePath = WritePathStatus.WELL;
+  private WritePathStatus writePath = WritePathStatus.HEALTHY;
   private boolean holdsLease;
   private Optional<NodeId> leader = Optional.of(DB1);
   private Optional<SyncSet> sync = Optional.empty();
@@ -94,7 +94,7 @@ public final class Views {
   private Set<NodeId> maintenance = Set.of();
   private Rehearsal rehearsal = Rehearsal.PASSED;
   private Optional<Rebuilding> rebuilding = Optional.empty();
-  private final SortedMap<NodeId, Silence> silent = new TreeMap<>();
+  private final SortedMap<NodeId, Silence> unreachable = new TreeMap<>();
 
   /** The view of the streaming replica {@code db2}. */
   public static Views replica() {
@@ -287,7 +287,7 @@ public final class Views {
   /** Makes the node unreachable, and keeps its last status. */
   public Views silent(NodeId node) {
     var last = Optional.ofNullable(view().members().get(node));
-    silent.put(node, new Silence(Instant.ofEpochSecond(1_772_360_402, 7), last));
+    unreachable.put(node, new Silence(Instant.ofEpochSecond(1_772_360_402, 7), last));
     return this;
   }
 
@@ -354,7 +354,7 @@ public final class Views {
         leader,
         Optional.empty(),
         members,
-        silent,
+        unreachable,
         List.of(DB1, DB2, DB3),
         Optional.of(change.apply(record())).filter(_ -> hasRecord),
         Optional.of(Instant.ofEpochSecond(1_772_360_402)),

@@ -167,12 +167,12 @@ public final class StoreExit extends AbstractBehavior<StoreExit.Command> {
 
   /** Listeners through which the built-in election reports to this actor. */
   public static LeadershipListeners electionListeners(
-      ActorRef<Command> exit, SortedMap<NodeId, Silence> silent) {
+      ActorRef<Command> exit, SortedMap<NodeId, Silence> unreachable) {
     return new LeadershipListeners(
         it -> exit.tell(new ElectionLeadership(it)),
         it -> exit.tell(new ElectionWon(it)),
         it -> exit.tell(new ElectionMembers(it)),
-        new Latest<>(silent));
+        new Latest<>(unreachable));
   }
 
   @Override

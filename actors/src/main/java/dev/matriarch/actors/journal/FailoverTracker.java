@@ -123,7 +123,7 @@ public final class FailoverTracker {
         || node.postgres().primary().filter(it -> it.timeline() == record.timeline()).isEmpty()) {
       return Optional.empty();
     }
-    var summary = log().untold(record).<RecordChange>map(it -> it);
+    var summary = log().unrecorded(record).<RecordChange>map(it -> it);
     summary.ifPresent(_ -> proposeAfter = now.plus(PROPOSE_AGAIN));
     return summary;
   }

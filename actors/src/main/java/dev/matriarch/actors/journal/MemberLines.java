@@ -21,16 +21,16 @@ final class MemberLines {
 
   List<Line> news(NodeView view, Duration now) {
     var lines = new ArrayList<Line>();
-    view.silent()
+    view.unreachable()
         .forEach((node, silence) -> {
           var patience = silence.last().isPresent() ? AFTER_CONTACT : WITHOUT_CONTACT;
-          if (view.heard(node).isEmpty()
+          if (view.statusIfReachable(node).isEmpty()
               && unreachable.computeIfAbsent(node, _ -> new Lasting(patience)).isNews(true, now)) {
             lines.add(Line.warning("member %s is unreachable".formatted(node)));
           }
         });
     for (var node : List.copyOf(unreachable.keySet())) {
-      if (view.heard(node).isPresent()) {
+      if (view.statusIfReachable(node).isPresent()) {
         Optional.ofNullable(unreachable.remove(node))
             .filter(Lasting::wasTold)
             .ifPresent(_ -> lines.add(Line.info("member %s is reachable again".formatted(node))));

@@ -43,8 +43,8 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   private final SortedMap<NodeId, Endpoint> configured;
   private final Consumer<String> restart;
   private final Cluster cluster;
-  private FormationView.Life own;
-  private SortedMap<NodeId, FormationView.Life> others = new TreeMap<>();
+  private FormationView.ActorSystemInstance own;
+  private SortedMap<NodeId, FormationView.ActorSystemInstance> others = new TreeMap<>();
   private Duration steadySince = now();
   private Duration askedAt = Duration.ZERO;
 
@@ -88,10 +88,10 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   }
 
   private void saw(SortedMap<NodeId, MemberStatus> members) {
-    var lives = new TreeMap<NodeId, FormationView.Life>();
+    var lives = new TreeMap<NodeId, FormationView.ActorSystemInstance>();
     members.forEach((node, status) -> {
       if (!node.equals(self) && configured.containsKey(node)) {
-        lives.put(node, new FormationView.Life(status.transport(), status.transportPeers()));
+        lives.put(node, new FormationView.ActorSystemInstance(status.transport(), status.transportPeers()));
       }
     });
     if (!lives.equals(others)) {
@@ -101,15 +101,15 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   }
 
   private void look() {
-    var life = life(cluster);
-    if (!life.equals(own)) {
-      own = life;
+    var actorSystemInstance = life(cluster);
+    if (!actorSystemInstance.equals(own)) {
+      own = actorSystemInstance;
       steadySince = now();
     }
     var view = new FormationView(self, configured.keySet(), own, others, now().minus(steadySince));
     switch (Formation.decide(view)) {
       case Formation.Action.Wait() -> {}
-      case Formation.Action.Found() -> join(cluster.selfMember().address(), "creating");
+      case Formation.Action.Bootstrap() -> join(cluster.selfMember().address(), "creating");
       case Formation.Action.Join(var peer) -> {
         var endpoint = configured.get(peer);
         if (endpoint != null) {
@@ -135,10 +135,10 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   /**
    * The unique address of this actor system and, once it has joined, those in its Pekko cluster.
    */
-  public static FormationView.Life life(Cluster cluster) {
+  public static FormationView.ActorSystemInstance life(Cluster cluster) {
     var lives = new TreeSet<String>();
     cluster.state().getMembers().forEach(it -> lives.add(text(it.uniqueAddress())));
-    return new FormationView.Life(text(cluster.selfMember().uniqueAddress()), lives);
+    return new FormationView.ActorSystemInstance(text(cluster.selfMember().uniqueAddress()), lives);
   }
 
   private static String text(UniqueAddress address) {

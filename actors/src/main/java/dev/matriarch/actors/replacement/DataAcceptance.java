@@ -102,7 +102,7 @@ public final class DataAcceptance {
       if (refusal.isPresent()) {
         return OperatorAnswer.notPossible(refusal.get());
       }
-      if (!view.everybody().containsAll(others.orElse(List.of()))) {
+      if (!view.allMembers().containsAll(others.orElse(List.of()))) {
         return new OperatorAnswer(
             Result.WRONG, "the field others must name members of the cluster");
       }

@@ -66,7 +66,7 @@ record DataCheck(Optional<OfferedData> data, boolean isAccepted, List<String> pr
         .ifPresent(it -> current.put("major", it));
     Stream.concat(
             running.stream().flatMap(it -> it.newest().stream()),
-            view.lost().map(Position::lsn).stream())
+            view.lastLeaderPosition().map(Position::lsn).stream())
         .max(Comparator.naturalOrder())
         .ifPresent(it -> current.put("lsn", it.toString()));
     return json.toString();

@@ -301,7 +301,7 @@ public final class Probe {
     var newest = control.newest();
     if (shutdown == Shutdown.STANDBY
         || isAccepted(control, record)
-        || TimelineOwnership.isGiven(
+        || TimelineOwnership.isAssigned(
             host.agent().name(), newest.timeline(), host.promotionFile().read(), record)) {
       return new Seen.Down(control.systemIdentifier(), newest, shutdown);
     }

@@ -49,7 +49,7 @@ public final class StatusPublisher {
 
   private final Supplier<AgentSettings> settings;
   private final String version;
-  private final Supplier<FormationView.Life> life;
+  private final Supplier<FormationView.ActorSystemInstance> life;
   private final Membership members;
   private final Latest<SortedMap<NodeId, Silence>> silent;
   private final Latest<Optional<StoreReport>> store;
@@ -62,7 +62,7 @@ public final class StatusPublisher {
   public StatusPublisher(
       Supplier<AgentSettings> settings,
       String version,
-      Supplier<FormationView.Life> life,
+      Supplier<FormationView.ActorSystemInstance> life,
       Membership members,
       Latest<SortedMap<NodeId, Silence>> silent,
       Latest<Optional<StoreReport>> store,

@@ -49,7 +49,7 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
     var members =
         UpgradePolicy.others(view)
             .map(MemberStatus::node)
-            .filter(it -> view.heard(it).isPresent())
+            .filter(it -> view.statusIfReachable(it).isPresent())
             .toList();
     var facts = new ConcurrentHashMap<NodeId, MemberFacts>();
     try (var calls =
@@ -65,7 +65,7 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
                             TIMEOUT))))) {
       StepFailure.ifAny(
           calls.failures().entrySet().stream()
-              .filter(it -> links.cluster().view().heard(it.getKey()).isPresent())
+              .filter(it -> links.cluster().view().statusIfReachable(it.getKey()).isPresent())
               .map(it -> it.getKey() + ": " + it.getValue())
               .toList());
       return new TreeMap<>(facts);

@@ -140,7 +140,7 @@ final class UpgradeJob implements StepRunner.Job<UpgradeSteps, UpgradeWork, Upgr
     cluster.inbox().send(now -> new NodeInput.OutageCanceled(now, reason));
     try (var all =
         UpgradeLinks.Parallel.start(
-            cluster.view().everybody(),
+            cluster.view().allMembers(),
             it -> links.call(it, new PeerCall.CleanUp(), Conversion.STANDBY_TIMEOUT))) {
       all.failures()
           .forEach((member, why) ->

@@ -54,7 +54,7 @@ class JournalTest {
 
   private final DrivenNode node = new DrivenNode(ME, Set.of(ME, B, C));
   private final Journal journal = new Journal();
-  private final SortedMap<NodeId, Silence> silent = new TreeMap<>();
+  private final SortedMap<NodeId, Silence> unreachable = new TreeMap<>();
   private Duration now = Duration.ofHours(1);
 
   private List<String> after(Duration time) {
@@ -74,14 +74,14 @@ class JournalTest {
         Optional.empty(),
         Optional.empty(),
         heard,
-        silent,
+        unreachable,
         List.of(ME, B, C),
         node.state().lease().known(),
         Optional.empty(),
         node.state().dynamic(),
         now,
         "",
-        WritePathStatus.WELL,
+        WritePathStatus.HEALTHY,
         FailoverLog.EMPTY);
   }
 
@@ -156,19 +156,19 @@ class JournalTest {
     var members = new MemberLines();
     node.lease(new LeaseView.Theirs(B, RECORD));
     hears(B, C);
-    silent.put(C, new Silence(Instant.EPOCH, Optional.of(Statuses.of(C))));
+    unreachable.put(C, new Silence(Instant.EPOCH, Optional.of(Statuses.of(C))));
 
     assertThat(members.news(view(), now)).isEmpty();
     assertThat(members.news(view(), now.plusSeconds(3)))
         .containsExactly(Line.warning("member c is unreachable"));
     assertThat(members.news(view(), now.plusSeconds(60))).isEmpty();
-    silent.clear();
+    unreachable.clear();
     assertThat(members.news(view(), now.plusSeconds(61)))
         .containsExactly(Line.info("member c is reachable again"));
 
-    silent.put(C, new Silence(Instant.EPOCH, Optional.of(Statuses.of(C))));
+    unreachable.put(C, new Silence(Instant.EPOCH, Optional.of(Statuses.of(C))));
     assertThat(members.news(view(), now.plusSeconds(62))).isEmpty();
-    silent.clear();
+    unreachable.clear();
     assertThat(members.news(view(), now.plusSeconds(66))).as("its agent restarted").isEmpty();
   }
 

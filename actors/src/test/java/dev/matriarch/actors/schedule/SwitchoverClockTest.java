@@ -83,7 +83,7 @@ class SwitchoverClockTest {
         DynamicSettingsReader.read(record.config()).settings(),
         Duration.ZERO,
         "stay",
-        WritePathStatus.WELL,
+        WritePathStatus.HEALTHY,
         FailoverLog.EMPTY);
   }
 

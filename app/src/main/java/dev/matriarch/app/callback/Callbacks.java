@@ -4,7 +4,7 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.ScriptSettings;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.callback.Hook;
-import dev.matriarch.protocol.callback.ServerLife;
+import dev.matriarch.protocol.callback.CallbackState;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.NodeView;
@@ -38,7 +38,7 @@ public final class Callbacks implements AutoCloseable {
   private final Supplier<Optional<NodeView>> view;
   private final ScriptLane lane = new ScriptLane();
   private final ScriptLane reloads = new ScriptLane();
-  private ServerLife reported = ServerLife.UNKNOWN;
+  private CallbackState reported = CallbackState.UNKNOWN;
   private Optional<DynamicSettings> dynamic = Optional.empty();
   private boolean closed;
 

@@ -235,7 +235,7 @@ public record ControlApi(AgentAccess sources) {
       return now(Answer.text(400, "Failover can't be scheduled"));
     }
     var at = ScheduledTime.parse(scheduled.orElse("now"), Instant.now());
-    if (at instanceof ScheduledTime.Wrong(var lacksZone, var why)) {
+    if (at instanceof ScheduledTime.Invalid(var lacksZone, var why)) {
       return now(Answer.text(lacksZone ? 400 : 422, why));
     }
     if (candidate.isEmpty() && isPaused()) {

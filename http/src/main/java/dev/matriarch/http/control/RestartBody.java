@@ -32,7 +32,7 @@ sealed interface RestartBody {
           switch (ScheduledTime.parse(value, now)) {
             case ScheduledTime.Now() -> {}
             case ScheduledTime.Later(var at) -> later = Optional.of(at);
-            case ScheduledTime.Wrong(var lacksZone, var why) -> {
+            case ScheduledTime.Invalid(var lacksZone, var why) -> {
               return new Wrong(lacksZone ? 400 : 422, why);
             }
           }

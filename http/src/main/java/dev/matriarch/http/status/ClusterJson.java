@@ -36,11 +36,11 @@ final class ClusterJson {
     var cluster = new LinkedHashMap<String, Object>();
     cluster.put(
         "members",
-        snapshot.view().everybody().stream()
+        snapshot.view().allMembers().stream()
             .map(node ->
                 snapshot
                     .view()
-                    .heard(node)
+                    .statusIfReachable(node)
                     .map(it -> member(snapshot, it))
                     .orElseGet(() -> unreachable(snapshot, node)))
             .toList());
@@ -107,7 +107,7 @@ final class ClusterJson {
   /** The entry of an unreachable member, without its outdated status. */
   private static Map<String, Object> unreachable(NodeSnapshot snapshot, NodeId node) {
     var leads = snapshot.leads(node);
-    var silence = Optional.ofNullable(snapshot.view().silent().get(node));
+    var silence = Optional.ofNullable(snapshot.view().unreachable().get(node));
     var row = new LinkedHashMap<String, Object>();
     row.put("name", node.value());
     row.put("role", leads ? roleOfLeader(snapshot) : "replica");

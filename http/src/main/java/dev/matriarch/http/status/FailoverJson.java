@@ -22,7 +22,7 @@ final class FailoverJson {
 
   static List<Map<String, Object>> of(NodeView view) {
     var won = new HashMap<Long, FailoverSummary>();
-    view.failovers().last().forEach(it -> won.put(it.term(), it.course()));
+    view.failovers().last().forEach(it -> won.put(it.term(), it.summary()));
     var history = view.record().map(ClusterRecord::history).orElse(List.of());
     var rows = new ArrayList<Map<String, Object>>();
     var before = Optional.<HistoryEntry>empty();

@@ -406,7 +406,7 @@ final class Metrics {
 
   private static long heard(NodeSnapshot snapshot) {
     return snapshot.view().members().keySet().stream()
-        .filter(it -> snapshot.view().heard(it).isPresent())
+        .filter(it -> snapshot.view().statusIfReachable(it).isPresent())
         .count();
   }
 

@@ -112,7 +112,7 @@ public record NodeSnapshot(NodeView view, Duration now, Progress own) {
 
   /** The latest WAL position that the leader has reported. */
   Optional<Lsn> leaderLsn() {
-    return leader().flatMap(view::heard).flatMap(MemberStatus::newest);
+    return leader().flatMap(view::statusIfReachable).flatMap(MemberStatus::newest);
   }
 
   /**

@@ -4,7 +4,7 @@ import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.protocol.explain.Explanation;
-import dev.matriarch.protocol.explain.Wellbeing;
+import dev.matriarch.protocol.explain.HealthAssessment;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -34,7 +34,7 @@ public final class Overview {
     var all = new LinkedHashMap<String, Object>();
     all.put("seen_by", seenBy.name().value());
     all.put("version", seenBy.version());
-    all.put("wellbeing", json(Wellbeing.of(view, snapshot.limits(), now)));
+    all.put("wellbeing", json(HealthAssessment.of(view, snapshot.limits(), now)));
     all.put("cluster", ClusterJson.cluster(snapshot));
     all.put("explain", ExplanationText.members(Explanation.of(view, snapshot.limits(), now)));
     all.put("lease", lease(snapshot));
@@ -88,15 +88,15 @@ public final class Overview {
     return set.members().stream().map(it -> it.node().value()).distinct().sorted().toList();
   }
 
-  private static Map<String, Object> json(Wellbeing wellbeing) {
+  private static Map<String, Object> json(HealthAssessment healthAssessment) {
     var json = new LinkedHashMap<String, Object>();
-    json.put("weight", word(wellbeing.weight()));
-    json.put("headline", wellbeing.headline());
-    json.put("concerns", wellbeing.concerns().stream().map(Overview::json).toList());
+    json.put("weight", word(healthAssessment.weight()));
+    json.put("headline", healthAssessment.headline());
+    json.put("concerns", healthAssessment.concerns().stream().map(Overview::json).toList());
     return json;
   }
 
-  private static Map<String, Object> json(Wellbeing.Concern concern) {
+  private static Map<String, Object> json(HealthAssessment.Concern concern) {
     var json = new LinkedHashMap<String, Object>();
     json.put("weight", word(concern.weight()));
     concern.member().map(NodeId::value).ifPresent(it -> json.put("member", it));
@@ -105,7 +105,7 @@ public final class Overview {
     return json;
   }
 
-  private static String word(Wellbeing.Weight weight) {
-    return weight.name().toLowerCase(Locale.ROOT);
+  private static String word(HealthAssessment.Severity severity) {
+    return severity.name().toLowerCase(Locale.ROOT);
   }
 }

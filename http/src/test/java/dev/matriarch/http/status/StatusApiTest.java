@@ -246,7 +246,7 @@ class StatusApiTest {
         .as("the record does not tell them yet, and another node has won")
         .contains("\"cause\": \"the leader handed over\"")
         .doesNotContain("phases_ms");
-    var measured = Views.won(7).course();
+    var measured = Views.won(7).summary();
     var stored =
         new FailoverSummary(
             measured.released(),

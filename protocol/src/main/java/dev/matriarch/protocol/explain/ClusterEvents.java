@@ -20,16 +20,16 @@ public final class ClusterEvents {
   /** The events in logical order, as sentences without a final period. */
   public static List<String> between(NodeView before, NodeView after) {
     var events = new ArrayList<String>();
-    var nodes = new TreeSet<>(before.everybody());
-    nodes.addAll(after.everybody());
+    var nodes = new TreeSet<>(before.allMembers());
+    nodes.addAll(after.allMembers());
     for (var node : nodes) {
-      if (before.heard(node).isPresent() && after.heard(node).isEmpty()) {
+      if (before.statusIfReachable(node).isPresent() && after.statusIfReachable(node).isEmpty()) {
         events.add(node + " became unreachable");
       }
     }
     leadership(before, after).ifPresent(events::add);
     for (var node : nodes) {
-      after.heard(node).ifPresent(it -> events.addAll(member(before.heard(node), it)));
+      after.statusIfReachable(node).ifPresent(it -> events.addAll(member(before.statusIfReachable(node), it)));
     }
     settings(before.settings(), after.settings()).ifPresent(events::add);
     return events;

@@ -71,7 +71,7 @@ public record Explanation(
     return new Explanation(
         cluster.leader(),
         view.record().map(ClusterRecord::term).orElse(0L),
-        view.everybody().stream()
+        view.allMembers().stream()
             .map(it ->
                 new Member(
                     it,

@@ -47,7 +47,7 @@ record ExplanationFacts(
   }
 
   Optional<MemberStatus> status(NodeId node) {
-    return view.heard(node);
+    return view.statusIfReachable(node);
   }
 
   Optional<ClusterRecord> record() {
@@ -160,7 +160,7 @@ record ExplanationFacts(
   private Optional<Best> lost() {
     return record()
         .flatMap(record ->
-            view.lost()
+            view.lastLeaderPosition()
                 .filter(it -> it.timeline() == record.timeline())
                 .flatMap(it -> record.elected().map(node -> new Best(node, it.lsn()))));
   }
@@ -179,7 +179,7 @@ record ExplanationFacts(
   }
 
   static boolean streams(MemberStatus status) {
-    return runs(status) && (status.streams() || OlderPatroni.tellsNothing(status));
+    return runs(status) && (status.streams() || OlderPatroni.omitsReplicationState(status));
   }
 
   static String names(Collection<Incarnation> members) {

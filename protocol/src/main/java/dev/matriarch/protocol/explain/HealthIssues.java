@@ -1,7 +1,7 @@
 package dev.matriarch.protocol.explain;
 
-import dev.matriarch.protocol.explain.Wellbeing.Concern;
-import dev.matriarch.protocol.explain.Wellbeing.Weight;
+import dev.matriarch.protocol.explain.HealthAssessment.Concern;
+import dev.matriarch.protocol.explain.HealthAssessment.Severity;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.postgres.PendingParameter;
@@ -35,13 +35,13 @@ final class HealthIssues {
     concerns.leadership();
     if (cluster.view().pause()) {
       concerns.add(
-          Weight.WARNING,
+          Severity.WARNING,
           "The cluster is paused: automatic failover is disabled",
           cluster.view().members().values().stream().anyMatch(it -> it.procedure().isPresent())
               ? "Do not resume it while its data is being replaced"
               : "To resume, run: matriarch resume");
     }
-    cluster.view().everybody().forEach(concerns::member);
+    cluster.view().allMembers().forEach(concerns::member);
     concerns.slots();
     concerns.sites();
     cluster
@@ -55,7 +55,7 @@ final class HealthIssues {
     var leader = cluster.leader();
     if (leader.isEmpty()) {
       add(
-          Weight.ALARM,
+          Severity.ALARM,
           "The cluster has no leader"
               + cluster.storeFailure().or(cluster::tooFew).map(it -> ": " + it).orElse(""),
           "A failover takes a few seconds. If no leader is elected, run: matriarch explain");
@@ -64,13 +64,13 @@ final class HealthIssues {
     cluster
         .storeFailure()
         .ifPresent(
-            it -> add(Weight.WARNING, it, "Check etcd. A failover is not possible without it"));
+            it -> add(Severity.WARNING, it, "Check etcd. A failover is not possible without it"));
     var status = leader.flatMap(cluster::status);
     status
         .filter(it -> !ExplanationFacts.serves(it) && !cluster.view().pause())
         .ifPresent(it ->
             about(
-                Weight.ALARM,
+                Severity.ALARM,
                 it,
                 isStandbyCluster()
                     ? "is the leader, but PostgreSQL is not running as a standby yet"
@@ -83,13 +83,13 @@ final class HealthIssues {
         .filter(it -> it.role() != PgRole.STANDBY_LEADER || !ExplanationFacts.runs(it))
         .flatMap(MemberStatus::trouble)
         .ifPresent(
-            it -> trouble(Weight.ALARM, status.get(), it, "Check its disk and its PostgreSQL log"));
+            it -> trouble(Severity.ALARM, status.get(), it, "Check its disk and its PostgreSQL log"));
     LeaderLoss.of(cluster.view(), cluster.limits(), cluster.now())
         .filter(it -> it.successor().isEmpty() && !cluster.view().pause())
         .ifPresent(it ->
             found.add(
                 new Concern(
-                    cluster.view().everybody().size() == 1 ? Weight.NOTE : Weight.WARNING,
+                    cluster.view().allMembers().size() == 1 ? Severity.NOTE : Severity.WARNING,
                     Optional.empty(),
                     it.text(),
                     Optional.empty())));
@@ -102,13 +102,13 @@ final class HealthIssues {
   private void source(MemberStatus leader) {
     if (!isStandbyCluster()) {
       about(
-          Weight.WARNING,
+          Severity.WARNING,
           leader,
           "is demoted, and waits for the synchronous standbys to receive all WAL",
           "Start them. To continue without them, set synchronous_mode to off");
     } else if (!leader.replicates() || leader.trouble().isPresent()) {
       about(
-          Weight.ALARM,
+          Severity.ALARM,
           leader,
           "is not replicating from the source cluster"
               + leader.trouble().map(": "::concat).orElse(""),
@@ -121,7 +121,7 @@ final class HealthIssues {
         .filter(it -> !it.holds())
         .ifPresent(it ->
             add(
-                cluster.limits().synchronous().requiresTwoSites() ? Weight.ALARM : Weight.WARNING,
+                cluster.limits().synchronous().requiresTwoSites() ? Severity.ALARM : Severity.WARNING,
                 it.because(),
                 "Check the other sites and the links to them"));
     var sites = SiteReasons.of(cluster);
@@ -137,7 +137,7 @@ final class HealthIssues {
     if (heard.isEmpty()) {
       found.add(
           new Concern(
-              Weight.WARNING,
+              Severity.WARNING,
               Optional.of(node),
               node + " is unreachable",
               Optional.of(
@@ -145,7 +145,7 @@ final class HealthIssues {
       return;
     }
     var status = heard.get();
-    status.procedure().ifPresent(it -> about(Weight.NOTE, status, Procedure.describe(it), ""));
+    status.procedure().ifPresent(it -> about(Severity.NOTE, status, Procedure.describe(it), ""));
     if (status.postgres().isPresent()) {
       if (!cluster.leads(node)) {
         follower(status);
@@ -154,24 +154,24 @@ final class HealthIssues {
       disk(status);
     }
     for (var problem : status.problems().orElse(List.of())) {
-      about(Weight.WARNING, status, problem, "");
+      about(Severity.WARNING, status, problem, "");
     }
     OlderPatroni.risk(cluster, status)
         .ifPresent(it ->
             about(
-                Weight.WARNING,
+                Severity.WARNING,
                 status,
                 "can lose acknowledged commits if it is promoted: " + it,
                 OlderPatroni.ADVICE));
     if (status.pendingRestart()) {
       about(
-          Weight.NOTE,
+          Severity.NOTE,
           status,
           "has a pending restart" + parameters(status),
           "To restart it, run: matriarch restart " + node);
     }
     if (status.scheduledRestart().isPresent()) {
-      about(Weight.NOTE, status, "has a scheduled restart", "");
+      about(Severity.NOTE, status, "has a scheduled restart", "");
     }
   }
 
@@ -179,21 +179,21 @@ final class HealthIssues {
     if (status.rebuilding().isPresent()) {
       var work = status.rebuilding().get();
       about(
-          Weight.WARNING,
+          Severity.WARNING,
           status,
           "is being %s from %s: %s"
               .formatted(work.rewinds() ? "rewound" : "cloned", work.source(), work.because()),
           "");
     } else if (status.trouble().isPresent()) {
-      trouble(Weight.WARNING, status, status.trouble().get(), details(status));
+      trouble(Severity.WARNING, status, status.trouble().get(), details(status));
     } else if (!ExplanationFacts.runs(status)) {
       about(
-          Weight.WARNING,
+          Severity.WARNING,
           status,
           "is not replicating (PostgreSQL state: %s)".formatted(status.state().text()),
           "The agent restarts PostgreSQL automatically. If that fails, check the agent's log");
     } else if (!ExplanationFacts.streams(status) && !status.replicates()) {
-      about(Weight.WARNING, status, "is not streaming", details(status));
+      about(Severity.WARNING, status, "is not streaming", details(status));
     }
   }
 
@@ -205,12 +205,12 @@ final class HealthIssues {
     var failure = status.rehearsal().flatMap(Rehearsal::failure);
     if (failure.isPresent()) {
       about(
-          Weight.WARNING,
+          Severity.WARNING,
           status,
           failure.get(),
           "Fix the cause. The agent repeats the failover rehearsal every few seconds");
     } else if (status.streams() && RehearsalReasons.isRunningUnrehearsed(cluster, status)) {
-      about(Weight.WARNING, status, RehearsalReasons.PENDING, "");
+      about(Severity.WARNING, status, RehearsalReasons.PENDING, "");
     }
   }
 
@@ -223,7 +223,7 @@ final class HealthIssues {
             .filter(HealthIssues::isAtWork)
             .isPresent()) {
       about(
-          Weight.WARNING,
+          Severity.WARNING,
           status,
           "is low on disk space: fewer than 16 more WAL segments fit",
           "Free up space on the file system that contains pg_wal");
@@ -257,13 +257,13 @@ final class HealthIssues {
       }
       if (slot.lost()) {
         about(
-            Weight.WARNING,
+            Severity.WARNING,
             self,
             "has removed WAL that replication slot %s requires".formatted(slot.name()),
             "Recreate the slot and reinitialize its consumer");
       } else if (!slot.active() && retained > SLOT_KEEPS_MAX_BYTES) {
         about(
-            Weight.WARNING,
+            Severity.WARNING,
             self,
             "retains %d GB of WAL for inactive replication slot %s"
                 .formatted(retained >> 30, slot.name()),
@@ -274,7 +274,7 @@ final class HealthIssues {
     for (var slot : SlotOverview.of(cluster.view()).slots()) {
       if (slot.state() == SlotSummary.State.LOST && slot.retainedBytes().isEmpty()) {
         add(
-            Weight.WARNING,
+            Severity.WARNING,
             "The logical replication slot %s is lost".formatted(slot.name()),
             "Recreate the slot and reinitialize its consumer");
       }
@@ -282,23 +282,23 @@ final class HealthIssues {
   }
 
   private void note(String text) {
-    found.add(new Concern(Weight.NOTE, Optional.empty(), text, Optional.empty()));
+    found.add(new Concern(Severity.NOTE, Optional.empty(), text, Optional.empty()));
   }
 
-  private void add(Weight weight, String text, String advice) {
-    found.add(new Concern(weight, Optional.empty(), text, Optional.of(advice)));
+  private void add(Severity severity, String text, String advice) {
+    found.add(new Concern(severity, Optional.empty(), text, Optional.of(advice)));
   }
 
   /** A member reports its problem as a full sentence, so its name is only a prefix. */
-  private void trouble(Weight weight, MemberStatus member, String trouble, String advice) {
+  private void trouble(Severity severity, MemberStatus member, String trouble, String advice) {
     var node = member.node();
-    found.add(new Concern(weight, Optional.of(node), node + ": " + trouble, Optional.of(advice)));
+    found.add(new Concern(severity, Optional.of(node), node + ": " + trouble, Optional.of(advice)));
   }
 
-  private void about(Weight weight, MemberStatus member, String text, String advice) {
+  private void about(Severity severity, MemberStatus member, String text, String advice) {
     found.add(
         new Concern(
-            weight,
+            severity,
             Optional.of(member.node()),
             "%s %s".formatted(member.node(), text),
             Optional.of(advice).filter(it -> !it.isEmpty())));

@@ -41,7 +41,7 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     if (cluster.view().pause()) {
       return noSuccessor(leader, "there would be no automatic failover: the cluster is paused");
     }
-    if (cluster.view().everybody().size() == 1) {
+    if (cluster.view().allMembers().size() == 1) {
       return noSuccessor(leader, "no failover would be possible: it is the only member");
     }
     if (cluster.storeFailure().isPresent()) {
@@ -149,7 +149,7 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
         .map(_ -> "it has no synchronous standby")
         .or(cluster::tooFew)
         .orElseGet(() ->
-            cluster.view().everybody().stream()
+            cluster.view().allMembers().stream()
                 .filter(it -> !it.equals(leader))
                 .map(it -> "%s: %s".formatted(it, CandidateReasons.of(cluster, it).because()))
                 .collect(Collectors.joining("; ")));

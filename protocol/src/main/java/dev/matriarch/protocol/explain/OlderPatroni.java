@@ -42,7 +42,7 @@ public final class OlderPatroni {
   }
 
   /** Whether the member runs an old Patroni that does not report its replication state. */
-  static boolean tellsNothing(MemberStatus member) {
+  static boolean omitsReplicationState(MemberStatus member) {
     return isOlder(member) && member.replicationState().isEmpty();
   }
 

@@ -17,7 +17,7 @@ public final class Outage {
   public static String reason(NodeView view, Limits limits, Duration now) {
     var silent =
         view.configured().stream()
-            .filter(it -> view.heard(it).isEmpty())
+            .filter(it -> view.statusIfReachable(it).isEmpty())
             .map(Object::toString)
             .collect(Collectors.joining(", "));
     return why(view, limits, now) + (silent.isEmpty() ? "" : "; unreachable: " + silent);
@@ -43,7 +43,7 @@ public final class Outage {
     }
     var heard =
         Explanation.of(view, limits, now).members().stream()
-            .filter(it -> view.heard(it.node()).isPresent())
+            .filter(it -> view.statusIfReachable(it.node()).isPresent())
             .toList();
     var able = heard.stream().filter(it -> it.candidate().holds()).toList();
     return able.isEmpty()

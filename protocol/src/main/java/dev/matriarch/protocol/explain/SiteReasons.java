@@ -30,9 +30,9 @@ public final class SiteReasons {
   /** The last known site of each member, reachable or not; empty text for one without. */
   static Map<NodeId, String> sites(NodeView view) {
     var sites = new TreeMap<NodeId, String>();
-    for (var node : view.everybody()) {
-      view.heard(node)
-          .or(() -> Optional.ofNullable(view.silent().get(node)).flatMap(Silence::last))
+    for (var node : view.allMembers()) {
+      view.statusIfReachable(node)
+          .or(() -> Optional.ofNullable(view.unreachable().get(node)).flatMap(Silence::last))
           .ifPresent(it -> sites.put(node, it.tags().site().orElse("")));
     }
     return sites;
@@ -102,7 +102,7 @@ public final class SiteReasons {
             .filter(it ->
                 it.members().stream()
                     .map(Incarnation::node)
-                    .anyMatch(node -> placement.isRemote(node) && view.heard(node).isPresent()));
+                    .anyMatch(node -> placement.isRemote(node) && view.statusIfReachable(node).isPresent()));
     if (set.isPresent()) {
       return Verdict.yes("Each commit is stored on two sites");
     }

@@ -1,6 +1,6 @@
 package dev.matriarch.protocol.formation;
 
-import dev.matriarch.protocol.formation.FormationView.Life;
+import dev.matriarch.protocol.formation.FormationView.ActorSystemInstance;
 import dev.matriarch.protocol.model.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ public final class Formation {
     record Join(NodeId peer) implements Action {}
 
     /** Begin a new cluster with this node. */
-    record Found() implements Action {}
+    record Bootstrap() implements Action {}
 
     /** Leave a minority cluster: restart the actor system, and join the others. */
     record Restart(String because) implements Action {}
@@ -58,7 +58,7 @@ public final class Formation {
             .filter(it -> it.getValue().isJoined())
             .max(
                 Comparator.comparingInt(
-                        (Map.Entry<NodeId, Life> it) -> clusterSize(view, it.getValue()))
+                        (Map.Entry<NodeId, ActorSystemInstance> it) -> clusterSize(view, it.getValue()))
                     .thenComparing(Map.Entry::getKey, Comparator.reverseOrder()));
     if (joined.isPresent()) {
       return new Action.Join(joined.get().getKey());
@@ -69,7 +69,7 @@ public final class Formation {
     return present.size() >= majority
             && present.first().equals(view.name())
             && (present.containsAll(view.configured()) || view.steadyFor().compareTo(SETTLED) >= 0)
-        ? new Action.Found()
+        ? new Action.Bootstrap()
         : new Action.Wait();
   }
 
@@ -101,7 +101,7 @@ public final class Formation {
   }
 
   /** How many other reachable members are in the same cluster as the given one. */
-  private static int clusterSize(FormationView view, Life system) {
+  private static int clusterSize(FormationView view, ActorSystemInstance system) {
     return (int)
         view.others().values().stream().filter(it -> it.isJoined() && it.isWith(system)).count();
   }

@@ -17,8 +17,8 @@ import java.util.SortedMap;
 public record FormationView(
     NodeId name,
     Set<NodeId> configured,
-    Life self,
-    SortedMap<NodeId, Life> others,
+    ActorSystemInstance self,
+    SortedMap<NodeId, ActorSystemInstance> others,
     Duration steadyFor) {
 
   /**
@@ -27,8 +27,8 @@ public record FormationView(
    * @param id unique across restarts
    * @param joinedWith the IDs in its Pekko cluster, including its own; empty until it has joined
    */
-  public record Life(String id, Set<String> joinedWith) {
-    public Life {
+  public record ActorSystemInstance(String id, Set<String> joinedWith) {
+    public ActorSystemInstance {
       joinedWith = OrderedCopy.set(joinedWith);
     }
 
@@ -39,12 +39,12 @@ public record FormationView(
     /**
      * Whether at least one of the two sees the other as a member; gossip may still be in transit.
      */
-    boolean isWith(Life other) {
+    boolean isWith(ActorSystemInstance other) {
       return joinedWith.contains(other.id) || other.joinedWith.contains(id);
     }
 
     /** Whether each of the two sees the other as a member. */
-    boolean isTogetherWith(Life other) {
+    boolean isTogetherWith(ActorSystemInstance other) {
       return joinedWith.contains(other.id) && other.joinedWith.contains(id);
     }
   }

@@ -137,7 +137,7 @@ final class SwitchoverRules {
 
   /** Ends the current step if it has succeeded or failed. */
   private void check() {
-    var patience = OperatorAnswer.patience(turn.dynamic.loopWait());
+    var patience = OperatorAnswer.timeout(turn.dynamic.loopWait());
     switch (current.step()) {
       case CHECKPOINT, STEP_DOWN, FORCE_ELECTION -> {}
       case AWAIT_QUORUM -> {

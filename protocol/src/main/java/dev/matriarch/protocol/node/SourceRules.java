@@ -53,7 +53,7 @@ public final class SourceRules {
         .max(
             Comparator.comparing(isLocal::test)
                 .thenComparing(isTagged::test)
-                .thenComparing(SuccessorRules.BY_OWN_WORD)
+                .thenComparing(SuccessorRules.BY_REPORTED_POSITION)
                 .thenComparing(MemberStatus::node))
         .map(MemberStatus::node);
   }

@@ -44,9 +44,9 @@ public final class AcceptDataPolicy {
       problems.addFirst("the cluster is not paused. Run `matriarch pause --wait` first.");
     }
     // The holder checks its own server directly; its status may still show pg_upgrade's.
-    view.everybody().stream()
+    view.allMembers().stream()
         .filter(it -> !it.equals(view.self().node()))
-        .filter(it -> view.heard(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
+        .filter(it -> view.statusIfReachable(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
         .map("PostgreSQL is running as primary on %s. Stop it with pg_ctl."::formatted)
         .forEach(problems::add);
     return problems;
@@ -59,12 +59,12 @@ public final class AcceptDataPolicy {
       return problems;
     }
     var record = view.record().orElseThrow();
-    var reachable = view.everybody().stream().filter(it -> view.heard(it).isPresent()).toList();
+    var reachable = view.allMembers().stream().filter(it -> view.statusIfReachable(it).isPresent()).toList();
     if (!record.isMajority(Set.copyOf(reachable))) {
       problems.add("a majority of the members is unreachable. Start their agents.");
     }
-    for (var member : view.everybody()) {
-      view.heard(member)
+    for (var member : view.allMembers()) {
+      view.statusIfReachable(member)
           .map(AcceptDataPolicy::ofReachable)
           .orElseGet(() -> ofUnreachable(member, record, ignoresUnreachable))
           .forEach(problems::add);
@@ -77,7 +77,7 @@ public final class AcceptDataPolicy {
     var self = view.self().node();
     return view.leader()
         .filter(it -> !it.equals(self))
-        .filter(it -> view.heard(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
+        .filter(it -> view.statusIfReachable(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
         .map(it ->
             new SwitchoverRequest(
                 SwitchoverRequest.Kind.SWITCHOVER, Optional.of(it), Optional.of(self)));

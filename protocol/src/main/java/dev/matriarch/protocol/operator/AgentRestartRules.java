@@ -46,7 +46,7 @@ public final class AgentRestartRules {
   public static boolean mustStayReachable(NodeView view) {
     return !view.pause()
         && view.leader().isPresent()
-        && view.everybody().size() > 1
+        && view.allMembers().size() > 1
         && view.record().filter(ClusterRecord::isElected).isPresent();
   }
 
@@ -64,7 +64,7 @@ public final class AgentRestartRules {
   private static boolean hasQuorumWithout(NodeId self, NodeView view, ClusterRecord record) {
     return record.isMajority(
         view.members().keySet().stream()
-            .filter(it -> !it.equals(self) && view.heard(it).isPresent())
+            .filter(it -> !it.equals(self) && view.statusIfReachable(it).isPresent())
             .collect(Collectors.toSet()));
   }
 
@@ -78,7 +78,7 @@ public final class AgentRestartRules {
         .filter(it ->
             view.store().isPresent()
                 || view.record().filter(record -> !record.voterNodes().contains(it)).isEmpty())
-        .filter(it -> view.heard(it).filter(status -> !status.paused()).isPresent())
+        .filter(it -> view.statusIfReachable(it).filter(status -> !status.paused()).isPresent())
         .toList();
   }
 }

@@ -76,7 +76,7 @@ public record OperatorAnswer(Result result, String text) {
   }
 
   /** How long an operator waits for an answer. */
-  public static Duration patience(Duration loopWait) {
+  public static Duration timeout(Duration loopWait) {
     var twoLoops = loopWait.multipliedBy(2);
     return twoLoops.compareTo(PATIENCE_AT_LEAST) > 0 ? twoLoops : PATIENCE_AT_LEAST;
   }

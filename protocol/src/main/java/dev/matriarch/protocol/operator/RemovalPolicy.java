@@ -23,7 +23,7 @@ public final class RemovalPolicy {
     if (votes.isEmpty()) {
       return Optional.of(OperatorAnswer.notPossible("%s is not a voting member".formatted(member)));
     }
-    return view.heard(member).isPresent()
+    return view.statusIfReachable(member).isPresent()
         ? Optional.of(
             OperatorAnswer.notPossible(
                 "the agent of %s is running. Stop it first, or the member rejoins automatically."

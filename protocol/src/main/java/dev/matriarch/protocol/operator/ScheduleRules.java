@@ -82,7 +82,7 @@ public final class ScheduleRules {
     }
     return wanted
         .to()
-        .filter(it -> !view.everybody().contains(it))
+        .filter(it -> !view.allMembers().contains(it))
         .map(_ -> OperatorAnswer.notPossible("candidate does not exists"));
   }
 }

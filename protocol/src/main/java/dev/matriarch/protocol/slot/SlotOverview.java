@@ -38,8 +38,8 @@ public record SlotOverview(
         view.settings(),
         view.leader(),
         view.record().flatMap(ClusterRecord::sync),
-        view.members().keySet().stream().flatMap(it -> view.heard(it).stream()).toList(),
-        view.everybody());
+        view.members().keySet().stream().flatMap(it -> view.statusIfReachable(it).stream()).toList(),
+        view.allMembers());
   }
 
   /** The slots that exist on any member, and those of the settings; ordered by name. */

@@ -134,7 +134,7 @@ public record Failover(
   }
 
   /** For the history. */
-  public FailoverSummary course() {
+  public FailoverSummary summary() {
     var phasesMs = new LinkedHashMap<String, Long>();
     phases.forEach((phase, took) -> phasesMs.put(phase.text(), took.toMillis()));
     return new FailoverSummary(released, ballots, state.text(), phasesMs).withEvidence(evidence);

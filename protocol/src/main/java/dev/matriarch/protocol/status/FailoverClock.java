@@ -18,20 +18,20 @@ import java.util.TreeMap;
  * Measures the phases of an election by observing each step of the election machine, without
  * affecting it.
  *
- * @param lastSign the last contact with a leader, the release of its lease, or the end of this
+ * @param leaderSeenAt the last contact with a leader, the release of its lease, or the end of this
  *     node's own leadership
  * @param attempt lasts from the suspicion until there is a leader, including failed rounds
  * @param won the failover that this node won in the last step
  */
-public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Optional<Failover> won) {
+public record FailoverClock(Duration leaderSeenAt, Optional<Attempt> attempt, Optional<Failover> won) {
 
   /**
    * The times of this node's campaign so far.
    *
    * @param since the last contact with the old leader
    * @param stopTook how long the old leader took to stop PostgreSQL, if it reported that
-   * @param canvass the duration of the last pre-vote
-   * @param stoodAt when the current series of ballots began
+   * @param preVote the duration of the last pre-vote
+   * @param campaignedAt when the current series of ballots began
    */
   public record Attempt(
       Duration since,
@@ -39,9 +39,9 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
       Optional<Evidence> evidence,
       Optional<Duration> stopTook,
       Duration suspectedAt,
-      Optional<Duration> canvassingSince,
-      Optional<Duration> canvass,
-      Duration stoodAt,
+      Optional<Duration> preVotingSince,
+      Optional<Duration> preVote,
+      Duration campaignedAt,
       int ballots,
       Duration fencedAt) {}
 
@@ -59,7 +59,7 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
     var ledBefore = before.role() instanceof ElectionRole.Leading;
     var leads = after.role() instanceof ElectionRole.Leading;
     var released = after.leaderContact().released() && !before.leaderContact().released();
-    var sign = heard || (ledBefore && !leads) || released ? now : lastSign;
+    var sign = heard || (ledBefore && !leads) || released ? now : leaderSeenAt;
     if (ledBefore && leads) {
       return new FailoverClock(sign, Optional.empty(), Optional.empty());
     }
@@ -114,7 +114,7 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
   /** Times the pre-vote. A single step can both begin and end it. */
   private static Attempt timePreVote(
       Attempt it, ElectionState before, ElectionState after, Duration now) {
-    var since = after.rounds() > before.rounds() ? Optional.of(now) : it.canvassingSince();
+    var since = after.rounds() > before.rounds() ? Optional.of(now) : it.preVotingSince();
     var ended =
         since.isPresent()
             && (after.role() instanceof ElectionRole.Waiting
@@ -126,8 +126,8 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
         it.stopTook(),
         it.suspectedAt(),
         ended ? Optional.empty() : since,
-        ended ? since.map(now::minus) : it.canvass(),
-        it.stoodAt(),
+        ended ? since.map(now::minus) : it.preVote(),
+        it.campaignedAt(),
         it.ballots(),
         it.fencedAt());
   }
@@ -145,9 +145,9 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
         it.evidence(),
         it.stopTook(),
         it.suspectedAt(),
-        it.canvassingSince(),
-        it.canvass(),
-        begins ? now : it.stoodAt(),
+        it.preVotingSince(),
+        it.preVote(),
+        begins ? now : it.campaignedAt(),
         another ? it.ballots() + 1 : it.ballots(),
         fenced ? now : it.fencedAt());
   }
@@ -191,12 +191,12 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
     var phases = new TreeMap<FailoverPhase, Duration>();
     it.stopTook().ifPresent(took -> phases.put(FailoverPhase.STOPPED, took));
     phases.put(FailoverPhase.SUSPECTED, it.suspectedAt().minus(it.since()));
-    it.canvass().ifPresent(canvass -> phases.put(FailoverPhase.CANVASSED, canvass));
-    var waited = it.stoodAt().minus(it.suspectedAt()).minus(it.canvass().orElse(Duration.ZERO));
+    it.preVote().ifPresent(canvass -> phases.put(FailoverPhase.CANVASSED, canvass));
+    var waited = it.campaignedAt().minus(it.suspectedAt()).minus(it.preVote().orElse(Duration.ZERO));
     if (waited.isPositive()) {
       phases.put(FailoverPhase.WAITED, waited);
     }
-    phases.put(FailoverPhase.FENCED, it.fencedAt().minus(it.stoodAt()));
+    phases.put(FailoverPhase.FENCED, it.fencedAt().minus(it.campaignedAt()));
     phases.put(FailoverPhase.CHOSEN, now.minus(it.fencedAt()));
     return new Failover(
         record.term(),

@@ -32,13 +32,13 @@ public record FailoverLog(
   }
 
   /** The timings of a finished failover that are not in the history of {@code record} yet. */
-  public Optional<RecordChange.Measured> untold(ClusterRecord record) {
+  public Optional<RecordChange.Measured> unrecorded(ClusterRecord record) {
     var newest = record.history().reversed().stream().limit(RecordChange.Measured.SUMMARIES_MAX);
     var without =
         newest.filter(it -> it.course().isEmpty()).map(HistoryEntry::term).collect(toSet());
     return last.stream()
         .filter(it -> !it.state().isOpen() && without.contains(it.term()))
-        .map(it -> new RecordChange.Measured(it.term(), it.course()))
+        .map(it -> new RecordChange.Measured(it.term(), it.summary()))
         .findFirst();
   }
 }

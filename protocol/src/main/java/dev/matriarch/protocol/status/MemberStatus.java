@@ -121,7 +121,7 @@ public record MemberStatus(
    * Whether the change is urgent for other members, which choose their upstream or route clients by
    * it.
    */
-  public boolean isNewsAfter(MemberStatus before) {
+  public boolean hasUrgentChangeSince(MemberStatus before) {
     return before.state() != state
         || before.role() != role
         || !before.timeline().equals(timeline)

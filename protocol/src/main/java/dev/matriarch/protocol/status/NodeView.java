@@ -21,10 +21,10 @@ import java.util.TreeSet;
  * @param leaseUntil the end of this node's lease on the host's clock since boot, or zero. Readers
  *     compare it with the clock, so that a stale snapshot never claims the lease
  * @param leader the leader known to this node
- * @param lost without a leader, the last position that a leader reported
+ * @param lastLeaderPosition without a leader, the last position that a leader reported
  * @param members the latest status of each member, including this one. An unreachable member stays
  *     for {@code ttl}
- * @param silent the unreachable members, whether configured or seen earlier
+ * @param unreachable the unreachable members, whether configured or seen earlier
  * @param configured all configured members, reachable or not
  * @param record the newest local cluster record
  * @param lastQuorumContact the wall-clock time at which a majority was last reachable
@@ -42,9 +42,9 @@ public record NodeView(
     boolean holdsLease,
     Duration leaseUntil,
     Optional<NodeId> leader,
-    Optional<Position> lost,
+    Optional<Position> lastLeaderPosition,
     SortedMap<NodeId, MemberStatus> members,
-    SortedMap<NodeId, Silence> silent,
+    SortedMap<NodeId, Silence> unreachable,
     List<NodeId> configured,
     Optional<ClusterRecord> record,
     Optional<Instant> lastQuorumContact,
@@ -63,9 +63,9 @@ public record NodeView(
       boolean holdsLease,
       Duration leaseUntil,
       Optional<NodeId> leader,
-      Optional<Position> lost,
+      Optional<Position> lastLeaderPosition,
       SortedMap<NodeId, MemberStatus> members,
-      SortedMap<NodeId, Silence> silent,
+      SortedMap<NodeId, Silence> unreachable,
       List<NodeId> configured,
       Optional<ClusterRecord> record,
       Optional<Instant> lastQuorumContact,
@@ -81,9 +81,9 @@ public record NodeView(
         holdsLease,
         leaseUntil,
         leader,
-        lost,
+        lastLeaderPosition,
         members,
-        silent,
+        unreachable,
         configured,
         record,
         lastQuorumContact,
@@ -103,9 +103,9 @@ public record NodeView(
         holdsLease,
         until,
         leader,
-        lost,
+        lastLeaderPosition,
         members,
-        silent,
+        unreachable,
         configured,
         record,
         lastQuorumContact,
@@ -118,7 +118,7 @@ public record NodeView(
   }
 
   /** All configured, reachable or voting members. */
-  public SortedSet<NodeId> everybody() {
+  public SortedSet<NodeId> allMembers() {
     var nodes = new TreeSet<>(configured);
     nodes.addAll(members.keySet());
     record.ifPresent(it -> nodes.addAll(it.voterNodes()));
@@ -129,9 +129,9 @@ public record NodeView(
    * The status of a member, or empty if it is unreachable. The leader counts as reachable because
    * of its heartbeats.
    */
-  public Optional<MemberStatus> heard(NodeId node) {
+  public Optional<MemberStatus> statusIfReachable(NodeId node) {
     return Optional.ofNullable(members.get(node))
-        .filter(_ -> leader.filter(node::equals).isPresent() || !silent.containsKey(node));
+        .filter(_ -> leader.filter(node::equals).isPresent() || !unreachable.containsKey(node));
   }
 
   /** Maintenance mode. */

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 /** Chooses the successor of a leader that steps down, from the members' reported status. */
 public final class SuccessorRules {
   /** Orders members by their reported WAL position, which may be a second old. */
-  public static final Comparator<MemberStatus> BY_OWN_WORD =
+  public static final Comparator<MemberStatus> BY_REPORTED_POSITION =
       Comparator.comparing(it -> it.newest().orElse(Lsn.ZERO));
 
   /** Smaller differences in replay change from one status to the next. */
@@ -42,7 +42,7 @@ public final class SuccessorRules {
         Comparator.comparing((MemberStatus it) -> it.inability().isEmpty())
             .thenComparing(it -> sync.filter(it::isIn).isPresent())
             .thenComparing(BY_REPLAY)
-            .thenComparing(BY_OWN_WORD));
+            .thenComparing(BY_REPORTED_POSITION));
   }
 
   /**

@@ -25,7 +25,7 @@ final class AnnouncementRules {
     var lease = turn.lease.map(HeldLease::id).get();
     var isCurrent =
         turn.announced
-            .filter(it -> it.lease() == lease && !status.isNewsAfter(it.status()))
+            .filter(it -> it.lease() == lease && !status.hasUrgentChangeSince(it.status()))
             .filter(it -> !turn.reached(it.at().plus(interval(turn, it.status().equals(status)))))
             .isPresent();
     if (!isCurrent) {

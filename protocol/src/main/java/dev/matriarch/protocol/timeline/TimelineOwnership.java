@@ -32,7 +32,7 @@ public final class TimelineOwnership {
    * @param promotedTo the timeline of the agent's last promotion, as stored in the data directory
    * @param history from the newest local cluster record; if it is empty, any timeline is accepted
    */
-  public static boolean isGiven(
+  public static boolean isAssigned(
       NodeId self, int timeline, Optional<Integer> promotedTo, List<HistoryEntry> history) {
     return timeline == 1
         || promotedTo.equals(Optional.of(timeline))
@@ -42,13 +42,13 @@ public final class TimelineOwnership {
   }
 
   /** As above, by the newest record stored at this node. New data has no history yet. */
-  public static boolean isGiven(
+  public static boolean isAssigned(
       NodeId self, int timeline, Optional<Integer> promotedTo, Optional<ClusterRecord> known) {
     return known
         .filter(ClusterRecord::awaitsFirstLeader)
         .map(it -> timeline <= it.timeline())
         .orElseGet(() ->
-            isGiven(
+            isAssigned(
                 self, timeline, promotedTo, known.map(ClusterRecord::history).orElse(List.of())));
   }
 

@@ -97,8 +97,8 @@ public final class UpgradePolicy {
     if (view.pause()) {
       problems.add("the cluster is paused. Run `matriarch resume`.");
     }
-    for (var member : view.everybody()) {
-      var status = view.heard(member);
+    for (var member : view.allMembers()) {
+      var status = view.statusIfReachable(member);
       if (status.isEmpty()) {
         problems.add("%s is unreachable. Start its agent, or remove the member.".formatted(member));
       } else if (view.settings().maintenance().contains(member)) {

@@ -225,7 +225,7 @@ public record UpgradeSteps(UpgradeState state, Phase phase)
   private Action<UpgradeSteps, UpgradeWork> read(List<NodeId> standbys, NodeView view) {
     var standby = standbys.getFirst();
     var rest = reading(standbys.stream().skip(1));
-    var status = view.heard(standby);
+    var status = view.statusIfReachable(standby);
     if (status.isEmpty()) {
       var note = standby + " is unreachable, so its tables were not checked.";
       return new Action.Proceed<>(new UpgradeSteps(state.withNotes(List.of(note)), rest));

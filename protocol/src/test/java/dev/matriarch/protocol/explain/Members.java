@@ -174,7 +174,7 @@ public final class Members {
         settings(),
         NOW,
         "stay",
-        WritePathStatus.WELL,
+        WritePathStatus.HEALTHY,
         FailoverLog.EMPTY,
         store);
   }

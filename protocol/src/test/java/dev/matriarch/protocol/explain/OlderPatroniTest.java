@@ -26,10 +26,10 @@ class OlderPatroniTest {
   @Test
   void itIsNotSaidToBeCutOffWhereItsVersionDoesNotTell() {
     var silent = mixed().hears(new One(B).patroni("3.0.2").broken());
-    assertThat(Wellbeing.of(silent.view(), limits(SyncMode.OFF), NOW).concerns()).isEmpty();
+    assertThat(HealthAssessment.of(silent.view(), limits(SyncMode.OFF), NOW).concerns()).isEmpty();
     var telling = mixed().hears(new One(C).patroni("4.0.0").broken());
-    assertThat(Wellbeing.of(telling.view(), limits(SyncMode.OFF), NOW).concerns())
-        .extracting(Wellbeing.Concern::text)
+    assertThat(HealthAssessment.of(telling.view(), limits(SyncMode.OFF), NOW).concerns())
+        .extracting(HealthAssessment.Concern::text)
         .containsExactly("c is not streaming");
   }
 
@@ -68,7 +68,7 @@ class OlderPatroniTest {
                 + " acknowledged commits. Set synchronous_mode to on, or replace the Patroni"
                 + " agent");
     assertThat(explained.get(2).candidate().because()).doesNotContain("Patroni");
-    assertThat(Wellbeing.of(mixed().view(), limits(SyncMode.QUORUM), NOW).concerns())
+    assertThat(HealthAssessment.of(mixed().view(), limits(SyncMode.QUORUM), NOW).concerns())
         .singleElement()
         .satisfies(it -> {
           assertThat(it.text())
@@ -78,6 +78,6 @@ class OlderPatroniTest {
           assertThat(it.advice())
               .contains("Set synchronous_mode to on, or replace the Patroni agent");
         });
-    assertThat(Wellbeing.of(mixed().view(), limits(SyncMode.PRIORITY), NOW).concerns()).isEmpty();
+    assertThat(HealthAssessment.of(mixed().view(), limits(SyncMode.PRIORITY), NOW).concerns()).isEmpty();
   }
 }

@@ -98,8 +98,8 @@ class RehearsalReasonsTest {
     var members = healthy().hears(noFence(B));
     assertThat(loss(members).successor()).contains(C);
     assertThat(candidateB(healthy().hears(noFence(B)).leader(Optional.empty())).holds()).isTrue();
-    assertThat(Wellbeing.of(members.view(), LIMITS, NOW).concerns())
-        .extracting(Wellbeing.Concern::text)
+    assertThat(HealthAssessment.of(members.view(), LIMITS, NOW).concerns())
+        .extracting(HealthAssessment.Concern::text)
         .containsExactly("b cannot be fenced: no login");
   }
 

@@ -3,7 +3,7 @@ package dev.matriarch.protocol.formation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.formation.Formation.Action;
-import dev.matriarch.protocol.formation.FormationView.Life;
+import dev.matriarch.protocol.formation.FormationView.ActorSystemInstance;
 import dev.matriarch.protocol.model.NodeId;
 import java.time.Duration;
 import java.util.HashSet;
@@ -25,7 +25,7 @@ class FormationTest {
   @Test
   void firstOfAllMembersFoundsAtOnce() {
     var view = view("a", life("a"), Map.of(n("b"), life("b"), n("c"), life("c")), Duration.ZERO);
-    assertThat(Formation.decide(view)).isEqualTo(new Action.Found());
+    assertThat(Formation.decide(view)).isEqualTo(new Action.Bootstrap());
   }
 
   @Test
@@ -33,7 +33,7 @@ class FormationTest {
     var others = Map.of(n("c"), life("c"));
     assertThat(Formation.decide(view("b", life("b"), others, Duration.ZERO)))
         .isEqualTo(new Action.Wait());
-    assertThat(Formation.decide(view("b", life("b"), others, LONG))).isEqualTo(new Action.Found());
+    assertThat(Formation.decide(view("b", life("b"), others, LONG))).isEqualTo(new Action.Bootstrap());
   }
 
   @Test
@@ -109,7 +109,7 @@ class FormationTest {
     }
 
     void reborn(Agent agent) {
-      agent.life = new Life(agent.name + "#" + lives++, Set.of());
+      agent.life = new ActorSystemInstance(agent.name + "#" + lives++, Set.of());
       agent.heard = new TreeMap<>();
     }
 
@@ -129,7 +129,7 @@ class FormationTest {
 
     void second() {
       for (var agent : agents) {
-        var others = new TreeMap<NodeId, Life>();
+        var others = new TreeMap<NodeId, ActorSystemInstance>();
         for (var other : agents) {
           if (other != agent && !cut.contains(List.of(other, agent))) {
             others.put(other.name, other.life);
@@ -148,7 +148,7 @@ class FormationTest {
       var view = new FormationView(agent.name, ABC, agent.life, agent.heard, steady);
       switch (Formation.decide(view)) {
         case Action.Wait() -> {}
-        case Action.Found() -> agent.life = new Life(agent.life.id(), Set.of(agent.life.id()));
+        case Action.Bootstrap() -> agent.life = new ActorSystemInstance(agent.life.id(), Set.of(agent.life.id()));
         case Action.Restart(_) -> reborn(agent);
         case Action.Join(var peer) ->
             agents.stream().filter(it -> it.name.equals(peer)).forEach(it -> join(agent, it));
@@ -163,13 +163,13 @@ class FormationTest {
       together.add(agent.life.id());
       if (random.nextInt(5) == 0
           && !cut.isEmpty()) { // the peer restarts before it has announced the join
-        agent.life = new Life(agent.life.id(), together);
+        agent.life = new ActorSystemInstance(agent.life.id(), together);
         reborn(peer);
         return;
       }
       for (var other : agents) {
         if (together.contains(other.life.id())) {
-          other.life = new Life(other.life.id(), together);
+          other.life = new ActorSystemInstance(other.life.id(), together);
         }
       }
     }
@@ -185,9 +185,9 @@ class FormationTest {
 
   private static final class Agent {
     final NodeId name;
-    Life life = new Life("unborn", Set.of());
-    Life before = life;
-    TreeMap<NodeId, Life> heard = new TreeMap<>();
+    ActorSystemInstance life = new ActorSystemInstance("unborn", Set.of());
+    ActorSystemInstance before = life;
+    TreeMap<NodeId, ActorSystemInstance> heard = new TreeMap<>();
     int steadyFor;
 
     Agent(String name) {
@@ -199,12 +199,12 @@ class FormationTest {
     return new NodeId(name);
   }
 
-  private static Life life(String id, String... with) {
-    return new Life(id, Set.of(with));
+  private static ActorSystemInstance life(String id, String... with) {
+    return new ActorSystemInstance(id, Set.of(with));
   }
 
   private static FormationView view(
-      String name, Life self, Map<NodeId, Life> others, Duration steadyFor) {
+      String name, ActorSystemInstance self, Map<NodeId, ActorSystemInstance> others, Duration steadyFor) {
     return new FormationView(n(name), ABC, self, new TreeMap<>(others), steadyFor);
   }
 }

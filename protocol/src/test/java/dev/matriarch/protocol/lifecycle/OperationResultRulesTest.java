@@ -92,7 +92,7 @@ class OperationResultRulesTest {
             "test",
             "",
             Optional.empty(),
-            new FormationView.Life("life", Set.of()),
+            new FormationView.ActorSystemInstance("life", Set.of()),
             false,
             copied,
             Optional.empty(),

@@ -254,7 +254,7 @@ class SwitchoverRulesTest {
 
   @Test
   void aLongerLoopWaitDelaysTheUnknownAnswer() {
-    assertThat(OperatorAnswer.patience(Duration.ofSeconds(60))).isEqualTo(Duration.ofMinutes(2));
+    assertThat(OperatorAnswer.timeout(Duration.ofSeconds(60))).isEqualTo(Duration.ofMinutes(2));
   }
 
   @Test

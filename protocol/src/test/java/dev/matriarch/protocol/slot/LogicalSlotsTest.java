@@ -173,14 +173,14 @@ class LogicalSlotsTest {
                 A,
                 List.of(holder(B, "x"), holder(C, "x", "y")),
                 _ -> true,
-                SuccessorRules.BY_OWN_WORD))
+                SuccessorRules.BY_REPORTED_POSITION))
         .contains(C);
     assertThat(
             SuccessorRules.best(
                 A,
                 List.of(holder(B, "z"), holder(C, "x", "y")),
                 _ -> true,
-                SuccessorRules.BY_OWN_WORD))
+                SuccessorRules.BY_REPORTED_POSITION))
         .contains(B);
   }
 

@@ -27,25 +27,25 @@ class FailoverLogTest {
   @Test
   void theCourseIsToldOnceItIsComplete() {
     var record = record(3);
-    assertThat(log(failover(3, Failover.State.ATTACHING)).untold(record)).isEmpty();
+    assertThat(log(failover(3, Failover.State.ATTACHING)).unrecorded(record)).isEmpty();
     var complete = log(failover(3, Failover.State.COMPLETE));
-    var change = complete.untold(record).orElseThrow();
+    var change = complete.unrecorded(record).orElseThrow();
     var after = change.apply(record);
     assertThat(after.history().getLast().course())
         .contains(
             new FailoverSummary(false, 2, "complete", Map.of("fenced", 18L, "promoted", 85L)));
-    assertThat(complete.untold(after)).isEmpty();
+    assertThat(complete.unrecorded(after)).isEmpty();
     assertThat(after.history().subList(0, 2)).isEqualTo(record.history().subList(0, 2));
   }
 
   @Test
   void whatBeganNoTimelineOfTheRecordIsNotTold() {
-    assertThat(log(failover(4, Failover.State.COMPLETE)).untold(record(3))).isEmpty();
+    assertThat(log(failover(4, Failover.State.COMPLETE)).unrecorded(record(3))).isEmpty();
   }
 
   @Test
   void oneThatWasFollowedToNoEndIsToldAsThat() {
-    var told = log(failover(2, Failover.State.LOST)).untold(record(3)).orElseThrow();
+    var told = log(failover(2, Failover.State.LOST)).unrecorded(record(3)).orElseThrow();
     assertThat(told.summary().state()).isEqualTo("not followed to its end");
   }
 
@@ -56,14 +56,14 @@ class FailoverLogTest {
     for (var term = 1; term <= all; term++) {
       record = withTerms(record, term);
       record =
-          log(failover(term, Failover.State.COMPLETE)).untold(record).orElseThrow().apply(record);
+          log(failover(term, Failover.State.COMPLETE)).unrecorded(record).orElseThrow().apply(record);
     }
     assertThat(record.history()).hasSize(all);
     assertThat(record.history().stream().filter(it -> it.course().isPresent()))
         .hasSize(RecordChange.Measured.SUMMARIES_MAX);
     assertThat(record.history().get(9).course()).isEmpty();
     assertThat(record.history().get(10).course()).isPresent();
-    assertThat(log(failover(5, Failover.State.COMPLETE)).untold(record))
+    assertThat(log(failover(5, Failover.State.COMPLETE)).unrecorded(record))
         .as("it would be dropped at once")
         .isEmpty();
   }

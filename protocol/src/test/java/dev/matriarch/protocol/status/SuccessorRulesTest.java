@@ -32,7 +32,7 @@ class SuccessorRulesTest {
   @Test
   void whoeverAsksSaysWhoIsAbleAndWhatTheyHold() {
     var members = List.of(member(B, 900, 1), member(C, 901, 1));
-    var own = SuccessorRules.BY_OWN_WORD;
+    var own = SuccessorRules.BY_REPORTED_POSITION;
     assertThat(SuccessorRules.best(A, members, it -> it.node().equals(B), own)).contains(B);
     var known = Map.of(B, 950, C, 940);
     var confirmed = Comparator.comparing((MemberStatus it) -> known.get(it.node()));
@@ -56,7 +56,7 @@ class SuccessorRulesTest {
   }
 
   private static Optional<NodeId> best(MemberStatus... members) {
-    return SuccessorRules.best(A, List.of(members), _ -> true, SuccessorRules.BY_OWN_WORD);
+    return SuccessorRules.best(A, List.of(members), _ -> true, SuccessorRules.BY_REPORTED_POSITION);
   }
 
   private static MemberStatus member(NodeId node, long received, int priority) {

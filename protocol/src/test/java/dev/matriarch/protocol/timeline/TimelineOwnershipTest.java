@@ -16,35 +16,35 @@ class TimelineOwnershipTest {
 
   @Test
   void winnerOwnsTheTimelineThatTheRecordNamesItFor() {
-    assertThat(TimelineOwnership.isGiven(A, 3, Optional.empty(), HISTORY)).isTrue();
-    assertThat(TimelineOwnership.isGiven(B, 4, Optional.empty(), HISTORY)).isTrue();
+    assertThat(TimelineOwnership.isAssigned(A, 3, Optional.empty(), HISTORY)).isTrue();
+    assertThat(TimelineOwnership.isAssigned(B, 4, Optional.empty(), HISTORY)).isTrue();
   }
 
   @Test
   void timelineOfAnotherLeaderIsForeign() {
-    assertThat(TimelineOwnership.isGiven(A, 4, Optional.empty(), HISTORY)).isFalse();
+    assertThat(TimelineOwnership.isAssigned(A, 4, Optional.empty(), HISTORY)).isFalse();
   }
 
   @Test
   void timelineThatNobodyWasElectedForIsForeign() {
-    assertThat(TimelineOwnership.isGiven(B, 5, Optional.empty(), HISTORY)).isFalse();
+    assertThat(TimelineOwnership.isAssigned(B, 5, Optional.empty(), HISTORY)).isFalse();
   }
 
   @Test
   void whatWasBeforeTheRecordIsNotJudged() {
-    assertThat(TimelineOwnership.isGiven(B, 2, Optional.empty(), HISTORY)).isTrue();
-    assertThat(TimelineOwnership.isGiven(B, 2, Optional.empty(), List.of())).isTrue();
+    assertThat(TimelineOwnership.isAssigned(B, 2, Optional.empty(), HISTORY)).isTrue();
+    assertThat(TimelineOwnership.isAssigned(B, 2, Optional.empty(), List.of())).isTrue();
   }
 
   @Test
   void whatTheDirectoryTellsOfItsPromotionCountsWhereTheRecordIsOfAnEarlierDay() {
-    assertThat(TimelineOwnership.isGiven(B, 5, Optional.of(5), HISTORY)).isTrue();
-    assertThat(TimelineOwnership.isGiven(B, 6, Optional.of(5), HISTORY)).as("by hand").isFalse();
+    assertThat(TimelineOwnership.isAssigned(B, 5, Optional.of(5), HISTORY)).isTrue();
+    assertThat(TimelineOwnership.isAssigned(B, 6, Optional.of(5), HISTORY)).as("by hand").isFalse();
   }
 
   @Test
   void directoryThatWasJustMadeIsOnTheFirstTimelineWhoeverWasElectedForThat() {
-    assertThat(TimelineOwnership.isGiven(B, 1, Optional.empty(), List.of(entry(1, A), entry(2, B))))
+    assertThat(TimelineOwnership.isAssigned(B, 1, Optional.empty(), List.of(entry(1, A), entry(2, B))))
         .isTrue();
   }
 

@@ -83,14 +83,14 @@ class UpgradeStepsTest {
     var change = new RecordChange.Replace(PLAN.id(), "8002", 17, 1, List.of(A, B));
     return new NodeView(
         "main",
-        healthy.heard(A).orElseThrow(),
+        healthy.statusIfReachable(A).orElseThrow(),
         healthy.detail(),
         true,
         Duration.ZERO,
         Optional.of(A),
         Optional.empty(),
         healthy.members(),
-        healthy.silent(),
+        healthy.unreachable(),
         healthy.configured(),
         healthy.record().map(change::apply),
         Optional.empty(),

@@ -54,7 +54,7 @@ final class HandPromotions {
         && host.postgres.hasReplayed()
         && host.agent.isUp()
         && host.agent.state.role() instanceof ElectionRole.Idle
-        && !TimelineOwnership.isGiven(
+        && !TimelineOwnership.isAssigned(
             host.id, host.postgres.timeline() + 1, host.postgres.promotedTo, history)
         && world.remedies.mayLoseData(host);
   }

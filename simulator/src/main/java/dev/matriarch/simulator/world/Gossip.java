@@ -36,7 +36,7 @@ public final class Gossip {
   public void publish(MemberStatus status) {
     var isNews =
         own.filter(it ->
-                !status.isNewsAfter(it)
+                !status.hasUrgentChangeSince(it)
                     && status.ability().equals(it.ability())
                     && status.incarnation().equals(it.incarnation()))
             .isEmpty();

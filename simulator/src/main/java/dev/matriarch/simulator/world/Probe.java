@@ -123,7 +123,7 @@ final class Probe {
         world.mutation != Mutation.HAND_PROMOTED_DATA_COUNT
             && postgres
                 .primaryOnDisk
-                .filter(it -> !TimelineOwnership.isGiven(host.id, it, postgres.promotedTo, record))
+                .filter(it -> !TimelineOwnership.isAssigned(host.id, it, postgres.promotedTo, record))
                 .isPresent();
     return postgres.disowned;
   }

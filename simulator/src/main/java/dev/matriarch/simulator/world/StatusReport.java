@@ -18,8 +18,8 @@ import java.util.TreeMap;
 
 /** What a simulated agent tells the other members and an operator about itself. */
 final class StatusReport {
-  private static final FormationView.Life LIFE =
-      new FormationView.Life("pekko://matriarch@simulated:7400#1", Set.of());
+  private static final FormationView.ActorSystemInstance LIFE =
+      new FormationView.ActorSystemInstance("pekko://matriarch@simulated:7400#1", Set.of());
 
   private final Host host;
   private final Probe probe;
@@ -77,7 +77,7 @@ final class StatusReport {
         node.dynamic(),
         Duration.ZERO,
         "",
-        WritePathStatus.WELL,
+        WritePathStatus.HEALTHY,
         FailoverLog.EMPTY);
   }
 

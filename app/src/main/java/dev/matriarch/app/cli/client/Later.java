@@ -34,7 +34,7 @@ public final class Later {
     return switch (ScheduledTime.parse(text, Instant.now())) {
       case ScheduledTime.Now() -> Optional.empty();
       case ScheduledTime.Later(var at) -> Optional.of(at);
-      case ScheduledTime.Wrong(_, var why) -> throw new CliFailure("--scheduled: " + why);
+      case ScheduledTime.Invalid(_, var why) -> throw new CliFailure("--scheduled: " + why);
     };
   }
 

@@ -56,7 +56,7 @@ public sealed interface ScheduledTime {
    * @param lacksZone whether only the zone is missing
    * @param why the message for the operator
    */
-  record Wrong(boolean lacksZone, String why) implements ScheduledTime {}
+  record Invalid(boolean lacksZone, String why) implements ScheduledTime {}
 
   static ScheduledTime parse(String text, Instant now) {
     var written = text.strip();
@@ -66,9 +66,9 @@ public sealed interface ScheduledTime {
     try {
       return read(written) instanceof OffsetDateTime at
           ? judge(at, now)
-          : new Wrong(true, withoutZone(written));
+          : new Invalid(true, withoutZone(written));
     } catch (DateTimeException e) {
-      return new Wrong(
+      return new Invalid(
           false,
           "'%s' is not a valid time. Use a format like 2027-03-14T02:00+01:00, or now."
               .formatted(written));
@@ -99,11 +99,11 @@ public sealed interface ScheduledTime {
     var shown = SHOWN.format(at);
     var present = SHOWN.format(now.atOffset(at.getOffset()).withNano(0));
     if (at.toInstant().isBefore(now)) {
-      return new Wrong(
+      return new Invalid(
           false, "%s is in the past; the current time is %s".formatted(shown, present));
     }
     return at.toInstant().isAfter(now.plus(FARTHEST))
-        ? new Wrong(
+        ? new Invalid(
             false,
             "%s is more than %d days ahead; the current time is %s"
                 .formatted(shown, FARTHEST.toDays(), present))

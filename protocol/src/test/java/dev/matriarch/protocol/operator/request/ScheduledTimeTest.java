@@ -36,7 +36,7 @@ class ScheduledTimeTest {
   void whatIsWrongIsSaid(String written, boolean lacksZone, String why) {
     assertThat(ScheduledTime.parse(written, NOW))
         .isInstanceOfSatisfying(
-            ScheduledTime.Wrong.class,
+            ScheduledTime.Invalid.class,
             it -> {
               assertThat(it.lacksZone()).isEqualTo(lacksZone);
               assertThat(it.why()).contains(why);

@@ -14,10 +14,10 @@ import java.util.Optional;
  * @param headline a summary in a few words
  * @param concerns the most severe first
  */
-public record Wellbeing(Weight weight, String headline, List<Concern> concerns) {
+public record HealthAssessment(Severity weight, String headline, List<Concern> concerns) {
 
   /** The severity of a concern. */
-  public enum Weight {
+  public enum Severity {
     /** Healthy. */
     WELL,
     /** For information only. */
@@ -36,9 +36,9 @@ public record Wellbeing(Weight weight, String headline, List<Concern> concerns) 
    * @param advice what the operator should do, if anything
    */
   public record Concern(
-      Weight weight, Optional<NodeId> member, String text, Optional<String> advice) {}
+      Severity weight, Optional<NodeId> member, String text, Optional<String> advice) {}
 
-  public Wellbeing {
+  public HealthAssessment {
     concerns = List.copyOf(concerns);
   }
 
@@ -47,18 +47,18 @@ public record Wellbeing(Weight weight, String headline, List<Concern> concerns) 
    *
    * @param now on the host's clock since boot
    */
-  public static Wellbeing of(NodeView view, Limits limits, Duration now) {
+  public static HealthAssessment of(NodeView view, Limits limits, Duration now) {
     var cluster = ExplanationFacts.of(view, limits, now);
     var concerns =
         HealthIssues.of(cluster).stream()
             .sorted(Comparator.comparing(Concern::weight).reversed())
             .toList();
-    var weight = concerns.isEmpty() ? Weight.WELL : concerns.getFirst().weight();
-    return new Wellbeing(weight, headline(weight, view, concerns), concerns);
+    var severity = concerns.isEmpty() ? Severity.WELL : concerns.getFirst().weight();
+    return new HealthAssessment(severity, headline(severity, view, concerns), concerns);
   }
 
-  private static String headline(Weight weight, NodeView view, List<Concern> concerns) {
-    return switch (weight) {
+  private static String headline(Severity severity, NodeView view, List<Concern> concerns) {
+    return switch (severity) {
       case WELL, NOTE -> "Healthy";
       case WARNING -> "Degraded: " + degradation(view, concerns);
       case ALARM -> "Writes are failing";
@@ -67,8 +67,8 @@ public record Wellbeing(Weight weight, String headline, List<Concern> concerns) 
 
   /** The texts of other warnings are too long for a headline. */
   private static String degradation(NodeView view, List<Concern> concerns) {
-    var unreachable = view.everybody().stream().filter(it -> view.heard(it).isEmpty()).toList();
-    var warnings = concerns.stream().filter(it -> it.weight() == Weight.WARNING).count();
+    var unreachable = view.allMembers().stream().filter(it -> view.statusIfReachable(it).isEmpty()).toList();
+    var warnings = concerns.stream().filter(it -> it.weight() == Severity.WARNING).count();
     return switch (unreachable.size()) {
       case 0 -> warnings == 1 ? "1 warning" : warnings + " warnings";
       case 1 -> unreachable.getFirst() + " is unreachable";

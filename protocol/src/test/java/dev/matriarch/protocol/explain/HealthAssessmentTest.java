@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.explain.Members.One;
-import dev.matriarch.protocol.explain.Wellbeing.Weight;
+import dev.matriarch.protocol.explain.HealthAssessment.Severity;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.status.Ability;
@@ -20,18 +20,18 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-class WellbeingTest {
-  private static Wellbeing of(Members members) {
-    return Wellbeing.of(members.view(), new Limits(100, SyncPolicy.ASYNCHRONOUS), NOW);
+class HealthAssessmentTest {
+  private static HealthAssessment of(Members members) {
+    return HealthAssessment.of(members.view(), new Limits(100, SyncPolicy.ASYNCHRONOUS), NOW);
   }
 
   private static List<String> texts(Members members) {
-    return of(members).concerns().stream().map(Wellbeing.Concern::text).toList();
+    return of(members).concerns().stream().map(HealthAssessment.Concern::text).toList();
   }
 
   @Test
   void aClusterInWhichAllStreamIsWell() {
-    assertThat(of(healthy())).isEqualTo(new Wellbeing(Weight.WELL, "Healthy", List.of()));
+    assertThat(of(healthy())).isEqualTo(new HealthAssessment(Severity.WELL, "Healthy", List.of()));
   }
 
   @Test

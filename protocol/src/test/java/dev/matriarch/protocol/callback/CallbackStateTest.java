@@ -2,26 +2,26 @@ package dev.matriarch.protocol.callback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.protocol.callback.ServerLife.Call;
+import dev.matriarch.protocol.callback.CallbackState.Call;
 import dev.matriarch.protocol.postgres.PgRole;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-class ServerLifeTest {
-  private static final ServerLife PRIMARY = running(PgRole.PRIMARY, "1");
-  private static final ServerLife REPLICA = running(PgRole.REPLICA, "1");
+class CallbackStateTest {
+  private static final CallbackState PRIMARY = running(PgRole.PRIMARY, "1");
+  private static final CallbackState REPLICA = running(PgRole.REPLICA, "1");
 
-  private static ServerLife running(PgRole role, String start) {
-    return new ServerLife(true, Optional.of(role), Optional.of(start));
+  private static CallbackState running(PgRole role, String start) {
+    return new CallbackState(true, Optional.of(role), Optional.of(start));
   }
 
-  private static ServerLife stopped(ServerLife server) {
-    return new ServerLife(false, server.role(), server.start());
+  private static CallbackState stopped(CallbackState server) {
+    return new CallbackState(false, server.role(), server.start());
   }
 
   @Test
   void aServerThatIsFoundRunningIsTakenForStarted() {
-    assertThat(PRIMARY.since(ServerLife.UNKNOWN)).contains(new Call(Hook.ON_START, PgRole.PRIMARY));
+    assertThat(PRIMARY.since(CallbackState.UNKNOWN)).contains(new Call(Hook.ON_START, PgRole.PRIMARY));
     assertThat(PRIMARY.since(PRIMARY)).isEmpty();
   }
 

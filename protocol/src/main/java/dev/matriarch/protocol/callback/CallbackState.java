@@ -13,9 +13,9 @@ import java.util.Optional;
  * @param role its last role; empty if it has not run since the agent started
  * @param start the postmaster's start time, in PostgreSQL's text form
  */
-public record ServerLife(boolean runs, Optional<PgRole> role, Optional<String> start) {
-  public static final ServerLife UNKNOWN =
-      new ServerLife(false, Optional.empty(), Optional.empty());
+public record CallbackState(boolean runs, Optional<PgRole> role, Optional<String> start) {
+  public static final CallbackState UNKNOWN =
+      new CallbackState(false, Optional.empty(), Optional.empty());
 
   /** A callback, with the role that is passed to its script. */
   public record Call(Hook hook, PgRole role) {}
@@ -25,23 +25,23 @@ public record ServerLife(boolean runs, Optional<PgRole> role, Optional<String> s
    *
    * @param ends the agent is exiting, so this is the last observation
    */
-  public ServerLife after(NodeView view, boolean ends) {
+  public CallbackState after(NodeView view, boolean ends) {
     var state = view.self().state();
     if (state == PgState.RUNNING) {
-      return new ServerLife(
+      return new CallbackState(
           true, Optional.of(view.self().role()), view.detail().postmasterStart().or(() -> start));
     }
     // A server that is about to return is not reported as stopped: the leader restarts its primary,
     // and so does an operator's restart.
     var comesBack =
         state == PgState.STARTING || ((view.holdsLease() || view.detail().restarting()) && !ends);
-    return runs && comesBack ? this : new ServerLife(false, role, start);
+    return runs && comesBack ? this : new CallbackState(false, role, start);
   }
 
   /**
    * The callback for the change since {@code before}; the most significant one if several apply.
    */
-  public Optional<Call> since(ServerLife before) {
+  public Optional<Call> since(CallbackState before) {
     if (!runs) {
       return before.runs ? role.map(it -> new Call(Hook.ON_STOP, it)) : Optional.empty();
     }

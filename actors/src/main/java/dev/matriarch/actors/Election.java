@@ -245,7 +245,7 @@ public final class Election {
   }
 
   private boolean isOfAnotherAttempt(ElectionMessage message) {
-    return attempt.isPresent() && !attempt.get().hears(message);
+    return attempt.isPresent() && !attempt.get().accepts(message);
   }
 
   private void warnOnce(ElectionState state) {

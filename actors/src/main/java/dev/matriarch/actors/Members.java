@@ -83,7 +83,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
   private final Supplier<Duration> clock;
   private final SortedMap<NodeId, Entry> entries = new TreeMap<>();
   private final Latest<SortedMap<NodeId, Silence>> silent;
-  private Optional<MemberStatus> own = Optional.empty();
+  private Optional<MemberStatus> ownStatus = Optional.empty();
   private Optional<MemberStatus> sent = Optional.empty();
   private Duration silence = Duration.ofSeconds(5);
 
@@ -160,9 +160,9 @@ public final class Members extends AbstractBehavior<Members.Command> {
     switch (command) {
       case Told(var status) -> put(status);
       case Publish(var status) -> {
-        var before = own;
-        own = Optional.of(status);
-        if (!own.equals(before)
+        var before = ownStatus;
+        ownStatus = Optional.of(status);
+        if (!ownStatus.equals(before)
             && (!batching || before.filter(it -> !status.hasUrgentChangeSince(it)).isEmpty())) {
           sendOwn();
           batching = true;
@@ -171,7 +171,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
       }
       case BatchEnded() -> {
         batching = false;
-        if (!own.equals(sent)) {
+        if (!ownStatus.equals(sent)) {
           sendOwn();
         }
       }
@@ -187,8 +187,8 @@ public final class Members extends AbstractBehavior<Members.Command> {
   }
 
   private void sendOwn() {
-    own.ifPresent(status -> {
-      sent = own;
+    ownStatus.ifPresent(status -> {
+      sent = ownStatus;
       put(status);
       peers.tellAll(new Told(status));
     });
@@ -221,7 +221,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
     var all = new TreeMap<>(known);
     entries.forEach((node, entry) -> {
       var quiet = now.minus(entry.at());
-      var isOwn = own.filter(it -> it.node().equals(node)).isPresent();
+      var isOwn = ownStatus.filter(it -> it.node().equals(node)).isPresent();
       if (!isOwn && quiet.compareTo(SILENT_AFTER) >= 0) {
         all.putIfAbsent(node, new Silence(Instant.now().minus(quiet), Optional.of(entry.status())));
       }

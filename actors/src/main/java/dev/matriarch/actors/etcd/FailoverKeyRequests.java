@@ -58,7 +58,7 @@ final class FailoverKeyRequests {
             .or(() -> holder)
             .filter(_ -> request.kind() != SwitchoverRequest.Kind.FAILOVER);
     var key = new FailoverKey(leader, request.candidate(), Optional.empty());
-    var write = new StoreWrite(List.of(), List.of(new StoreChange.Order(key)));
+    var write = new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(key)));
     BlockingWork.start(
         "store-order",
         () -> store.write(write),

@@ -25,7 +25,7 @@ public final class FailoverWatch {
         last = Optional.of(leader);
         vacantAt = now;
         leads = false;
-        leaderSeenAt = state.memory().map(StoreMemory::signAt).orElse(now);
+        leaderSeenAt = state.memory().map(StoreMemory::leaderSeenAt).orElse(now);
       }
       case LeaseView.Vacant _, LeaseView.Loading _, LeaseView.Mute _ -> {
         vacantAt = leads ? now : vacantAt;

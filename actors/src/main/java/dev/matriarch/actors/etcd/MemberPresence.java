@@ -30,7 +30,7 @@ public final class MemberPresence {
     state
         .memory()
         .ifPresent(it -> it.keys().members().forEach((node, key) -> next.put(node, key.status())));
-    state.own().ifPresent(it -> next.put(it.node(), it));
+    state.ownStatus().ifPresent(it -> next.put(it.node(), it));
     if (next.equals(present)) {
       return Optional.empty();
     }

@@ -27,8 +27,8 @@ public record PatroniSlots(NodeId self, Latest<Optional<NodeView>> view) {
         write.conditions(),
         write.changes().stream()
             .map(it ->
-                it instanceof StoreChange.Report(var status)
-                    ? new StoreChange.Report(withSlots(status))
+                it instanceof StoreChange.PutStatus(var status)
+                    ? new StoreChange.PutStatus(withSlots(status))
                     : it)
             .toList());
   }

@@ -132,14 +132,14 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
     this.calls = calls;
     this.failsafe = failsafe;
     this.with = with;
-    timedBy = machine.founding().config();
+    timedBy = machine.bootstrap().config();
     var self = context.getSelf();
     requests =
         new FailoverKeyRequests(
             context,
             store,
             with.node().operator(),
-            revision -> self.tell(new Ended(now -> new StoreInput.WishEnded(now, revision))));
+            revision -> self.tell(new Ended(now -> new StoreInput.FailoverRequestEnded(now, revision))));
     presence = new MemberPresence(with.silent());
     slots = new PatroniSlots(machine.self(), with.node().view());
     var scheduler = context.getSystem().scheduler();
@@ -149,7 +149,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
                   self, FailsafeRequest::new, FAILSAFE_ANSWER_TIMEOUT, scheduler)
               .thenAcceptAsync(answer::complete);
     });
-    store.watch(() -> self.tell(new Ended(StoreInput.Rang::new)));
+    store.watch(() -> self.tell(new Ended(StoreInput.WatchFired::new)));
   }
 
   /** Creates the actor, which closes {@code store} when it stops. */
@@ -201,7 +201,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
       case FailsafeRequest(var reply) -> {
         var answer = machine.failsafeAnswer(state);
         if (answer == FailsafeAnswer.ACCEPTED) {
-          take(new StoreInput.HeardLeader(now()));
+          take(new StoreInput.FailsafeAccepted(now()));
         }
         reply.tell(answer);
       }
@@ -212,7 +212,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
         BlockingWork.start(
             "store-leave",
             () -> store.write(write),
-            _ -> self.tell(new Ended(StoreInput.Rang::new)),
+            _ -> self.tell(new Ended(StoreInput.WatchFired::new)),
             e -> LOG.error("could not write to etcd while leaving it", e));
       }
       case PrepareLeaving(var replyTo) ->
@@ -264,7 +264,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
     if (StoreMachine.concernsLeaving(before, state, with.leaving())) {
       with.exit().tell(new StoreExit.EtcdState(state));
     }
-    var view = machine.outlook(state, now());
+    var view = machine.electionView(state, now());
     with.node().report().set(Optional.of(new StoreReport(failures.current(), waiting())));
     failovers
         .look(state, view.lease(), now())
@@ -277,7 +277,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
     presence.update(state).map(StoreExit.EtcdMembers::new).ifPresent(with.exit()::tell);
     failsafe.show(machine.facts(state, now()));
     machine
-        .wish(state, now())
+        .failoverRequest(state, now())
         .ifPresent(it -> requests.carryOut(it.modified(), it.value().orElseThrow()));
   }
 
@@ -293,7 +293,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
             StoreCall.READ,
             () -> {
               var keys = store.read();
-              return now -> new StoreInput.HasRead(now, keys);
+              return now -> new StoreInput.KeysRead(now, keys);
             });
       }
       case StoreEffect.Grant(var ttl) -> call(StoreCall.LEASE, () -> grant(ttl));
@@ -321,7 +321,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
               return now -> new StoreInput.Written(now, call, outcome);
             });
       }
-      case StoreEffect.Ask(var apis) ->
+      case StoreEffect.QueryMembers(var apis) ->
           call(
               StoreCall.ASK,
               () -> {
@@ -337,7 +337,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
                     IntStream.range(0, 2).anyMatch(_ -> !calls.ask(Map.of(member, api)).isEmpty());
                 return now -> new StoreInput.AgentChecked(now, member, responded);
               });
-      case StoreEffect.AskToGoOn(var apis) -> letGoOn(apis);
+      case StoreEffect.RequestFailsafe(var apis) -> letGoOn(apis);
       case StoreEffect.Decided(var id, var verdict) ->
           Optional.ofNullable(asked.remove(id)).ifPresent(it -> it.tell(verdict));
     }
@@ -357,7 +357,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   }
 
   private void letGoOn(Map<NodeId, String> apis) {
-    var own = state.own().orElseThrow();
+    var own = state.ownStatus().orElseThrow();
     var end = own.location().orElse(Lsn.ZERO);
     var note = new LeaderNote(own.node(), own.postgres(), own.apiUrl(), slots.positions(end));
     call(
@@ -369,7 +369,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
               "etcd is unreachable (failsafe mode): asked {}; these confirm this leader: {}",
               apis,
               agreed);
-          return now -> new StoreInput.Agreed(now, sentAt, agreed);
+          return now -> new StoreInput.FailsafeAgreed(now, sentAt, agreed);
         });
   }
 
@@ -389,7 +389,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
             LOG.error("a request to etcd failed unexpectedly", e);
           }
           var reason = Optional.ofNullable(e.getMessage()).orElse(e.toString());
-          self.tell(new Ended(now -> new StoreInput.Silent(now, kind, reason)));
+          self.tell(new Ended(now -> new StoreInput.CallFailed(now, kind, reason)));
         });
   }
 
@@ -403,7 +403,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
             .filter(it -> !it.equals(timedBy));
     if (config.isPresent()) {
       timedBy = config.get();
-      machine = new StoreMachine(machine.self(), timing(timedBy), machine.founding());
+      machine = new StoreMachine(machine.self(), timing(timedBy), machine.bootstrap());
     }
   }
 }

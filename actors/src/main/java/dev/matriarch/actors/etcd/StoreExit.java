@@ -187,12 +187,12 @@ public final class StoreExit extends AbstractBehavior<StoreExit.Command> {
           toStore(new StoreElection.PrepareLeaving(replyTo));
       case Leave(var begins, var replyTo) -> replyTo.tell(answer(begins));
       case BeginLeaving(var store, var replyTo) -> {
-        take(new LeavingInput.Knew(now(), store));
+        take(new LeavingInput.EtcdStateChanged(now(), store));
         replyTo.tell(answer(true));
       }
-      case ElectionLeadership(var view) -> take(new LeavingInput.MembersSay(now(), view));
-      case EtcdState(var store) -> take(new LeavingInput.Knew(now(), store));
-      case EtcdLeadership(var view) -> take(new LeavingInput.StoreSays(now(), view));
+      case ElectionLeadership(var view) -> take(new LeavingInput.ElectionViewChanged(now(), view));
+      case EtcdState(var store) -> take(new LeavingInput.EtcdStateChanged(now(), store));
+      case EtcdLeadership(var view) -> take(new LeavingInput.EtcdViewChanged(now(), view));
       case Requested(LeadershipRequest.Report report) -> {
         toStore(new StoreElection.Requested(report));
         take(new LeavingInput.LocalChanged(now(), report.local()));
@@ -265,12 +265,12 @@ public final class StoreExit extends AbstractBehavior<StoreExit.Command> {
     switch (effect) {
       case LeavingEffect.Show(var view) -> listeners.leadership().accept(view);
       case LeavingEffect.Write(var write) -> toStore(new StoreElection.Write(write));
-      case LeavingEffect.Found(var bootstrap) ->
+      case LeavingEffect.BootstrapWith(var bootstrap) ->
           with.flatMap(Begin::election).ifPresent(it -> it.bootstrapWith(bootstrap));
-      case LeavingEffect.Tell(var local) ->
+      case LeavingEffect.ReportLocal(var local) ->
           with.flatMap(Begin::election)
               .ifPresent(it -> it.requests().tell(new LeadershipRequest.Report(local)));
-      case LeavingEffect.BeginAnew(var note, var because) ->
+      case LeavingEffect.Restart(var note, var because) ->
           onDisk(
               () -> {
                 if (note.isPresent()) {
@@ -293,7 +293,7 @@ public final class StoreExit extends AbstractBehavior<StoreExit.Command> {
             },
             _ -> {});
       }
-      case LeavingEffect.Say(var text) -> LOG.info("{}", text);
+      case LeavingEffect.Log(var text) -> LOG.info("{}", text);
     }
   }
 

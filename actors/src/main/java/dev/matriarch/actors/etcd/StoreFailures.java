@@ -51,15 +51,15 @@ public final class StoreFailures {
 
   private void note(StoreInput input) {
     switch (input) {
-      case StoreInput.Silent(_, var call, var reason) when call == StoreCall.READ ->
+      case StoreInput.CallFailed(_, var call, var reason) when call == StoreCall.READ ->
           failing.put(Kind.READ, reason);
-      case StoreInput.Silent(_, var call, var reason) when call == StoreCall.LEASE ->
+      case StoreInput.CallFailed(_, var call, var reason) when call == StoreCall.LEASE ->
           failing.put(Kind.LEASE, reason);
       case StoreInput.Written(_, _, StoreWrite.Outcome.Unknown unknown) ->
           failing.put(Kind.WRITE, unknown.reason());
       case StoreInput.Written(_, _, StoreWrite.Outcome.Full full) ->
           failing.put(Kind.WRITE, full.reason());
-      case StoreInput.HasRead _ -> failing.remove(Kind.READ);
+      case StoreInput.KeysRead _ -> failing.remove(Kind.READ);
       case StoreInput.Granted _, StoreInput.Renewed _ -> failing.remove(Kind.LEASE);
       case StoreInput.Written _ -> failing.remove(Kind.WRITE);
       default -> {}

@@ -37,7 +37,7 @@ class StoreFailuresTest {
   void aReadThatSucceedsDoesNotHideThatWritesFail() {
     assertThat(fails(0, "full")).isPresent();
 
-    assertThat(failures.after(new StoreInput.HasRead(Duration.ofSeconds(1), StoreKeys.none(1, 1))))
+    assertThat(failures.after(new StoreInput.KeysRead(Duration.ofSeconds(1), StoreKeys.none(1, 1))))
         .isEmpty();
     assertThat(failures.current()).contains("full");
   }

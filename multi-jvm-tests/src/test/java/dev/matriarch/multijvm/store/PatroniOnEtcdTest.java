@@ -122,7 +122,7 @@ class PatroniOnEtcdTest {
     assertThat(keys.history().isUnreadable()).isFalse();
     assertThat(keys.members().values())
         .allSatisfy(it -> {
-          assertThat(it.ours()).isFalse();
+          assertThat(it.runsMatriarch()).isFalse();
           assertThat(it.lease()).isNotZero();
           assertThat(it.status().state()).isEqualTo(PgState.RUNNING);
           assertThat(it.status().timeline()).contains(1);

@@ -32,7 +32,7 @@ class EtcdFailureTest {
   private static final StoreWrite REPORT =
       new StoreWrite(
           List.of(),
-          List.of(new StoreChange.Report(new StatusKey(new Lsn(7), Map.of(), Set.of()))));
+          List.of(new StoreChange.PutStatus(new StatusKey(new Lsn(7), Map.of(), Set.of()))));
 
   private static Optional<EtcdServers> started = Optional.empty();
 
@@ -78,7 +78,7 @@ class EtcdFailureTest {
               return !renewed.isEmpty();
             });
         assertThat(Duration.ofNanos(System.nanoTime() - frozen)).isLessThan(Duration.ofSeconds(10));
-        assertThat(renewed.getFirst().epoch()).isGreaterThan(lease.epoch());
+        assertThat(renewed.getFirst().raftTerm()).isGreaterThan(lease.raftTerm());
         assertThat(store.write(REPORT)).isInstanceOf(Outcome.Done.class);
       } finally {
         servers().thaw(leader);

@@ -74,7 +74,7 @@ class EtcdStoreTest {
     assertThat(keys.leader()).isEmpty();
     assertThat(keys.initialize()).isEqualTo(Entry.absent());
     assertThat(keys.members()).isEmpty();
-    assertThat(keys.epoch()).isPositive();
+    assertThat(keys.raftTerm()).isPositive();
   }
 
   @Test
@@ -85,11 +85,11 @@ class EtcdStoreTest {
     var done =
         write(
             List.of(new Condition.LedSince(0)),
-            new StoreChange.Lead("n1", lease.id()),
-            new StoreChange.Report(STATUS),
-            new StoreChange.Synchronise(sync));
+            new StoreChange.PutLeader("n1", lease.id()),
+            new StoreChange.PutStatus(STATUS),
+            new StoreChange.PutSync(sync));
     var keys = store.read();
-    assertThat(done).isEqualTo(new Outcome.Done(keys.revision(), keys.epoch()));
+    assertThat(done).isEqualTo(new Outcome.Done(keys.revision(), keys.raftTerm()));
     assertThat(keys.leader()).contains(new LeaderKey("n1", lease.id(), keys.revision()));
     assertThat(keys.status()).isEqualTo(new Entry<>(Optional.of(STATUS), keys.revision()));
     assertThat(keys.sync()).isEqualTo(new Entry<>(Optional.of(sync), keys.revision()));
@@ -100,9 +100,9 @@ class EtcdStoreTest {
     var one = store.grant(TTL);
     var other = store.grant(TTL);
     var vacant = List.<Condition>of(new Condition.LedSince(0));
-    assertThat(write(vacant, new StoreChange.Lead("n1", one.id())))
+    assertThat(write(vacant, new StoreChange.PutLeader("n1", one.id())))
         .isInstanceOf(Outcome.Done.class);
-    assertThat(write(vacant, new StoreChange.Lead("n2", other.id())))
+    assertThat(write(vacant, new StoreChange.PutLeader("n2", other.id())))
         .isEqualTo(new Outcome.Refused());
     assertThat(store.read().leader().orElseThrow().name()).isEqualTo("n1");
   }
@@ -110,7 +110,7 @@ class EtcdStoreTest {
   @Test
   void eachConditionKeepsAWriteBackThatComesTooLate() throws StoreException {
     var lease = store.grant(TTL).id();
-    write(List.of(), new StoreChange.Lead("n1", lease), new StoreChange.Report(STATUS));
+    write(List.of(), new StoreChange.PutLeader("n1", lease), new StoreChange.PutStatus(STATUS));
     var read = store.read();
     var since = read.leader().orElseThrow().created();
     var renewal =
@@ -119,16 +119,16 @@ class EtcdStoreTest {
             new Condition.LedUnder(lease),
             new Condition.LedSince(since),
             new Condition.Unmodified(StoreKey.STATUS, read.status().modified()));
-    var report = new StoreChange.Report(STATUS);
-    assertThat(write(renewal, report)).isInstanceOf(Outcome.Done.class);
-    assertThat(write(renewal, report)).as("status has changed").isEqualTo(new Outcome.Refused());
+    var putStatus = new StoreChange.PutStatus(STATUS);
+    assertThat(write(renewal, putStatus)).isInstanceOf(Outcome.Done.class);
+    assertThat(write(renewal, putStatus)).as("status has changed").isEqualTo(new Outcome.Refused());
     for (var wrong :
         List.of(
             new Condition.LedBy("n2"),
             new Condition.LedUnder(lease + 1),
             new Condition.LedSince(since + 1),
             new Condition.Unmodified(StoreKey.CONFIG, 1))) {
-      assertThat(write(List.of(wrong), report)).as("%s", wrong).isEqualTo(new Outcome.Refused());
+      assertThat(write(List.of(wrong), putStatus)).as("%s", wrong).isEqualTo(new Outcome.Refused());
     }
   }
 
@@ -136,11 +136,11 @@ class EtcdStoreTest {
   void aLeaseThatIsOverTakesItsKeysAlongAndIsNotRenewed() throws StoreException {
     var lease = store.grant(Duration.ofMillis(1_001));
     assertThat(lease.ttl()).as("never below two seconds").isEqualTo(Duration.ofSeconds(2));
-    write(List.of(), new StoreChange.Lead("n1", lease.id()));
+    write(List.of(), new StoreChange.PutLeader("n1", lease.id()));
     assertThat(store.renew(lease.id()).orElseThrow().ttl()).isEqualTo(lease.ttl());
     EtcdServers.await("the end of the lease", () -> leader().isEmpty());
     assertThat(store.renew(lease.id())).isEmpty();
-    assertThat(write(List.of(), new StoreChange.Lead("n1", lease.id())))
+    assertThat(write(List.of(), new StoreChange.PutLeader("n1", lease.id())))
         .isEqualTo(new Outcome.Refused());
   }
 
@@ -157,7 +157,7 @@ class EtcdStoreTest {
     var bell = new Semaphore(0);
     store.watch(bell::release);
     assertThat(bell.tryAcquire(10, TimeUnit.SECONDS)).as("it begins").isTrue();
-    write(List.of(), new StoreChange.Report(STATUS));
+    write(List.of(), new StoreChange.PutStatus(STATUS));
     assertThat(bell.tryAcquire(10, TimeUnit.SECONDS)).as("a change").isTrue();
     // A broken watch also rings, once a second.
     assertThat(bell.tryAcquire(1500, TimeUnit.MILLISECONDS)).as("nothing changes").isFalse();

@@ -51,12 +51,12 @@ record Acknowledged(RaceView view, SyncKey sync) {
   }
 
   /** Whether the answers prove that this member has every acknowledged commit. */
-  boolean isWhole(Map<NodeId, PeerAnswer> answers) {
+  boolean hasAllCommits(Map<NodeId, PeerAnswer> answers) {
     return wasLastPrimary() || votes(answers) > sync.quorum();
   }
 
   /** Whether enough members have answered for a proof, although some may not be fenced yet. */
-  boolean isClose(Map<NodeId, PeerAnswer> answers) {
+  boolean enoughAnswered(Map<NodeId, PeerAnswer> answers) {
     return answers.keySet().stream().filter(this::isMember).count() + ownVote() > sync.quorum();
   }
 
@@ -93,7 +93,7 @@ record Acknowledged(RaceView view, SyncKey sync) {
     var mine = view.local().position();
     var isPatroni =
         Optional.ofNullable(view.memory().keys().members().get(node))
-            .filter(it -> !it.ours())
+            .filter(it -> !it.runsMatriarch())
             .isPresent();
     return (answer.fenced() || isPatroni)
         && mine.isPresent()

@@ -18,10 +18,10 @@ final class AnnouncementRules {
   private AnnouncementRules() {}
 
   static void look(StoreTurn turn) {
-    if (turn.own.isEmpty() || turn.lease.isEmpty() || !turn.isDue(StoreCall.ANNOUNCE)) {
+    if (turn.ownStatus.isEmpty() || turn.lease.isEmpty() || !turn.isDue(StoreCall.ANNOUNCE)) {
       return;
     }
-    var status = turn.own.get();
+    var status = turn.ownStatus.get();
     var lease = turn.lease.map(HeldLease::id).get();
     var isCurrent =
         turn.announced
@@ -45,7 +45,7 @@ final class AnnouncementRules {
       turn.memory = turn.memory.map(it -> it.writable(turn.now));
     } else {
       turn.announced = Optional.empty();
-      turn.again(StoreCall.ANNOUNCE);
+      turn.retryLater(StoreCall.ANNOUNCE);
     }
   }
 }

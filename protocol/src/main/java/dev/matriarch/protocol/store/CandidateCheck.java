@@ -69,25 +69,25 @@ final class CandidateCheck {
         && !memory.released()
         && !PauseRules.isPaused(memory.keys())
         && memory.keys().failover().value().flatMap(FailoverKey::member).isEmpty()
-        && now.compareTo(memory.free(timing.ttl()).plus(timing.raceBackoff())) < 0;
+        && now.compareTo(memory.leaseExpiry(timing.ttl()).plus(timing.raceBackoff())) < 0;
   }
 
   private RaceVerdict judge() {
     var obstacle = obstacle();
     if (obstacle.isPresent()) {
-      return new RaceVerdict.KeepBack(obstacle.get());
+      return new RaceVerdict.Defer(obstacle.get());
     }
     var unbound = PauseRules.unbound(keys).filter(it -> !it.equals(view.self()));
     if (unbound.isPresent() && !isForced()) {
-      return new RaceVerdict.KeepBack(
+      return new RaceVerdict.Defer(
           ("%s was the last leader, and its PostgreSQL may still be running as primary after a"
                   + " pause. Start its agent, or fail over to another member.")
               .formatted(unbound.get()));
     }
     var free =
         hadLeader()
-            ? view.memory().free(view.timing().ttl())
-            : view.memory().signAt().plus(view.timing().loopWait());
+            ? view.memory().leaseExpiry(view.timing().ttl())
+            : view.memory().leaderSeenAt().plus(view.timing().loopWait());
     var isOwn = runsAsPrimary() && PauseRules.unbound(keys).equals(Optional.of(view.self()));
     if (mustWait() && !isOwn && view.now().compareTo(free) < 0) {
       return new RaceVerdict.Wait(
@@ -105,10 +105,10 @@ final class CandidateCheck {
       return synchronous(acknowledged.get());
     }
     if (isRequested(view.self()) && view.memory().released()) {
-      return new RaceVerdict.Stand(reason());
+      return new RaceVerdict.Campaign(reason());
     }
     if (!isRequested(view.self()) && lag() > view.local().lagMaxBytes()) {
-      return new RaceVerdict.KeepBack(
+      return new RaceVerdict.Defer(
           "the replication lag exceeds maximum_lag_on_failover", hasDiverged());
     }
     return view.answers().map(this::compare).orElseGet(RaceVerdict.Ask::new);
@@ -118,16 +118,16 @@ final class CandidateCheck {
   private RaceVerdict synchronous(Acknowledged rules) {
     var obstacle = rules.obstacle();
     if (obstacle.isPresent()) {
-      return new RaceVerdict.KeepBack(obstacle.get());
+      return new RaceVerdict.Defer(obstacle.get());
     }
     return view.answers()
         .map(answers -> {
-          if (rules.isWhole(answers)) {
+          if (rules.hasAllCommits(answers)) {
             return compare(answers);
           }
-          return rules.isClose(answers)
+          return rules.enoughAnswered(answers)
               ? new RaceVerdict.Wait(view.now().plus(RECHECK_INTERVAL), TOO_FEW)
-              : new RaceVerdict.KeepBack(TOO_FEW);
+              : new RaceVerdict.Defer(TOO_FEW);
         })
         .orElseGet(RaceVerdict.Ask::new);
   }
@@ -139,7 +139,7 @@ final class CandidateCheck {
     if (PauseRules.isPaused(keys) && !isRequested(view.self()) && !runsAsPrimary()) {
       return Optional.of("the cluster is paused");
     }
-    return RaceView.isAsked(view.memory(), view.self())
+    return RaceView.failsafeAllows(view.memory(), view.self())
         ? unfitness()
         : Optional.of(
             "this member is not in the etcd key 'failsafe', so a leader may still be running");
@@ -183,7 +183,7 @@ final class CandidateCheck {
   }
 
   private boolean hadLeader() {
-    return isBootstrapped() || view.memory().led().isPresent() || keys.status().modified() > 0;
+    return isBootstrapped() || view.memory().lastLeader().isPresent() || keys.status().modified() > 0;
   }
 
   /**
@@ -197,7 +197,7 @@ final class CandidateCheck {
   /** Includes a leader that wrote WAL and failed before it stored the system identifier. */
   private boolean anotherMemberHasData() {
     return keys.status().value().filter(it -> it.end().compareTo(Lsn.ZERO) > 0).isPresent()
-        || view.memory().company().entrySet().stream()
+        || view.memory().knownMembers().entrySet().stream()
             .filter(it -> !it.getKey().equals(view.self()))
             .anyMatch(it -> it.getValue().systemIdentifier().isPresent());
   }
@@ -224,11 +224,11 @@ final class CandidateCheck {
   private RaceVerdict compare(Map<NodeId, PeerAnswer> answers) {
     for (var entry : answers.entrySet()) {
       if (entry.getValue().primary()) {
-        return new RaceVerdict.KeepBack(entry.getKey() + " is running as primary");
+        return new RaceVerdict.Defer(entry.getKey() + " is running as primary");
       }
     }
     if (isRequested(view.self())) {
-      return new RaceVerdict.Stand(reason());
+      return new RaceVerdict.Campaign(reason());
     }
     for (var entry : answers.entrySet()) {
       var node = entry.getKey();
@@ -241,36 +241,36 @@ final class CandidateCheck {
       // A requested candidate that is behind may lack acknowledged commits, so do not defer to it.
       var isBehind = acknowledged.isPresent() && ahead < 0;
       if (canLead && isRequested(node) && !isBehind) {
-        return new RaceVerdict.KeepBack(node + " is the candidate that an operator requested");
+        return new RaceVerdict.Defer(node + " is the candidate that an operator requested");
       }
       if (canLead && ahead > 0) {
-        return new RaceVerdict.KeepBack(node + " has more WAL", endsLaterThan(theirs));
+        return new RaceVerdict.Defer(node + " has more WAL", endsLaterThan(theirs));
       }
       if (canLead && ahead == 0 && theirs.tags().failoverPriority() > view.local().priority()) {
-        return new RaceVerdict.KeepBack(node + " has a higher priority");
+        return new RaceVerdict.Defer(node + " has a higher priority");
       }
       if (canLead
           && ahead == 0
           && theirs.tags().failoverPriority() == view.local().priority()
           && isNearerToLastLeader(node)) {
-        return new RaceVerdict.KeepBack(node + " is on the site of the last leader");
+        return new RaceVerdict.Defer(node + " is on the site of the last leader");
       }
     }
-    return new RaceVerdict.Stand(reason());
+    return new RaceVerdict.Campaign(reason());
   }
 
   /** Only briefly: members that remember different leaders would wait for each other. */
   private boolean isNearerToLastLeader(NodeId other) {
     var memory = view.memory();
-    var site = memory.led().map(it -> it.name()).flatMap(it -> siteOf(new NodeId(it)));
+    var site = memory.lastLeader().map(it -> it.name()).flatMap(it -> siteOf(new NodeId(it)));
     return site.isPresent()
         && siteOf(other).equals(site)
         && !siteOf(view.self()).equals(site)
-        && view.now().compareTo(memory.free(Duration.ZERO).plus(SITE_PREFERENCE_TIMEOUT)) < 0;
+        && view.now().compareTo(memory.leaseExpiry(Duration.ZERO).plus(SITE_PREFERENCE_TIMEOUT)) < 0;
   }
 
   private Optional<String> siteOf(NodeId member) {
-    return Optional.ofNullable(view.memory().company().get(member)).flatMap(it -> it.tags().site());
+    return Optional.ofNullable(view.memory().knownMembers().get(member)).flatMap(it -> it.tags().site());
   }
 
   /** Positive if the other member has more WAL of the cluster's current history than this one. */
@@ -313,7 +313,7 @@ final class CandidateCheck {
     if (isRequested(view.self())) {
       return "an operator's order";
     }
-    var last = view.memory().led().map(it -> it.name()).orElse("the last leader");
+    var last = view.memory().lastLeader().map(it -> it.name()).orElse("the last leader");
     if (!isBootstrapped()) {
       return HistoryEntry.BOOTSTRAP;
     }

@@ -58,7 +58,7 @@ final class ChangeRules {
           RecordChange.Measured _,
           RecordChange.SetSyncSet _ -> {
         if (turn.role instanceof StoreRole.Leading leading && leading.isLive(turn.now)) {
-          asLeader(turn, request, leading.reign());
+          asLeader(turn, request, leading.tenure());
         } else {
           end(turn, unsure(request, "this member is not the leader"));
         }
@@ -77,7 +77,7 @@ final class ChangeRules {
       end(turn, chosen(turn, key.modified()));
       return;
     }
-    if (turn.keys().flatMap(StoreKeys::leader).filter(LeaderKey::isMark).isPresent()) {
+    if (turn.keys().flatMap(StoreKeys::leader).filter(LeaderKey::isLeftMarker).isPresent()) {
       end(
           turn,
           unsure(
@@ -102,7 +102,7 @@ final class ChangeRules {
       if (!(turn.role instanceof StoreRole.Leading leading) || FailsafeRules.isActive(turn)) {
         // A leader keeps a request whose write may still be applied, because it has to allow for
         // that ttl in failsafe mode.
-        if (!request.unsure() || turn.leadsUnder() == 0) {
+        if (!request.unsure() || turn.leaderLease() == 0) {
           end(
               turn,
               unsure(
@@ -113,7 +113,7 @@ final class ChangeRules {
         }
         return;
       }
-      conditions.addAll(turn.leads(leading.reign()));
+      conditions.addAll(turn.leaderConditions(leading.tenure()));
     }
     send(turn, conditions, List.of(new StoreChange.Configure(configure.config())));
   }
@@ -147,7 +147,7 @@ final class ChangeRules {
         && FailsafeRules.isOn(keys)
         && keys.failsafe().value().orElse(Map.of()).keySet().stream()
             .map(it -> Optional.ofNullable(keys.members().get(it)))
-            .anyMatch(it -> it.filter(MemberKey::ours).isEmpty());
+            .anyMatch(it -> it.filter(MemberKey::runsMatriarch).isEmpty());
   }
 
   /** The ttl values of the pending proposals, which may take effect at any time. */
@@ -159,9 +159,9 @@ final class ChangeRules {
                 : Stream.empty());
   }
 
-  private static void asLeader(StoreTurn turn, StoreRequest request, StoreRole.Reign reign) {
+  private static void asLeader(StoreTurn turn, StoreRequest request, StoreRole.Tenure tenure) {
     var keys = turn.keys().orElseThrow();
-    var conditions = new ArrayList<>(turn.leads(reign));
+    var conditions = new ArrayList<>(turn.leaderConditions(tenure));
     switch (request.change()) {
       case RecordChange.Identify(var identifier, _)
           when keys.initialize().value().equals(Optional.of(identifier)) ->
@@ -173,7 +173,7 @@ final class ChangeRules {
             new StoreWrite.Condition.Unmodified(StoreKey.INITIALIZE, keys.initialize().modified()));
         if (keys.config().modified() == 0) {
           conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.CONFIG, 0));
-          changes.add(new StoreChange.Configure(turn.machine.founding().config()));
+          changes.add(new StoreChange.Configure(turn.machine.bootstrap().config()));
         }
         send(turn, conditions, changes);
       }
@@ -181,15 +181,15 @@ final class ChangeRules {
         conditions.add(
             new StoreWrite.Condition.Unmodified(StoreKey.HISTORY, keys.history().modified()));
         var before = keys.history().value().orElse(List.of());
-        var rows = HistoryRows.with(before, forked, reign.begun(), turn.self());
+        var rows = HistoryRows.with(before, forked, tenure.begun(), turn.self());
         if (rows.equals(before)) {
           end(turn, chosen(turn, keys.history().modified()));
         } else {
-          send(turn, conditions, List.of(new StoreChange.Chronicle(rows)));
+          send(turn, conditions, List.of(new StoreChange.PutHistory(rows)));
         }
       }
       case RecordChange.Measured(_, var summary) -> {
-        turn.memory = turn.memory.map(it -> it.with(reign.timeline(), summary));
+        turn.memory = turn.memory.map(it -> it.with(tenure.timeline(), summary));
         end(turn, chosen(turn, keys.revision()));
       }
       case RecordChange.SetSyncSet(var set) -> changeSyncSet(turn, request, conditions, set);
@@ -219,7 +219,7 @@ final class ChangeRules {
       end(turn, chosen(turn, before.modified()));
       return;
     }
-    if (request.lease() != turn.leadsUnder()) {
+    if (request.lease() != turn.leaderLease()) {
       end(turn, new Verdict.Refused("the request belongs to an earlier leader term"));
       return;
     }
@@ -229,7 +229,7 @@ final class ChangeRules {
         conditions,
         List.of(
             after
-                .<StoreChange>map(StoreChange.Synchronise::new)
+                .<StoreChange>map(StoreChange.PutSync::new)
                 .orElseGet(() -> new StoreChange.Delete(StoreKey.SYNC))));
   }
 
@@ -254,18 +254,18 @@ final class ChangeRules {
     var request = turn.requests.getFirst();
     switch (outcome) {
       case StoreWrite.Outcome.Done(var revision, _) -> {
-        turn.requests.set(0, request.isDone(revision));
+        turn.requests.set(0, request.appliedAt(revision));
         turn.wrote(revision);
       }
       // The keys have changed, perhaps by an earlier attempt that timed out. The next read shows
       // it.
-      case StoreWrite.Outcome.Refused _ -> turn.again(StoreCall.CHANGE);
+      case StoreWrite.Outcome.Refused _ -> turn.retryLater(StoreCall.CHANGE);
       case StoreWrite.Outcome.Unknown _, StoreWrite.Outcome.Full _ -> {
-        turn.requests.set(0, request.isLost());
-        turn.again(StoreCall.CHANGE);
+        turn.requests.set(0, request.withUnknownOutcome());
+        turn.retryLater(StoreCall.CHANGE);
       }
     }
-    turn.readAnew();
+    turn.readNow();
   }
 
   /** Answers a proposal only after a read has shown it, so that the proposer sees its own write. */

@@ -49,17 +49,17 @@ final class FailsafeRules {
       return;
     }
     turn.lease
-        .filter(it -> it.id() == leading.reign().lease())
+        .filter(it -> it.id() == leading.tenure().lease())
         .ifPresent(it -> turn.failsafe = turn.failsafe.withLease(it.asked()));
-    updateMemberList(turn, leading.reign());
+    updateMemberList(turn, leading.tenure());
     ask(turn, leading);
   }
 
-  private static void updateMemberList(StoreTurn turn, StoreRole.Reign reign) {
+  private static void updateMemberList(StoreTurn turn, StoreRole.Tenure tenure) {
     // The list must not change during a failsafe lease: an added member has not agreed to it.
     if (!turn.isUpToDate()
-        || !turn.isDue(StoreCall.PROTECT)
-        || turn.own.isEmpty()
+        || !turn.isDue(StoreCall.FAILSAFE_KEY)
+        || turn.ownStatus.isEmpty()
         || turn.memory.orElseThrow().full()
         || isActive(turn)) {
       return;
@@ -76,19 +76,19 @@ final class FailsafeRules {
       return;
     }
     turn.failsafe = turn.failsafe.writing(wanted.orElse(Map.of()));
-    var conditions = new ArrayList<>(turn.leads(reign));
+    var conditions = new ArrayList<>(turn.leaderConditions(tenure));
     conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.FAILSAFE, known.modified()));
     var change =
         wanted
-            .<StoreChange>map(StoreChange.Protect::new)
+            .<StoreChange>map(StoreChange.PutFailsafe::new)
             .orElseGet(() -> new StoreChange.Delete(StoreKey.FAILSAFE));
-    turn.write(StoreCall.PROTECT, new StoreWrite(conditions, List.of(change)));
+    turn.write(StoreCall.FAILSAFE_KEY, new StoreWrite(conditions, List.of(change)));
   }
 
   private static Map<NodeId, String> members(StoreTurn turn, StoreKeys keys) {
     var members = new HashMap<NodeId, String>();
     keys.members().forEach((node, key) -> members.put(node, key.status().apiUrl()));
-    members.put(turn.self(), turn.own.orElseThrow().apiUrl());
+    members.put(turn.self(), turn.ownStatus.orElseThrow().apiUrl());
     return members;
   }
 
@@ -97,9 +97,9 @@ final class FailsafeRules {
       turn.wrote(revision);
       turn.failsafe = turn.failsafe.wrote();
     } else {
-      turn.again(StoreCall.PROTECT);
+      turn.retryLater(StoreCall.FAILSAFE_KEY);
     }
-    turn.readAnew();
+    turn.readNow();
   }
 
   /** Asks the members once half of the lease has passed without a renewal by etcd. */
@@ -107,15 +107,15 @@ final class FailsafeRules {
     var left = leading.until().minus(turn.now);
     if (left.multipliedBy(2).compareTo(turn.failsafe.lease()) <= 0
         && turn.isDue(StoreCall.FAILSAFE)) {
-      others(turn, leading.reign())
-          .ifPresent(it -> turn.call(StoreCall.FAILSAFE, new StoreEffect.AskToGoOn(it)));
+      others(turn, leading.tenure())
+          .ifPresent(it -> turn.call(StoreCall.FAILSAFE, new StoreEffect.RequestFailsafe(it)));
     }
   }
 
   /** The members that must agree. Empty if they are unknown, or if failsafe mode is off. */
-  private static Optional<Map<NodeId, String>> others(StoreTurn turn, StoreRole.Reign reign) {
+  private static Optional<Map<NodeId, String>> others(StoreTurn turn, StoreRole.Tenure tenure) {
     return turn.keys()
-        .filter(it -> it.revision() >= reign.created() && isOn(it))
+        .filter(it -> it.revision() >= tenure.created() && isOn(it))
         .filter(it -> it.initialize().value().isPresent()) // the list is ignored before that
         .flatMap(it -> it.failsafe().value())
         .filter(it -> it.containsKey(turn.self()))
@@ -133,9 +133,9 @@ final class FailsafeRules {
   static void agreed(StoreTurn turn, Duration sentAt, Set<NodeId> members) {
     turn.calls.remove(StoreCall.FAILSAFE);
     turn.due(StoreCall.FAILSAFE, turn.now.plus(RETRY_INTERVAL));
-    if (turn.role instanceof StoreRole.Leading(var reign, var until, var renewal, var retake)
+    if (turn.role instanceof StoreRole.Leading(var tenure, var until, var renewal, var retake)
         && turn.now.compareTo(until) < 0
-        && others(turn, reign).filter(it -> members.containsAll(it.keySet())).isPresent()) {
+        && others(turn, tenure).filter(it -> members.containsAll(it.keySet())).isPresent()) {
       // Patroni waits for the configured ttl, not for the one in the status key, so use the
       // shortest.
       var lease =
@@ -146,7 +146,7 @@ final class FailsafeRules {
       var end = sentAt.plus(turn.timing().lease(lease));
       if (end.compareTo(until) > 0) {
         turn.failsafe = turn.failsafe.grantedUntil(end);
-        turn.role = new StoreRole.Leading(reign, end, renewal, retake);
+        turn.role = new StoreRole.Leading(tenure, end, renewal, retake);
       }
     }
   }
@@ -159,8 +159,8 @@ final class FailsafeRules {
       return FailsafeAnswer.LEADS;
     }
     return switch (state.role()) {
-      case StoreRole.Taking _, StoreRole.Leading _, StoreRole.Releasing _ -> FailsafeAnswer.LEADS;
-      case StoreRole.Following _, StoreRole.Asking _, StoreRole.Ordering _ ->
+      case StoreRole.Acquiring _, StoreRole.Leading _, StoreRole.Releasing _ -> FailsafeAnswer.LEADS;
+      case StoreRole.Following _, StoreRole.Asking _, StoreRole.Forcing _ ->
           state.memory().map(StoreMemory::keys).filter(it -> !isOn(it)).isPresent()
               ? FailsafeAnswer.OFF
               : FailsafeAnswer.ACCEPTED;
@@ -170,7 +170,7 @@ final class FailsafeRules {
   /** This member has accepted a leader's failsafe request, and waits for another lease. */
   static void heard(StoreTurn turn) {
     turn.failsafe = turn.failsafe.heard(turn.now);
-    turn.memory = turn.memory.map(it -> it.heard(turn.now));
+    turn.memory = turn.memory.map(it -> it.leaderSeen(turn.now));
   }
 
   /** Whether the leader's current lease was granted by the members, as far as this member knows. */

@@ -43,7 +43,7 @@ final class LeaderKeyRules {
           resume(turn, turn.ownKey().get());
         } else if (turn.keys().flatMap(StoreKeys::leader).isEmpty()) {
           if (PauseRules.hasEnded(turn)) {
-            PauseRules.tellEnd(turn);
+            PauseRules.clearUnbound(turn);
             return;
           }
           judge(turn, Optional.empty());
@@ -51,7 +51,7 @@ final class LeaderKeyRules {
       }
       case StoreRole.Leading leading -> retake(turn, leading);
       case StoreRole.Releasing releasing -> release(turn, releasing);
-      case StoreRole.Asking _, StoreRole.Taking _, StoreRole.Ordering _ -> {}
+      case StoreRole.Asking _, StoreRole.Acquiring _, StoreRole.Forcing _ -> {}
     }
   }
 
@@ -59,7 +59,7 @@ final class LeaderKeyRules {
    * Whether this member has just stepped down, perhaps after a failed promotion. The others must
    * not defer to it then.
    */
-  static boolean rests(StoreState state, Duration now) {
+  static boolean isBackingOff(StoreState state, Duration now) {
     return state.role() instanceof StoreRole.Following
         && state.because().equals(STEPPED_DOWN)
         && Optional.ofNullable(state.due().get(StoreCall.LEAD))
@@ -69,7 +69,7 @@ final class LeaderKeyRules {
 
   private static void judge(StoreTurn turn, Optional<Map<NodeId, PeerAnswer>> answers) {
     switch (CandidateCheck.judge(view(turn, answers))) {
-      case RaceVerdict.KeepBack(var because, var leftLog) -> {
+      case RaceVerdict.Defer(var because, var leftLog) -> {
         turn.follow(turn.now.plus(RECHECK_INTERVAL), because);
         turn.role = new StoreRole.Following(leftLog);
       }
@@ -77,11 +77,11 @@ final class LeaderKeyRules {
       case RaceVerdict.Ask() -> {
         turn.role = new StoreRole.Asking();
         if (!turn.calls.contains(StoreCall.ASK)) {
-          turn.call(StoreCall.ASK, new StoreEffect.Ask(others(turn)));
+          turn.call(StoreCall.ASK, new StoreEffect.QueryMembers(others(turn)));
           turn.due(StoreCall.ASK, turn.now);
         }
       }
-      case RaceVerdict.Stand(var because) -> acquire(turn, because);
+      case RaceVerdict.Campaign(var because) -> acquire(turn, because);
     }
   }
 
@@ -93,7 +93,7 @@ final class LeaderKeyRules {
   private static Map<NodeId, String> others(StoreTurn turn) {
     var memory = turn.memory.orElseThrow();
     var apis = new HashMap<>(memory.keys().failsafe().value().orElse(Map.of()));
-    memory.company().forEach((node, status) -> apis.put(node, status.apiUrl()));
+    memory.knownMembers().forEach((node, status) -> apis.put(node, status.apiUrl()));
     apis.remove(turn.self());
     return apis;
   }
@@ -105,22 +105,22 @@ final class LeaderKeyRules {
     turn.role = new StoreRole.Following(false);
     if (turn.keys().flatMap(StoreKeys::leader).isEmpty() && turn.lease.isPresent()) {
       // If a leader was active after the query was sent, the answers miss its commits. Ask again.
-      var isStale = turn.memory.orElseThrow().signAt().compareTo(turn.dueAt(StoreCall.ASK)) > 0;
+      var isStale = turn.memory.orElseThrow().leaderSeenAt().compareTo(turn.dueAt(StoreCall.ASK)) > 0;
       judge(turn, Optional.of(answers).filter(_ -> !isStale));
     }
   }
 
   private static void acquire(StoreTurn turn, String because) {
-    var reign = Leaderships.next(turn, because);
-    turn.role = new StoreRole.Taking(reign);
-    var write = acquisition(turn, reign);
+    var tenure = Leaderships.next(turn, because);
+    turn.role = new StoreRole.Acquiring(tenure);
+    var write = acquisition(turn, tenure);
     var changes = new ArrayList<>(write.changes());
     // A standby claims the sync key before it is promoted. A running primary keeps its set.
     turn.keys()
         .flatMap(it -> it.sync().value())
         .filter(_ -> turn.local.primaryOn().isEmpty() && !turn.local.hasNoData())
         .map(it -> SyncKeys.ledBy(turn.self(), it, turn.timing().mode()))
-        .ifPresent(it -> changes.add(new StoreChange.Synchronise(it)));
+        .ifPresent(it -> changes.add(new StoreChange.PutSync(it)));
     turn.write(StoreCall.LEAD, new StoreWrite(write.conditions(), changes));
   }
 
@@ -129,7 +129,7 @@ final class LeaderKeyRules {
    * lost the key again since the last read. It wrote the status key then, so this transaction
    * fails.
    */
-  private static StoreWrite acquisition(StoreTurn turn, StoreRole.Reign reign) {
+  private static StoreWrite acquisition(StoreTurn turn, StoreRole.Tenure tenure) {
     var keys = turn.keys().orElseThrow();
     var conditions = new ArrayList<StoreWrite.Condition>();
     conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.LEADER, 0));
@@ -143,7 +143,7 @@ final class LeaderKeyRules {
     if (keys.initialize().modified() == 0) {
       conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.INITIALIZE, 0));
     }
-    var changes = new ArrayList<>(leading(turn, reign));
+    var changes = new ArrayList<>(leading(turn, tenure));
     if (keys.failover().value().filter(it -> isForAnother(it, turn.self())).isPresent()) {
       changes.add(new StoreChange.Delete(StoreKey.FAILOVER));
     }
@@ -160,10 +160,10 @@ final class LeaderKeyRules {
         && request.member().filter(it -> !it.equals(self)).isPresent();
   }
 
-  private static List<StoreChange> leading(StoreTurn turn, StoreRole.Reign reign) {
+  private static List<StoreChange> leading(StoreTurn turn, StoreRole.Tenure tenure) {
     var changes = new ArrayList<StoreChange>();
-    changes.add(new StoreChange.Lead(turn.self().value(), reign.lease()));
-    changes.add(new StoreChange.Report(StoreRecord.reportOfHeir(turn, reign)));
+    changes.add(new StoreChange.PutLeader(turn.self().value(), tenure.lease()));
+    changes.add(new StoreChange.PutStatus(StoreRecord.firstReport(turn, tenure)));
     if (turn.local.hasNoData()) {
       // A new cluster must not inherit these keys from an abandoned one.
       changes.add(new StoreChange.Delete(StoreKey.HISTORY));
@@ -208,9 +208,9 @@ final class LeaderKeyRules {
       turn.because = "PostgreSQL is running under a longer lease, which must run down first";
       return;
     }
-    var reign = Leaderships.next(turn, "its agent has begun anew").since(key.created());
-    turn.role = new StoreRole.Taking(reign);
-    turn.write(StoreCall.LEAD, new StoreWrite(turn.leads(key), leading(turn, reign)));
+    var tenure = Leaderships.next(turn, "its agent has begun anew").since(key.created());
+    turn.role = new StoreRole.Acquiring(tenure);
+    turn.write(StoreCall.LEAD, new StoreWrite(turn.leaderConditions(key), leading(turn, tenure)));
   }
 
   /**
@@ -219,7 +219,7 @@ final class LeaderKeyRules {
    */
   private static boolean hasLongerDeadline(StoreTurn turn) {
     var asked = turn.lease.orElseThrow().asked();
-    var end = turn.memory.orElseThrow().free(asked);
+    var end = turn.memory.orElseThrow().leaseExpiry(asked);
     var isLonger =
         turn.keys()
             .flatMap(it -> it.status().value())
@@ -235,28 +235,28 @@ final class LeaderKeyRules {
    * one has run down, because Patroni takes over as soon as the key expires.
    */
   private static void retake(StoreTurn turn, StoreRole.Leading leading) {
-    var reign = leading.reign();
+    var tenure = leading.tenure();
     var lease = turn.lease.orElseThrow().id();
     var isLost = turn.keys().flatMap(StoreKeys::leader).isEmpty();
-    if (!isLost && (reign.lease() == lease || hasLongerDeadline(turn))) {
+    if (!isLost && (tenure.lease() == lease || hasLongerDeadline(turn))) {
       return;
     }
-    var next = isLost ? reign.under(lease).since(0) : reign.under(lease);
-    turn.role = new StoreRole.Leading(reign, leading.until(), leading.renewal(), Optional.of(next));
+    var next = isLost ? tenure.under(lease).since(0) : tenure.under(lease);
+    turn.role = new StoreRole.Leading(tenure, leading.until(), leading.renewal(), Optional.of(next));
     turn.write(
         StoreCall.LEAD,
         isLost
             ? acquisition(turn, next)
-            : new StoreWrite(turn.leads(turn.ownKey().orElseThrow()), leading(turn, next)));
+            : new StoreWrite(turn.leaderConditions(turn.ownKey().orElseThrow()), leading(turn, next)));
   }
 
   static void written(StoreTurn turn, StoreWrite.Outcome outcome) {
-    turn.readAnew();
+    turn.readNow();
     if (outcome instanceof StoreWrite.Outcome.Done(var revision, _)) {
       turn.wrote(revision);
     }
     switch (turn.role) {
-      case StoreRole.Taking(var reign) -> onAcquired(turn, reign, outcome);
+      case StoreRole.Acquiring(var tenure) -> onAcquired(turn, tenure, outcome);
       case StoreRole.Leading leading when leading.retake().isPresent() ->
           onReacquired(turn, leading, leading.retake().get(), outcome);
       case StoreRole.Releasing(var successor, var walEnd, var reason, var sent) -> {
@@ -267,54 +267,54 @@ final class LeaderKeyRules {
           turn.follow(turn.now.plus(STEP_DOWN_BACKOFF), STEPPED_DOWN);
         } else {
           turn.role = new StoreRole.Releasing(successor, walEnd, reason, false);
-          turn.again(StoreCall.LEAD);
+          turn.retryLater(StoreCall.LEAD);
         }
       }
       case StoreRole.Following _,
           StoreRole.Asking _,
           StoreRole.Leading _,
-          StoreRole.Ordering _ -> {}
+          StoreRole.Forcing _ -> {}
     }
   }
 
   private static void onAcquired(
-      StoreTurn turn, StoreRole.Reign reign, StoreWrite.Outcome outcome) {
+      StoreTurn turn, StoreRole.Tenure tenure, StoreWrite.Outcome outcome) {
     if (outcome instanceof StoreWrite.Outcome.Done(var revision, _)) {
       turn.because = "";
-      lead(turn, begun(reign, revision), Duration.ZERO);
+      lead(turn, begun(tenure, revision), Duration.ZERO);
     } else {
       turn.follow(
           turn.now,
           outcome instanceof StoreWrite.Outcome.Refused
               ? "the leader key was already taken"
               : "etcd has not confirmed the write of the leader key");
-      turn.again(StoreCall.LEAD);
+      turn.retryLater(StoreCall.LEAD);
     }
   }
 
   private static void onReacquired(
-      StoreTurn turn, StoreRole.Leading leading, StoreRole.Reign next, StoreWrite.Outcome outcome) {
+      StoreTurn turn, StoreRole.Leading leading, StoreRole.Tenure next, StoreWrite.Outcome outcome) {
     if (outcome instanceof StoreWrite.Outcome.Done(var revision, _)) {
       lead(turn, begun(next, revision), leading.until());
     } else {
       turn.role =
           new StoreRole.Leading(
-              leading.reign(), leading.until(), leading.renewal(), Optional.empty());
-      turn.again(StoreCall.LEAD);
+              leading.tenure(), leading.until(), leading.renewal(), Optional.empty());
+      turn.retryLater(StoreCall.LEAD);
     }
   }
 
   /** Overwriting an existing key does not change its create revision. */
-  private static StoreRole.Reign begun(StoreRole.Reign reign, long revision) {
-    return reign.created() == 0 ? reign.since(revision) : reign;
+  private static StoreRole.Tenure begun(StoreRole.Tenure tenure, long revision) {
+    return tenure.created() == 0 ? tenure.since(revision) : tenure;
   }
 
   /**
    * Becomes the leader. Acquiring the key does not extend {@code until}; only a confirmed renewal
    * does.
    */
-  private static void lead(StoreTurn turn, StoreRole.Reign reign, Duration until) {
-    turn.role = new StoreRole.Leading(reign, until, Optional.empty(), Optional.empty());
+  private static void lead(StoreTurn turn, StoreRole.Tenure tenure, Duration until) {
+    turn.role = new StoreRole.Leading(tenure, until, Optional.empty(), Optional.empty());
     turn.due(StoreCall.LEASE, turn.now);
     if (turn.isUpToDate()) {
       read(turn); // a read has overtaken the response, and the key may be gone again
@@ -326,18 +326,18 @@ final class LeaderKeyRules {
     var leader = turn.keys().flatMap(StoreKeys::leader);
     var own = turn.ownKey();
     switch (turn.role) {
-      case StoreRole.Leading(var reign, var until, var renewal, var retake) -> {
+      case StoreRole.Leading(var tenure, var until, var renewal, var retake) -> {
         if (leader.isPresent() && own.isEmpty()) {
           turn.follow(turn.now, "another member is the leader");
-        } else if (own.filter(it -> it.created() != reign.created()).isPresent()) {
+        } else if (own.filter(it -> it.created() != tenure.created()).isPresent()) {
           // A write of the leader key that timed out was applied after all.
           var key = own.get();
-          var actual = reign.since(key.created()).under(key.lease());
+          var actual = tenure.since(key.created()).under(key.lease());
           turn.role = new StoreRole.Leading(actual, until, Optional.empty(), retake);
-        } else if (own.isEmpty() && !mayReacquire(turn, reign, until)) {
+        } else if (own.isEmpty() && !mayReacquire(turn, tenure, until)) {
           turn.follow(turn.now, "the lease no longer exists in etcd");
         } else {
-          turn.role = new StoreRole.Leading(reign, until, renewal, retake);
+          turn.role = new StoreRole.Leading(tenure, until, renewal, retake);
         }
       }
       case StoreRole.Releasing(_, _, _, var sent) -> {
@@ -345,9 +345,9 @@ final class LeaderKeyRules {
           turn.follow(turn.now.plus(STEP_DOWN_BACKOFF), STEPPED_DOWN);
         }
       }
-      case StoreRole.Ordering _ when !turn.calls.contains(StoreCall.LEAD) ->
+      case StoreRole.Forcing _ when !turn.calls.contains(StoreCall.LEAD) ->
           turn.follow(turn.now, "an operator requested a failover to this member");
-      case StoreRole.Following _, StoreRole.Asking _, StoreRole.Taking _, StoreRole.Ordering _ -> {}
+      case StoreRole.Following _, StoreRole.Asking _, StoreRole.Acquiring _, StoreRole.Forcing _ -> {}
     }
   }
 
@@ -355,10 +355,10 @@ final class LeaderKeyRules {
    * Whether a leader whose key has disappeared may acquire it again. Another member may have been
    * the leader between two reads, which the timeline or the sync key then shows.
    */
-  private static boolean mayReacquire(StoreTurn turn, StoreRole.Reign reign, Duration until) {
+  private static boolean mayReacquire(StoreTurn turn, StoreRole.Tenure tenure, Duration until) {
     return turn.local.primaryOn().isPresent()
         && !turn.reached(until)
-        && turn.memory.orElseThrow().timeline() <= reign.timeline()
+        && turn.memory.orElseThrow().timeline() <= tenure.timeline()
         && SyncKeys.isLedBy(turn.self(), turn.keys().orElseThrow().sync());
   }
 
@@ -381,19 +381,19 @@ final class LeaderKeyRules {
     }
     var changes = new ArrayList<StoreChange>();
     changes.add(
-        new StoreChange.Report(
+        new StoreChange.PutStatus(
             StoreRecord.lastReport(turn, releasing.upTo().map(Position::lsn), releasing.reason())));
     // Name the successor, or remove the request so that it does not apply to the next leader.
     changes.add(
         releasing
             .successor()
             .map(it -> new FailoverKey(Optional.of(turn.self()), Optional.of(it), Optional.empty()))
-            .<StoreChange>map(StoreChange.Order::new)
+            .<StoreChange>map(StoreChange.PutFailover::new)
             .orElseGet(() -> new StoreChange.Delete(StoreKey.FAILOVER)));
     changes.add(new StoreChange.Delete(StoreKey.LEADER));
     turn.role =
         new StoreRole.Releasing(releasing.successor(), releasing.upTo(), releasing.reason(), true);
-    turn.write(StoreCall.LEAD, new StoreWrite(turn.leads(key.get()), changes));
+    turn.write(StoreCall.LEAD, new StoreWrite(turn.leaderConditions(key.get()), changes));
   }
 
   /**
@@ -413,10 +413,10 @@ final class LeaderKeyRules {
     if (keys.isEmpty()
         || keys.get().leader().isPresent()
         || turn.calls.contains(StoreCall.LEAD)
-        || turn.own.map(MemberStatus::postgres).isEmpty()) {
+        || turn.ownStatus.map(MemberStatus::postgres).isEmpty()) {
       return;
     }
-    turn.role = new StoreRole.Ordering();
+    turn.role = new StoreRole.Forcing();
     turn.write(
         StoreCall.LEAD,
         new StoreWrite(
@@ -425,7 +425,7 @@ final class LeaderKeyRules {
                 new StoreWrite.Condition.Unmodified(
                     StoreKey.FAILOVER, keys.get().failover().modified())),
             List.of(
-                new StoreChange.Order(
+                new StoreChange.PutFailover(
                     new FailoverKey(
                         Optional.empty(), Optional.of(turn.self()), Optional.empty())))));
   }

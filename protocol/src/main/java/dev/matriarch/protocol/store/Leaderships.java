@@ -23,18 +23,18 @@ final class Leaderships {
    * A running primary keeps its timeline. A standby that will be promoted gets one above all known
    * timelines.
    */
-  static StoreRole.Reign next(StoreTurn turn, String because) {
+  static StoreRole.Tenure next(StoreTurn turn, String because) {
     var lease = turn.lease.orElseThrow().id();
     var running = turn.local.primaryOn();
     if (running.isPresent()) {
-      return new StoreRole.Reign(0, lease, running.get(), Optional.empty());
+      return new StoreRole.Tenure(0, lease, running.get(), Optional.empty());
     }
     var memory = turn.memory.orElseThrow();
     var own = turn.local.position().map(Position::timeline).orElse(0);
     var keys = memory.keys();
     if (SyncKeys.set(keys.sync()).isEmpty()
-        && StandbyCluster.isIn(keys.config().value().orElse(turn.machine.founding().config()))) {
-      return new StoreRole.Reign(
+        && StandbyCluster.isIn(keys.config().value().orElse(turn.machine.bootstrap().config()))) {
+      return new StoreRole.Tenure(
           0, lease, TimelineReservation.next(memory.timeline(), own), Optional.empty());
     }
     var timeline = turn.local.hasNoData() ? 1 : Math.max(memory.timeline(), own) + 1;
@@ -47,6 +47,6 @@ final class Leaderships {
             Optional.empty(),
             because,
             Optional.of(own).filter(it -> it > 0));
-    return new StoreRole.Reign(0, lease, timeline, Optional.of(entry).filter(_ -> own > 0));
+    return new StoreRole.Tenure(0, lease, timeline, Optional.of(entry).filter(_ -> own > 0));
   }
 }

@@ -59,10 +59,10 @@ final class LeaseRules {
 
   static void renewed(StoreTurn turn, Duration sentAt, Optional<StoreLease> lease) {
     turn.calls.remove(StoreCall.LEASE);
-    turn.deaf = false;
+    turn.etcdUnreachable = false;
     if (lease.isEmpty()) {
       turn.lease = Optional.empty();
-      turn.readAnew();
+      turn.readNow();
       return;
     }
     if (mustReadSyncSet(turn)) {
@@ -70,17 +70,17 @@ final class LeaseRules {
       return;
     }
     turn.due(StoreCall.LEASE, sentAt.plus(turn.timing().renewal()));
-    if (turn.role instanceof StoreRole.Leading(var reign, var until, _, var retake)
-        && reign.lease() == lease.get().id()) {
+    if (turn.role instanceof StoreRole.Leading(var tenure, var until, _, var retake)
+        && tenure.lease() == lease.get().id()) {
       var next =
           new StoreRole.Renewal(
-              sentAt.plus(turn.timing().lease(usableTtl(turn, lease.get()))), lease.get().epoch());
-      turn.role = new StoreRole.Leading(reign, until, Optional.of(next), retake);
+              sentAt.plus(turn.timing().lease(usableTtl(turn, lease.get()))), lease.get().raftTerm());
+      turn.role = new StoreRole.Leading(tenure, until, Optional.of(next), retake);
       turn.write(
           StoreCall.LEASE,
           new StoreWrite(
-              turn.leads(reign),
-              List.of(new StoreChange.Report(StoreRecord.report(turn, reign, Optional.empty())))));
+              turn.leaderConditions(tenure),
+              List.of(new StoreChange.PutStatus(StoreRecord.report(turn, tenure, Optional.empty())))));
     }
   }
 
@@ -97,40 +97,40 @@ final class LeaseRules {
   static void confirmedByRead(StoreTurn turn, StoreKeys keys) {
     turn.calls.remove(StoreCall.LEASE);
     var isLeader =
-        turn.role instanceof StoreRole.Leading(var reign, _, _, _)
-            && keys.leader().equals(Optional.of(turn.leaderKey(reign)));
+        turn.role instanceof StoreRole.Leading(var tenure, _, _, _)
+            && keys.leader().equals(Optional.of(turn.leaderKey(tenure)));
     confirmed(
         turn,
         isLeader
-            ? new StoreWrite.Outcome.Done(keys.revision(), keys.epoch())
+            ? new StoreWrite.Outcome.Done(keys.revision(), keys.raftTerm())
             : new StoreWrite.Outcome.Refused());
   }
 
   /** Handles the outcome of the write that confirms a renewal. */
   static void confirmed(StoreTurn turn, StoreWrite.Outcome outcome) {
-    if (!(turn.role instanceof StoreRole.Leading(var reign, var until, var renewal, var retake))
+    if (!(turn.role instanceof StoreRole.Leading(var tenure, var until, var renewal, var retake))
         || renewal.isEmpty()) {
       if (outcome instanceof StoreWrite.Outcome.Full) {
-        turn.again(StoreCall.LEASE);
+        turn.retryLater(StoreCall.LEASE);
       }
       return;
     }
     var confirmedUntil = until;
     switch (outcome) {
       case StoreWrite.Outcome.Done(_, var epoch) -> {
-        if (epoch != renewal.get().epoch()) {
-          turn.again(StoreCall.LEASE);
+        if (epoch != renewal.get().raftTerm()) {
+          turn.retryLater(StoreCall.LEASE);
         } else if (renewal.get().until().compareTo(until) > 0) {
           confirmedUntil = renewal.get().until();
         }
       }
-      case StoreWrite.Outcome.Refused _ -> turn.readAnew();
-      case StoreWrite.Outcome.Unknown _ -> turn.again(StoreCall.LEASE);
+      case StoreWrite.Outcome.Refused _ -> turn.readNow();
+      case StoreWrite.Outcome.Unknown _ -> turn.retryLater(StoreCall.LEASE);
       case StoreWrite.Outcome.Full _ -> {
         turn.call(StoreCall.LEASE, new StoreEffect.Confirm());
         return;
       }
     }
-    turn.role = new StoreRole.Leading(reign, confirmedUntil, Optional.empty(), retake);
+    turn.role = new StoreRole.Leading(tenure, confirmedUntil, Optional.empty(), retake);
   }
 }

@@ -52,11 +52,11 @@ final class PauseRules {
    */
   private static boolean isAgreed(StoreKeys keys) {
     return isPaused(keys)
-        && keys.members().values().stream().allMatch(it -> it.ours() && it.status().paused());
+        && keys.members().values().stream().allMatch(it -> it.runsMatriarch() && it.status().paused());
   }
 
   /** Whether etcd names this member as unbound, and no delayed write can clear that. */
-  static boolean isFree(NodeId self, Optional<StoreMemory> memory, PauseState pause) {
+  static boolean mayRunUnbound(NodeId self, Optional<StoreMemory> memory, PauseState pause) {
     return memory
         .map(StoreMemory::keys)
         .filter(it -> isUnbound(self, it) && isAgreed(it))
@@ -66,12 +66,12 @@ final class PauseRules {
   }
 
   static void look(StoreTurn turn) {
-    if (turn.role instanceof StoreRole.Leading(var reign, var until, _, var retake)
+    if (turn.role instanceof StoreRole.Leading(var tenure, var until, _, var retake)
         && turn.now.compareTo(until) < 0
         && retake.isEmpty()
         && shouldUnbind(turn)
-        && reign.lease() == turn.pause.boundUnder()
-        && turn.lease.filter(it -> it.id() == reign.lease()).isPresent()
+        && tenure.lease() == turn.pause.boundUnder()
+        && turn.lease.filter(it -> it.id() == tenure.lease()).isPresent()
         && !turn.calls.contains(StoreCall.LEASE)) {
       turn.lease = Optional.empty();
       turn.due(StoreCall.LEASE, turn.now);
@@ -84,15 +84,15 @@ final class PauseRules {
   }
 
   /** The value of {@code unbound} for the leader's next status write. */
-  static Optional<NodeId> next(StoreTurn turn, StoreRole.Reign reign) {
-    var isNew = reign.lease() != turn.pause.boundUnder();
+  static Optional<NodeId> next(StoreTurn turn, StoreRole.Tenure tenure) {
+    var isNew = tenure.lease() != turn.pause.boundUnder();
     var begins = turn.role instanceof StoreRole.Leading && isNew && shouldUnbind(turn);
-    var isBound = turn.local.guardedFor().equals(Optional.of(turn.pause.times()));
+    var isBound = turn.local.guardedFor().equals(Optional.of(turn.pause.unboundPeriods()));
     var continues = turn.keys().filter(it -> isUnbound(turn.self(), it)).isPresent() && !isBound;
     if (begins || continues) {
       return Optional.of(turn.self());
     }
-    turn.pause = new PauseState(turn.pause.times(), reign.lease());
+    turn.pause = new PauseState(turn.pause.unboundPeriods(), tenure.lease());
     return Optional.empty();
   }
 
@@ -101,9 +101,9 @@ final class PauseRules {
    * taken for the next one.
    */
   static void count(StoreTurn turn, StoreState before) {
-    if (isFree(turn.self(), turn.memory, turn.pause)
-        && !isFree(turn.self(), before.memory(), before.pause())) {
-      turn.pause = new PauseState(turn.pause.times() + 1, turn.pause.boundUnder());
+    if (mayRunUnbound(turn.self(), turn.memory, turn.pause)
+        && !mayRunUnbound(turn.self(), before.memory(), before.pause())) {
+      turn.pause = new PauseState(turn.pause.unboundPeriods() + 1, turn.pause.boundUnder());
     }
   }
 
@@ -114,12 +114,12 @@ final class PauseRules {
   static ElectionOrders guarding(ElectionOrders orders, NodeId self, StoreState state) {
     var matters =
         state.memory().map(StoreMemory::keys).filter(it -> isUnbound(self, it) || isPaused(it));
-    var isFree = isFree(self, state.memory(), state.pause());
+    var isFree = mayRunUnbound(self, state.memory(), state.pause());
     return new ElectionOrders(
         orders.fenceFor(),
         orders.fetch(),
         orders.incarnation(),
-        matters.filter(_ -> !isFree).map(_ -> state.pause().times()));
+        matters.filter(_ -> !isFree).map(_ -> state.pause().unboundPeriods()));
   }
 
   /**
@@ -132,7 +132,7 @@ final class PauseRules {
         && turn.local.primaryOn().isEmpty();
   }
 
-  static void tellEnd(StoreTurn turn) {
+  static void clearUnbound(StoreTurn turn) {
     var status = turn.keys().orElseThrow().status();
     turn.write(
         StoreCall.LEAD,
@@ -141,7 +141,7 @@ final class PauseRules {
                 new StoreWrite.Condition.Unmodified(StoreKey.LEADER, 0),
                 new StoreWrite.Condition.Unmodified(StoreKey.STATUS, status.modified())),
             List.of(
-                new StoreChange.Report(
+                new StoreChange.PutStatus(
                     StoreRecord.lastReport(
                         turn, turn.local.position().map(Position::lsn), Optional.empty())))));
   }

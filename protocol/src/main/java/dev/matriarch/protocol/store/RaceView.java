@@ -28,7 +28,7 @@ record RaceView(
           var ours = new TreeMap<NodeId, PeerAnswer>();
           all.forEach((node, answer) -> {
             var its = answer.within(cluster);
-            ours.put(node, isAsked(memory, node) ? its : its.unable());
+            ours.put(node, failsafeAllows(memory, node) ? its : its.unable());
           });
           return ours;
         });
@@ -38,7 +38,7 @@ record RaceView(
    * Whether {@code node} may campaign under failsafe mode. A member that the failsafe key omits is
    * not asked by the leader, and so may not. The key is ignored before the bootstrap.
    */
-  static boolean isAsked(StoreMemory memory, NodeId node) {
+  static boolean failsafeAllows(StoreMemory memory, NodeId node) {
     return memory.keys().initialize().value().isEmpty()
         || memory
             .keys()

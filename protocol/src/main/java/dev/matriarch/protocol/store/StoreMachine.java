@@ -34,9 +34,9 @@ import java.util.Set;
  * it last saw a leader active ({@link CandidateCheck}, {@link LeaderKeyRules}). A former leader's
  * delayed writes have no effect ({@link ChangeRules}).
  *
- * @param founding the initial configuration of a new cluster
+ * @param bootstrap the initial configuration of a new cluster
  */
-public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig founding) {
+public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig bootstrap) {
   /**
    * A virtual IP address is removed this long before the lease ends, when the guardian stops
    * PostgreSQL.
@@ -47,10 +47,10 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
     var turn = new StoreTurn(this, state, input.now());
     switch (input) {
       case StoreInput.Tick _ -> {}
-      case StoreInput.Rang _ -> turn.readAnew();
-      case StoreInput.HasRead(_, var keys) -> {
+      case StoreInput.WatchFired _ -> turn.readNow();
+      case StoreInput.KeysRead(_, var keys) -> {
         turn.calls.remove(StoreCall.READ);
-        turn.deaf = false;
+        turn.etcdUnreachable = false;
         read(turn, keys);
       }
       case StoreInput.Granted(_, var asked, var lease) -> LeaseRules.granted(turn, asked, lease);
@@ -61,24 +61,24 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
         turn.calls.remove(StoreCall.ASK);
         LeaderKeyRules.answered(turn, answers);
       }
-      case StoreInput.Silent(_, var call, var reason) -> {
+      case StoreInput.CallFailed(_, var call, var reason) -> {
         turn.calls.remove(call);
-        turn.again(call);
-        turn.deaf = true;
+        turn.retryLater(call);
+        turn.etcdUnreachable = true;
         if (turn.memory.isEmpty()) {
           turn.because = reason;
         }
       }
-      case StoreInput.Agreed(_, var sentAt, var members) ->
+      case StoreInput.FailsafeAgreed(_, var sentAt, var members) ->
           FailsafeRules.agreed(turn, sentAt, members);
       case StoreInput.AgentChecked(_, var member, var responded) ->
           ChangeRules.agentChecked(turn, member, responded);
-      case StoreInput.HeardLeader _ -> FailsafeRules.heard(turn);
-      case StoreInput.WishEnded(_, var modified) -> turn.wishEnded = modified;
-      case StoreInput.Announce(_, var status) -> turn.own = Optional.of(status);
+      case StoreInput.FailsafeAccepted _ -> FailsafeRules.heard(turn);
+      case StoreInput.FailoverRequestEnded(_, var modified) -> turn.endedRequest = modified;
+      case StoreInput.Announce(_, var status) -> turn.ownStatus = Optional.of(status);
       case StoreInput.LocalChanged(_, var local) -> turn.local = local;
       case StoreInput.Propose(_, var id, var change) ->
-          turn.requests.add(new StoreRequest(id, change, turn.now, turn.leadsUnder()));
+          turn.requests.add(new StoreRequest(id, change, turn.now, turn.leaderLease()));
       case StoreInput.GiveUp(_, var successor, var walEnd, var reason) ->
           LeaderKeyRules.giveUp(turn, successor, walEnd, reason);
       case StoreInput.Resign _ -> LeaderKeyRules.resign(turn);
@@ -99,8 +99,8 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
       case ANNOUNCE -> AnnouncementRules.written(turn, outcome);
       case LEAD -> LeaderKeyRules.written(turn, outcome);
       case CHANGE -> ChangeRules.written(turn, outcome);
-      case WISH -> WishRules.written(turn);
-      case PROTECT -> FailsafeRules.written(turn, outcome);
+      case CLEAR_REQUEST -> FailoverKeyRules.written(turn);
+      case FAILSAFE_KEY -> FailsafeRules.written(turn, outcome);
       case READ, ASK, FAILSAFE -> throw new IllegalArgumentException("no write: " + call);
     }
   }
@@ -119,7 +119,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
     LeaderKeyRules.look(turn);
     AnnouncementRules.look(turn);
     ChangeRules.look(turn);
-    WishRules.look(turn);
+    FailoverKeyRules.look(turn);
     FailsafeRules.look(turn);
     if (turn.isDue(StoreCall.READ)) {
       turn.due(StoreCall.READ, turn.now.plus(turn.timing().loopWait()));
@@ -136,7 +136,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
     var isOld = keys.revision() < turn.revision;
     if (isOld && !turn.outdated) {
       turn.outdated = true;
-      turn.readAnew();
+      turn.readNow();
       return;
     }
     turn.revision = isOld ? keys.revision() : turn.revision;
@@ -144,14 +144,14 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
     turn.memory =
         Optional.of(
             turn.memory
-                .map(it -> it.then(keys, turn.now))
+                .map(it -> it.afterRead(keys, turn.now))
                 .orElseGet(() -> StoreMemory.first(keys, turn.now)));
     LeaderKeyRules.read(turn);
     ChangeRules.read(turn);
   }
 
   /** What the node machine needs to know of {@code state}. */
-  public ElectionView outlook(StoreState state, Duration now) {
+  public ElectionView electionView(StoreState state, Duration now) {
     var lease = view(state, now);
     var members = state.memory().map(it -> it.keys().members().keySet()).orElse(Set.of());
     var vacant = state.memory().filter(_ -> lease instanceof LeaseView.Vacant);
@@ -187,7 +187,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
         .memory()
         .map(StoreMemory::keys)
         .filter(
-            it -> it.leaving().modified() > 0 || it.leader().filter(LeaderKey::isMark).isPresent())
+            it -> it.leaving().modified() > 0 || it.leader().filter(LeaderKey::isLeftMarker).isPresent())
         .isPresent();
   }
 
@@ -200,8 +200,8 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
 
   /** Whether other candidates should defer to this member if it has more WAL. */
   public boolean couldLead(StoreState state, Duration now) {
-    return !state.deaf()
-        && !LeaderKeyRules.rests(state, now)
+    return !state.etcdUnreachable()
+        && !LeaderKeyRules.isBackingOff(state, now)
         && state
             .memory()
             .map(it -> new RaceView(self, it, state.local(), timing, now, Optional.empty()))
@@ -231,7 +231,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
     return new StoreFacts(
         couldLead(state, now),
         isRival(state),
-        PauseRules.isFree(self, state.memory(), state.pause()),
+        PauseRules.mayRunUnbound(self, state.memory(), state.pause()),
         keys.filter(FailsafeRules::isOn).isPresent(),
         FailsafeRules.isActive(state, timing, now),
         keys.flatMap(it -> it.failsafe().value()));
@@ -239,14 +239,14 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
 
   /**
    * The switchover or failover request that this member has to carry out as the leader. Its end is
-   * reported with {@link StoreInput.WishEnded}.
+   * reported with {@link StoreInput.FailoverRequestEnded}.
    */
-  public Optional<Entry<FailoverKey>> wish(StoreState state, Duration now) {
+  public Optional<Entry<FailoverKey>> failoverRequest(StoreState state, Duration now) {
     return state
         .memory()
         .filter(_ -> state.role() instanceof StoreRole.Leading it && it.isLive(now))
-        .flatMap(it -> WishRules.of(it.keys(), self))
-        .filter(it -> it.modified() != state.wishEnded());
+        .flatMap(it -> FailoverKeyRules.of(it.keys(), self))
+        .filter(it -> it.modified() != state.endedRequest());
   }
 
   /** Leadership as this node knows it at {@code now}. */
@@ -257,9 +257,9 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
     var memory = state.memory().get();
     var record = new StoreRecord(this, memory);
     if (state.role() instanceof StoreRole.Leading leading && leading.isLive(now)) {
-      var reign = leading.reign();
+      var tenure = leading.tenure();
       return new LeaseView.Mine(
-          StoreRecord.ballot(reign.created(), self), leading.until(), record.ledBy(self, reign));
+          StoreRecord.ballot(tenure.created(), self), leading.until(), record.ledBy(self, tenure));
     }
     return memory
         .keys()

@@ -37,14 +37,14 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
   }
 
   /** The record while this member is the leader. */
-  ClusterRecord ledBy(NodeId self, StoreRole.Reign reign) {
+  ClusterRecord ledBy(NodeId self, StoreRole.Tenure tenure) {
     var history = new ArrayList<>(history());
-    reign
+    tenure
         .begun()
         .filter(it -> history.stream().noneMatch(row -> row.timeline() == it.timeline()))
         .ifPresent(history::add);
-    history.replaceAll(it -> it.timeline() == reign.timeline() ? it.inTerm(reign.created()) : it);
-    return record(reign.created(), Optional.of(self), reign.timeline(), history);
+    history.replaceAll(it -> it.timeline() == tenure.timeline() ? it.inTerm(tenure.created()) : it);
+    return record(tenure.created(), Optional.of(self), tenure.timeline(), history);
   }
 
   /**
@@ -52,16 +52,16 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
    * next one is assumed until it runs as primary.
    */
   ClusterRecord ledBy(NodeId leader) {
-    var created = memory.led().map(LeaderKey::created).orElse(0L);
+    var created = memory.lastLeader().map(LeaderKey::created).orElse(0L);
     var isOurs =
         Optional.ofNullable(memory.keys().members().get(leader))
-            .filter(MemberKey::ours)
+            .filter(MemberKey::runsMatriarch)
             .isPresent();
     var announced = memory.keys().status().value().filter(_ -> isOurs).flatMap(StatusKey::timeline);
     var timeline =
         announced
             .or(() ->
-                Optional.ofNullable(memory.company().get(leader))
+                Optional.ofNullable(memory.knownMembers().get(leader))
                     .filter(it -> it.role() == PgRole.PRIMARY)
                     .flatMap(MemberStatus::timeline))
             .orElse(memory.timeline() + 1);
@@ -75,7 +75,7 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
         ? Optional.empty()
         : Optional.of(
             record(
-                memory.led().map(LeaderKey::created).orElse(0L),
+                memory.lastLeader().map(LeaderKey::created).orElse(0L),
                 Optional.empty(),
                 memory.timeline(),
                 history()));
@@ -84,9 +84,9 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
   private ClusterRecord record(
       long term, Optional<NodeId> leader, int timeline, List<HistoryEntry> history) {
     var keys = memory.keys();
-    var config = keys.config().value().orElse(machine.founding().config());
+    var config = keys.config().value().orElse(machine.bootstrap().config());
     var elected =
-        memory.led().map(LeaderKey::name).filter(it -> !it.equals(LeaderKey.LEFT)).map(NodeId::new);
+        memory.lastLeader().map(LeaderKey::name).filter(it -> !it.equals(LeaderKey.LEFT)).map(NodeId::new);
     return new ClusterRecord(
         term,
         leader,
@@ -102,7 +102,7 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
   }
 
   private List<HistoryEntry> history() {
-    return HistoryRows.entries(memory.keys().history().value().orElse(List.of()), memory.courses());
+    return HistoryRows.entries(memory.keys().history().value().orElse(List.of()), memory.failoverTimings());
   }
 
   /** The last WAL position that a leader reported. */
@@ -111,7 +111,7 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
   }
 
   /** The status that the leader writes with each renewal. */
-  static StatusKey report(StoreTurn turn, StoreRole.Reign reign, Optional<Lsn> upTo) {
+  static StatusKey report(StoreTurn turn, StoreRole.Tenure tenure, Optional<Lsn> upTo) {
     var before = turn.keys().flatMap(it -> it.status().value()).orElse(StatusKey.NOTHING);
     var end =
         upTo.or(() ->
@@ -125,8 +125,8 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
         Map.of(),
         before.retained(),
         Optional.of(remainingLease(turn)),
-        Optional.of(reign.timeline()),
-        PauseRules.next(turn, reign),
+        Optional.of(tenure.timeline()),
+        PauseRules.next(turn, tenure),
         Optional.empty());
   }
 
@@ -149,7 +149,7 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
    * still holds if the promotion fails. A requested candidate or a bootstrap replaces that position
    * with its own.
    */
-  static StatusKey reportOfHeir(StoreTurn turn, StoreRole.Reign reign) {
+  static StatusKey firstReport(StoreTurn turn, StoreRole.Tenure tenure) {
     var before = turn.keys().flatMap(it -> it.status().value()).orElse(StatusKey.NOTHING);
     var isRequested =
         turn.keys()
@@ -158,7 +158,7 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
             .equals(Optional.of(turn.self()));
     var own = turn.local.position().map(Position::lsn).orElse(Lsn.ZERO);
     return report(
-        turn, reign, Optional.of(isRequested || turn.local.hasNoData() ? own : before.end()));
+        turn, tenure, Optional.of(isRequested || turn.local.hasNoData() ? own : before.end()));
   }
 
   /** The status of a leader that steps down. A lease of zero tells the others not to wait. */

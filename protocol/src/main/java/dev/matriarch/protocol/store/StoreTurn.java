@@ -40,7 +40,7 @@ final class StoreTurn {
   private final Map<StoreCall, Duration> due = new EnumMap<>(StoreCall.class);
 
   LocalPostgres local;
-  Optional<MemberStatus> own;
+  Optional<MemberStatus> ownStatus;
   Optional<Announced> announced;
   Optional<StoreMemory> memory;
   Optional<HeldLease> lease;
@@ -48,8 +48,8 @@ final class StoreTurn {
   long revision;
   boolean outdated;
   String because;
-  boolean deaf;
-  long wishEnded;
+  boolean etcdUnreachable;
+  long endedRequest;
   FailsafeState failsafe;
   PauseState pause;
 
@@ -61,7 +61,7 @@ final class StoreTurn {
     calls.addAll(before.calls());
     requests = new ArrayList<>(before.requests());
     local = before.local();
-    own = before.own();
+    ownStatus = before.ownStatus();
     announced = before.announced();
     memory = before.memory();
     lease = before.lease();
@@ -70,8 +70,8 @@ final class StoreTurn {
     revision = before.revision();
     outdated = before.outdated();
     because = before.because();
-    deaf = before.deaf();
-    wishEnded = before.wishEnded();
+    etcdUnreachable = before.etcdUnreachable();
+    endedRequest = before.endedRequest();
     failsafe = before.failsafe();
     pause = before.pause();
   }
@@ -104,16 +104,16 @@ final class StoreTurn {
     return keys().flatMap(StoreKeys::leader).filter(it -> it.name().equals(self().value()));
   }
 
-  LeaderKey leaderKey(StoreRole.Reign reign) {
-    return new LeaderKey(self().value(), reign.lease(), reign.created());
+  LeaderKey leaderKey(StoreRole.Tenure tenure) {
+    return new LeaderKey(self().value(), tenure.lease(), tenure.created());
   }
 
   /** Transaction conditions that hold only during this leadership. */
-  List<StoreWrite.Condition> leads(StoreRole.Reign reign) {
-    return leads(leaderKey(reign));
+  List<StoreWrite.Condition> leaderConditions(StoreRole.Tenure tenure) {
+    return leaderConditions(leaderKey(tenure));
   }
 
-  List<StoreWrite.Condition> leads(LeaderKey key) {
+  List<StoreWrite.Condition> leaderConditions(LeaderKey key) {
     return List.of(
         new StoreWrite.Condition.LedBy(key.name()),
         new StoreWrite.Condition.LedUnder(key.lease()),
@@ -121,8 +121,8 @@ final class StoreTurn {
   }
 
   /** The lease ID of this member's leadership, or 0 if it is not the leader. */
-  long leadsUnder() {
-    return role instanceof StoreRole.Leading leading ? leading.reign().lease() : 0;
+  long leaderLease() {
+    return role instanceof StoreRole.Leading leading ? leading.tenure().lease() : 0;
   }
 
   boolean reached(Duration time) {
@@ -143,12 +143,12 @@ final class StoreTurn {
   }
 
   /** Delays the retry of a failed call, so that a lasting failure causes no busy loop. */
-  void again(StoreCall call) {
+  void retryLater(StoreCall call) {
     due(call, now.plus(RETRY_DELAY));
   }
 
   /** Schedules an immediate read. */
-  void readAnew() {
+  void readNow() {
     due(StoreCall.READ, now);
   }
 
@@ -178,8 +178,8 @@ final class StoreTurn {
   StoreStep end() {
     return new StoreStep(
         new StoreState(
-            local, own, announced, memory, lease, role, calls, due, revision, outdated, because,
-            requests, deaf, failsafe, pause, wishEnded),
+            local, ownStatus, announced, memory, lease, role, calls, due, revision, outdated, because,
+            requests, etcdUnreachable, failsafe, pause, endedRequest),
         effects);
   }
 }

@@ -130,7 +130,7 @@ final class OwnElection {
 
   void hears(ElectionMessage message) {
     var beside = state.note().flatMap(LeavingNote::beside);
-    if (beside.filter(it -> !it.hears(message)).isPresent()) {
+    if (beside.filter(it -> !it.accepts(message)).isPresent()) {
       world.marks.reached(StoreMark.VOTE_OF_ANOTHER_ATTEMPT);
       if (!rules.hearsAnotherAttempt()) {
         return;
@@ -155,7 +155,7 @@ final class OwnElection {
       }
     }
     var now = host.now();
-    take(new LeavingInput.MembersSay(now, election.orElseThrow().view(step.state(), now)));
+    take(new LeavingInput.ElectionViewChanged(now, election.orElseThrow().view(step.state(), now)));
   }
 
   void take(LeavingInput input) {
@@ -168,14 +168,14 @@ final class OwnElection {
           agent.supervisor().show(view);
         }
         case LeavingEffect.Write(var write) ->
-            world.service.write(host, agent, write, _ -> agent.handle(StoreInput.Rang::new));
-        case LeavingEffect.Found(var bootstrap) ->
+            world.service.write(host, agent, write, _ -> agent.handle(StoreInput.WatchFired::new));
+        case LeavingEffect.BootstrapWith(var bootstrap) ->
             election =
                 election.map(
                     it -> new ElectionMachine(it.self(), it.members(), it.timing(), bootstrap));
-        case LeavingEffect.Tell(var local) ->
+        case LeavingEffect.ReportLocal(var local) ->
             elect(new ElectionInput.LocalChanged(host.now(), local));
-        case LeavingEffect.BeginAnew(var next, var because) -> {
+        case LeavingEffect.Restart(var next, var because) -> {
           note = next;
           voter = Optional.empty();
           host.note(() -> "begins a new life: " + because);
@@ -188,7 +188,7 @@ final class OwnElection {
           world.marks.reached(StoreMark.LEFT_THE_STORE);
           agent.state = StoreState.started();
         }
-        case LeavingEffect.Say _ -> {}
+        case LeavingEffect.Log _ -> {}
       }
     }
   }

@@ -192,7 +192,7 @@ final class PatroniAgent extends StoreMember {
                 List.of(
                     new StoreWrite.Condition.LedBy(key.name()),
                     new StoreWrite.Condition.LedUnder(key.lease())),
-                List.of(new StoreChange.Report(status))));
+                List.of(new StoreChange.PutStatus(status))));
     return Optional.of(isAlive && wrote instanceof StoreWrite.Outcome.Done);
   }
 
@@ -247,7 +247,7 @@ final class PatroniAgent extends StoreMember {
         this,
         new StoreWrite(
             List.of(new StoreWrite.Condition.Unmodified(StoreKey.LEADER, 0)),
-            List.of(new StoreChange.Lead(host.id.value(), lease.get()))),
+            List.of(new StoreChange.PutLeader(host.id.value(), lease.get()))),
         outcome -> {
           if (outcome instanceof StoreWrite.Outcome.Done) {
             world.marks.reached(StoreMark.LED_BY_PATRONI);

@@ -117,7 +117,7 @@ final class StoreAgent extends StoreMember implements Leadership {
 
   @Override
   void rang() {
-    later(0, () -> handle(StoreInput.Rang::new));
+    later(0, () -> handle(StoreInput.WatchFired::new));
   }
 
   @Override
@@ -141,7 +141,7 @@ final class StoreAgent extends StoreMember implements Leadership {
   boolean agrees() {
     var agrees = machine.failsafeAnswer(state) == FailsafeAnswer.ACCEPTED;
     if (agrees) {
-      handle(StoreInput.HeardLeader::new);
+      handle(StoreInput.FailsafeAccepted::new);
     }
     return agrees;
   }
@@ -241,7 +241,7 @@ final class StoreAgent extends StoreMember implements Leadership {
     if (own.isBeside()) {
       gossip().publish(status);
     }
-    if (!state.own().equals(Optional.of(status))) {
+    if (!state.ownStatus().equals(Optional.of(status))) {
       later(0, () -> handle(now -> new StoreInput.Announce(now, status)));
     }
   }
@@ -257,17 +257,17 @@ final class StoreAgent extends StoreMember implements Leadership {
     world.markReader.read(host, before, input, state);
     state.memory().map(StoreMemory::keys).ifPresent(this::read);
     step.effects().forEach(calls::perform);
-    var view = machine.outlook(state, input.now());
+    var view = machine.electionView(state, input.now());
     if (world.leaves) {
       if (StoreMachine.concernsLeaving(before, state, own.isBeside())) {
-        own.take(new LeavingInput.Knew(input.now(), state));
+        own.take(new LeavingInput.EtcdStateChanged(input.now(), state));
       }
-      own.take(new LeavingInput.StoreSays(input.now(), view));
+      own.take(new LeavingInput.EtcdViewChanged(input.now(), view));
     } else {
       supervisor().show(view);
     }
     machine
-        .wish(state, input.now())
+        .failoverRequest(state, input.now())
         .filter(it -> it.modified() != handledRevision)
         .ifPresent(this::switchOver);
   }
@@ -297,7 +297,7 @@ final class StoreAgent extends StoreMember implements Leadership {
               if (answer.result() == OperatorAnswer.Result.NOT_POSSIBLE) {
                 world.marks.reached(StoreMark.WISH_REFUSED);
               }
-              later(0, () -> handle(now -> new StoreInput.WishEnded(now, wish.modified())));
+              later(0, () -> handle(now -> new StoreInput.FailoverRequestEnded(now, wish.modified())));
             });
   }
 }

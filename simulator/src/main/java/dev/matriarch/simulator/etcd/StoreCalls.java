@@ -22,7 +22,7 @@ record StoreCalls(StoreWorld world, StoreHost host, StoreAgent agent) {
     var service = world.service;
     switch (effect) {
       case StoreEffect.Read() ->
-          service.read(host, agent, answered(StoreCall.READ, StoreInput.HasRead::new));
+          service.read(host, agent, answered(StoreCall.READ, StoreInput.KeysRead::new));
       case StoreEffect.Confirm() ->
           service.read(host, agent, answered(StoreCall.LEASE, StoreInput.Confirmed::new));
       case StoreEffect.Grant(var ttl) ->
@@ -51,9 +51,9 @@ record StoreCalls(StoreWorld world, StoreHost host, StoreAgent agent) {
               agent,
               write,
               outcome -> agent.handle(now -> new StoreInput.Written(now, call, outcome)));
-      case StoreEffect.Ask(var apis) -> ask(apis.keySet());
+      case StoreEffect.QueryMembers(var apis) -> ask(apis.keySet());
       case StoreEffect.CheckAgent(var member, _) -> checkAgent(member);
-      case StoreEffect.AskToGoOn(var apis) -> askToGoOn(apis.keySet());
+      case StoreEffect.RequestFailsafe(var apis) -> askToGoOn(apis.keySet());
       case StoreEffect.Decided(var id, var verdict) -> agent.decided(id, verdict);
     }
   }
@@ -64,7 +64,7 @@ record StoreCalls(StoreWorld world, StoreHost host, StoreAgent agent) {
         agent.handle(now ->
             answer
                 .map(it -> input.apply(now, it))
-                .orElseGet(() -> new StoreInput.Silent(now, call, "no answer")));
+                .orElseGet(() -> new StoreInput.CallFailed(now, call, "no answer")));
   }
 
   private void ask(Set<NodeId> nodes) {
@@ -120,6 +120,6 @@ record StoreCalls(StoreWorld world, StoreHost host, StoreAgent agent) {
     }
     agent.later(
         world.dice.between(12_000, 2_000_000),
-        () -> agent.handle(now -> new StoreInput.Agreed(now, sentAt, agreed)));
+        () -> agent.handle(now -> new StoreInput.FailsafeAgreed(now, sentAt, agreed)));
   }
 }

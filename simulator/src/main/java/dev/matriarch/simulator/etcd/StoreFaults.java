@@ -55,7 +55,7 @@ final class StoreFaults {
       return;
     }
     world.service.full = false;
-    var leader = world.service.model.keys().leader().filter(it -> !it.isMark());
+    var leader = world.service.model.keys().leader().filter(it -> !it.isLeftMarker());
     if (leader.isPresent() && world.hostile && dice.hits(0.5)) {
       world.service.model.revoke(leader.get().lease());
       cutOff(world.host(new NodeId(leader.get().name())), 5 * SECOND_US);
@@ -76,7 +76,7 @@ final class StoreFaults {
     }
     for (var host : world.hosts()) {
       if (host.agent instanceof StoreAgent agent && agent.isUp() && !agent.paused()) {
-        agent.own().take(new LeavingInput.Knew(host.now(), agent.state));
+        agent.own().take(new LeavingInput.EtcdStateChanged(host.now(), agent.state));
         agent.own().take(new LeavingInput.Asked(host.now()));
       }
     }
@@ -170,7 +170,7 @@ final class StoreFaults {
     }
     world.trace.note(member, () -> "an operator wants " + order);
     var _ =
-        world.service.model.write(new StoreWrite(List.of(), List.of(new StoreChange.Order(order))));
+        world.service.model.write(new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(order))));
   }
 
   private void operate(StoreHost host) {

@@ -14,14 +14,14 @@ record StoreMarkReader(StoreWorld world) {
   void read(StoreHost host, StoreState before, StoreInput input, StoreState after) {
     world.trace.step(host.id, () -> input + " => " + after.role() + " " + after.because());
     switch (before.role()) {
-      case StoreRole.Taking(var reign) when after.role() instanceof StoreRole.Leading ->
-          elected(host, before, reign);
+      case StoreRole.Acquiring(var tenure) when after.role() instanceof StoreRole.Leading ->
+          elected(host, before, tenure);
       case StoreRole.Leading was when after.role() instanceof StoreRole.Leading now -> {
-        if (was.reign().created() != now.reign().created()) {
+        if (was.tenure().created() != now.tenure().created()) {
           world.marks.reached(StoreMark.KEY_TAKEN_AGAIN);
           host.note(() -> "takes the key again that the store had lost");
         }
-        if (input instanceof StoreInput.Agreed && now.until().compareTo(was.until()) > 0) {
+        if (input instanceof StoreInput.FailsafeAgreed && now.until().compareTo(was.until()) > 0) {
           world.marks.reached(StoreMark.WENT_ON_WITHOUT_THE_STORE);
           host.note(() -> "goes on without the store: all members agree");
         }
@@ -39,8 +39,8 @@ record StoreMarkReader(StoreWorld world) {
     }
   }
 
-  private void elected(StoreHost host, StoreState before, StoreRole.Reign reign) {
-    if (reign.begun().isEmpty() && before.local().primaryOn().isPresent()) {
+  private void elected(StoreHost host, StoreState before, StoreRole.Tenure tenure) {
+    if (tenure.begun().isEmpty() && before.local().primaryOn().isPresent()) {
       world.marks.reached(StoreMark.GOES_ON_AFTER_AGENT_RESTART);
       return;
     }
@@ -48,9 +48,9 @@ record StoreMarkReader(StoreWorld world) {
     if (world.referee.commits.any()) {
       world.marks.reached(StoreMark.SYNCHRONOUS_HEIR);
     }
-    var because = reign.begun().map(it -> it.reason()).orElse("a new cluster");
+    var because = tenure.begun().map(it -> it.reason()).orElse("a new cluster");
     world.trace.note(
-        host.id, () -> "is elected for timeline %d: %s".formatted(reign.timeline(), because));
+        host.id, () -> "is elected for timeline %d: %s".formatted(tenure.timeline(), because));
     var memory = before.memory().orElseThrow();
     if (memory
         .keys()
@@ -61,7 +61,7 @@ record StoreMarkReader(StoreWorld world) {
       world.marks.reached(StoreMark.SUCCESSOR_WON);
     }
     memory
-        .led()
+        .lastLeader()
         .map(LeaderKey::name)
         .map(NodeId::new)
         .flatMap(it -> world.hosts().stream().filter(other -> other.id.equals(it)).findFirst())

@@ -49,7 +49,7 @@ public final class StoreModel {
   private StoreKeys newest = StoreKeys.none(0, 0);
 
   public StoreKeys keys() {
-    if (newest.revision() != revision || newest.epoch() != epoch) {
+    if (newest.revision() != revision || newest.raftTerm() != epoch) {
       newest = read();
     }
     return newest;
@@ -161,7 +161,7 @@ public final class StoreModel {
 
   private boolean hasItsLease(StoreChange change) {
     return switch (change) {
-      case StoreChange.Lead(_, var lease) -> lease == 0 || leases.containsKey(lease);
+      case StoreChange.PutLeader(_, var lease) -> lease == 0 || leases.containsKey(lease);
       case StoreChange.Announce(_, var lease) -> leases.containsKey(lease);
       default -> true;
     };
@@ -169,7 +169,7 @@ public final class StoreModel {
 
   private void apply(StoreChange change) {
     switch (change) {
-      case StoreChange.Lead(var name, var lease) -> {
+      case StoreChange.PutLeader(var name, var lease) -> {
         var since = leader.map(LeaderKey::created).orElse(revision);
         leader = Optional.of(new LeaderKey(name, lease, since));
         changed(StoreKey.LEADER);
@@ -185,23 +185,23 @@ public final class StoreModel {
         config = Optional.of(its);
         changed(StoreKey.CONFIG);
       }
-      case StoreChange.Report(var its) -> {
+      case StoreChange.PutStatus(var its) -> {
         status = Optional.of(its);
         changed(StoreKey.STATUS);
       }
-      case StoreChange.Synchronise(var its) -> {
+      case StoreChange.PutSync(var its) -> {
         sync = Optional.of(its);
         changed(StoreKey.SYNC);
       }
-      case StoreChange.Chronicle(var its) -> {
+      case StoreChange.PutHistory(var its) -> {
         history = Optional.of(its);
         changed(StoreKey.HISTORY);
       }
-      case StoreChange.Order(var its) -> {
+      case StoreChange.PutFailover(var its) -> {
         failover = Optional.of(its);
         changed(StoreKey.FAILOVER);
       }
-      case StoreChange.Protect(var its) -> {
+      case StoreChange.PutFailsafe(var its) -> {
         failsafe = Optional.of(its);
         changed(StoreKey.FAILSAFE);
       }

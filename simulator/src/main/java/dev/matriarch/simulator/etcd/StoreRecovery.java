@@ -74,7 +74,7 @@ final class StoreRecovery {
     var order = new FailoverKey(Optional.empty(), able.map(it -> it.id), Optional.empty());
     world.trace.note(able.get().id, () -> "an operator chooses again");
     var _ =
-        world.service.model.write(new StoreWrite(List.of(), List.of(new StoreChange.Order(order))));
+        world.service.model.write(new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(order))));
     return true;
   }
 
@@ -175,7 +175,7 @@ final class StoreRecovery {
   }
 
   private boolean hasLeft() {
-    return world.service.model.keys().leader().filter(LeaderKey::isMark).isPresent();
+    return world.service.model.keys().leader().filter(LeaderKey::isLeftMarker).isPresent();
   }
 
   /** Whether the cluster left etcd while this member was absent. It then needs an operator. */

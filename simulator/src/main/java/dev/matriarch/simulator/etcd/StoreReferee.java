@@ -40,7 +40,7 @@ final class StoreReferee {
    */
   void check() {
     if (world.setup.timing().mode() != SyncMode.OFF
-        && world.service.model.keys().leader().filter(LeaderKey::isMark).isPresent()) {
+        && world.service.model.keys().leader().filter(LeaderKey::isLeftMarker).isPresent()) {
       return;
     }
     Optional<StoreHost> primary = Optional.empty();

@@ -95,7 +95,7 @@ final class StoreService {
             return Optional.empty();
           }
           world.marks.reached(StoreMark.RENEWED_BY_A_DEPOSED_LEADER);
-          return Optional.of(Optional.of(new StoreLease(lease, ttl, model.keys().epoch() - 1)));
+          return Optional.of(Optional.of(new StoreLease(lease, ttl, model.keys().raftTerm() - 1)));
         },
         answer);
   }
@@ -117,7 +117,7 @@ final class StoreService {
     var outcome = model.write(write);
     var isTaken =
         write.conditions().contains(new StoreWrite.Condition.Unmodified(StoreKey.LEADER, 0))
-            && write.changes().stream().anyMatch(StoreChange.Lead.class::isInstance);
+            && write.changes().stream().anyMatch(StoreChange.PutLeader.class::isInstance);
     if (isTaken && outcome instanceof StoreWrite.Outcome.Done) {
       var isForced = order.filter(it -> it.leader().isEmpty()).flatMap(FailoverKey::member);
       world.referee.commits.taken(from, isForced.equals(Optional.of(from.id)));

@@ -20,7 +20,7 @@ public final class Gossip {
   private final Consumer<SortedMap<NodeId, MemberStatus>> heard;
 
   private final SortedMap<NodeId, Entry> entries = new TreeMap<>();
-  private Optional<MemberStatus> own = Optional.empty();
+  private Optional<MemberStatus> ownStatus = Optional.empty();
 
   public Gossip(
       Host host, Consumer<MemberStatus> toAll, Consumer<SortedMap<NodeId, MemberStatus>> heard) {
@@ -35,12 +35,12 @@ public final class Gossip {
   /** What other members wait for is sent at once, and the rest periodically. */
   public void publish(MemberStatus status) {
     var isNews =
-        own.filter(it ->
+        ownStatus.filter(it ->
                 !status.hasUrgentChangeSince(it)
                     && status.ability().equals(it.ability())
                     && status.incarnation().equals(it.incarnation()))
             .isEmpty();
-    own = Optional.of(status);
+    ownStatus = Optional.of(status);
     if (isNews) {
       toAll.accept(status);
     }
@@ -54,7 +54,7 @@ public final class Gossip {
   }
 
   private void repeat() {
-    own.ifPresent(toAll);
+    ownStatus.ifPresent(toAll);
     if (entries.values().removeIf(it -> host.world.time.nowUs() - it.atUs() > 3 * EVERY_US)) {
       show();
     }

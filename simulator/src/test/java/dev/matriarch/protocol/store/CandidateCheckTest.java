@@ -54,7 +54,7 @@ class CandidateCheckTest {
                 List.of(),
                 List.of(
                     new StoreChange.Initialize(CLUSTER),
-                    new StoreChange.Chronicle(List.of(fork)))));
+                    new StoreChange.PutHistory(List.of(fork)))));
     var further =
         new PeerAnswer(
             false, running, Optional.of(other), Tags.NONE, false, Optional.of(systemIdentifier));
@@ -70,8 +70,8 @@ class CandidateCheckTest {
 
   @Test
   void forWhoHasMoreWalAndCouldLead() {
-    assertThat(judged(true, CLUSTER)).isInstanceOf(RaceVerdict.KeepBack.class);
-    assertThat(judged(false, CLUSTER)).isInstanceOf(RaceVerdict.Stand.class);
+    assertThat(judged(true, CLUSTER)).isInstanceOf(RaceVerdict.Defer.class);
+    assertThat(judged(false, CLUSTER)).isInstanceOf(RaceVerdict.Campaign.class);
   }
 
   /** By LSN alone, which is all that Patroni compares, this node would go first. */
@@ -80,9 +80,9 @@ class CandidateCheckTest {
     var newer = new Position(2, new Lsn(200));
 
     assertThat(judged(standby(1, 300), newer, true, CLUSTER))
-        .isEqualTo(new RaceVerdict.KeepBack("b has more WAL", true));
+        .isEqualTo(new RaceVerdict.Defer("b has more WAL", true));
     assertThat(judged(standby(1, 180), newer, true, CLUSTER))
-        .isEqualTo(new RaceVerdict.KeepBack("b has more WAL", false));
+        .isEqualTo(new RaceVerdict.Defer("b has more WAL", false));
   }
 
   @Test
@@ -114,11 +114,11 @@ class CandidateCheckTest {
                 judged(streaming, same, true, CLUSTER, backoff, NOW.plus(backoff)),
                 judged(streaming, same, true, CLUSTER, Duration.ZERO, NOW),
                 judged(idle, same, true, CLUSTER, backoff, NOW)))
-        .hasOnlyElementsOfType(RaceVerdict.Stand.class);
+        .hasOnlyElementsOfType(RaceVerdict.Campaign.class);
   }
 
   @Test
   void notForWhoHasDataOfAnotherCluster() {
-    assertThat(judged(true, "7000000000000000002")).isInstanceOf(RaceVerdict.Stand.class);
+    assertThat(judged(true, "7000000000000000002")).isInstanceOf(RaceVerdict.Campaign.class);
   }
 }

@@ -143,7 +143,7 @@ class FailsafeTest {
    */
   @Test
   void aMemberWhoseNameMayBeWrittenIsAskedAsWell() {
-    a.deafTo = has(StoreChange.Protect.class);
+    a.deafTo = has(StoreChange.PutFailsafe.class);
     var d = bench.starts("d", standby(2, 100));
     bench.passes(Duration.ofMillis(100));
     assertThat(bench.store.keys().failsafe().value().orElseThrow()).containsKey(d.id);
@@ -164,7 +164,7 @@ class FailsafeTest {
   @Test
   void whoHasReadOldNamesDoesNotGetTheKey() {
     bench.passes(SECOND);
-    b.late = has(StoreChange.Lead.class);
+    b.late = has(StoreChange.PutLeader.class);
     bench.nodes.remove(a.id);
     bench.passes(TTL.plus(SECOND));
     var _ =
@@ -172,7 +172,7 @@ class FailsafeTest {
             new StoreWrite(
                 List.of(),
                 List.of(
-                    new StoreChange.Protect(Map.of(new NodeId("c"), "http://c:8008/patroni")))));
+                    new StoreChange.PutFailsafe(Map.of(new NodeId("c"), "http://c:8008/patroni")))));
 
     assertThat(b.arrives()).isNotEmpty().containsOnly(new StoreWrite.Outcome.Refused());
   }
@@ -216,7 +216,7 @@ class FailsafeTest {
    */
   @Test
   void nobodyIsNamedWhileTheOthersGrantTheLease() {
-    a.late = has(StoreChange.Report.class); // renewals fail, so the leader asks the members
+    a.late = has(StoreChange.PutStatus.class); // renewals fail, so the leader asks the members
     bench.passes(TTL.minus(SECOND));
     assertThat(a.machine.facts(a.state, bench.now).failsafeActive()).isTrue();
 

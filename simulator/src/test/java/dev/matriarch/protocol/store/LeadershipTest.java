@@ -157,19 +157,19 @@ class LeadershipTest {
   void anAnswerFromBeforeTheLastWriteCountsOnlyIfTheNextOneIsAsOld() {
     var a = settled();
     var old = bench.store.keys();
-    var written = new StoreWrite.Outcome.Done(old.revision() + 1, old.epoch());
+    var written = new StoreWrite.Outcome.Done(old.revision() + 1, old.raftTerm());
     var wrote =
         a.machine
-            .step(a.state, new StoreInput.Written(bench.now, StoreCall.PROTECT, written))
+            .step(a.state, new StoreInput.Written(bench.now, StoreCall.FAILSAFE_KEY, written))
             .state();
     var change = new RecordChange.Configure(Map.of("n", 7), TTL.toMillis());
     var wish = new StoreInput.Propose(bench.now, 77, change);
 
-    var once = a.machine.step(wrote, new StoreInput.HasRead(bench.now, old)).state();
+    var once = a.machine.step(wrote, new StoreInput.KeysRead(bench.now, old)).state();
     assertThat(a.machine.step(once, wish).effects()).noneMatch(StoreEffect.Write.class::isInstance);
 
     // etcd was restored from a backup.
-    var twice = a.machine.step(once, new StoreInput.HasRead(bench.now, old)).state();
+    var twice = a.machine.step(once, new StoreInput.KeysRead(bench.now, old)).state();
     assertThat(twice.revision()).isEqualTo(old.revision());
     assertThat(a.machine.step(twice, wish).effects()).anyMatch(StoreEffect.Write.class::isInstance);
   }
@@ -327,7 +327,7 @@ class LeadershipTest {
   @Test
   void aRenewalThatNoWriteConfirmsCountsForNothing() {
     var a = settled();
-    a.deafTo = has(StoreChange.Report.class);
+    a.deafTo = has(StoreChange.PutStatus.class);
 
     bench.passes(TTL);
 
@@ -350,7 +350,7 @@ class LeadershipTest {
   void anAnswerThatIsLostWhenTheKeyIsTakenCostsAMoment() {
     dies(settled());
     var b = node("b");
-    b.deafTo = has(StoreChange.Lead.class);
+    b.deafTo = has(StoreChange.PutLeader.class);
     while (!bench.store.keys().leader().map(LeaderKey::name).equals(Optional.of("b"))) {
       bench.passes(Duration.ofMillis(100));
     }
@@ -367,18 +367,18 @@ class LeadershipTest {
     var b = node("b");
     b.deafTo =
         write -> {
-          if (has(StoreChange.Lead.class).test(write)) {
+          if (has(StoreChange.PutLeader.class).test(write)) {
             bench.store.revoke(b.state.lease().orElseThrow().id());
-            var lead = new StoreChange.Lead("c", bench.store.grant(TTL, bench.now).id());
-            var _ = bench.store.write(new StoreWrite(List.of(), List.of(lead)));
-            b.takes(new StoreInput.HasRead(bench.now, bench.store.keys()));
+            var putLeader = new StoreChange.PutLeader("c", bench.store.grant(TTL, bench.now).id());
+            var _ = bench.store.write(new StoreWrite(List.of(), List.of(putLeader)));
+            b.takes(new StoreInput.KeysRead(bench.now, bench.store.keys()));
           }
           return false;
         };
 
     bench.passes(TTL.plus(SECOND));
 
-    assertThat(b.written).anyMatch(has(StoreChange.Lead.class));
+    assertThat(b.written).anyMatch(has(StoreChange.PutLeader.class));
     assertThat(b.machine.view(b.state, bench.now))
         .isInstanceOfSatisfying(
             LeaseView.Theirs.class, it -> assertThat(it.leader()).isEqualTo(new NodeId("c")));
@@ -469,12 +469,12 @@ class LeadershipTest {
             Optional.of(new NodeId("a")), Optional.of(new NodeId("b")), Optional.empty());
     operatorWants(wish);
 
-    var seen = a.machine.wish(a.state, bench.now).orElseThrow();
+    var seen = a.machine.failoverRequest(a.state, bench.now).orElseThrow();
     assertThat(seen.value()).contains(wish);
-    assertThat(node("b").machine.wish(node("b").state, bench.now)).isEmpty();
+    assertThat(node("b").machine.failoverRequest(node("b").state, bench.now)).isEmpty();
 
-    a.takes(new StoreInput.WishEnded(bench.now, seen.modified()));
-    assertThat(a.machine.wish(a.state, bench.now)).isEmpty();
+    a.takes(new StoreInput.FailoverRequestEnded(bench.now, seen.modified()));
+    assertThat(a.machine.failoverRequest(a.state, bench.now)).isEmpty();
     assertThat(bench.store.keys().failover().modified()).isZero();
   }
 
@@ -484,12 +484,12 @@ class LeadershipTest {
     operatorWants(
         new FailoverKey(Optional.empty(), Optional.of(new NodeId("a")), Optional.empty()));
 
-    assertThat(a.machine.wish(a.state, bench.now)).isEmpty();
+    assertThat(a.machine.failoverRequest(a.state, bench.now)).isEmpty();
     assertThat(bench.store.keys().failover().modified()).isZero();
   }
 
   private void operatorWants(FailoverKey wish) {
-    var _ = bench.store.write(new StoreWrite(List.of(), List.of(new StoreChange.Order(wish))));
+    var _ = bench.store.write(new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(wish))));
     bench.passes(Duration.ofMillis(100));
   }
 }

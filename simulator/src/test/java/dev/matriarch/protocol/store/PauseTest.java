@@ -70,7 +70,7 @@ class PauseTest {
 
   /** The change for which the guardian is to have a deadline; empty: it needs none. */
   private Optional<Long> guardFor(StoreBench.Node node) {
-    return node.machine.outlook(node.state, bench.now).orders().guardFor();
+    return node.machine.electionView(node.state, bench.now).orders().guardFor();
   }
 
   private Optional<NodeId> unbound() {

@@ -63,7 +63,7 @@ final class StoreBench {
     for (var end = now.plus(time); now.compareTo(end) < 0; ) {
       now = now.plus(STEP);
       store.expire(now);
-      nodes.values().forEach(node -> node.takes(new StoreInput.Rang(now)));
+      nodes.values().forEach(node -> node.takes(new StoreInput.WatchFired(now)));
     }
   }
 
@@ -177,7 +177,7 @@ final class StoreBench {
 
     /** Fencing takes effect as soon as it is requested, unless {@link #confirms} is set. */
     private boolean isFenced() {
-      return !confirms && machine.outlook(state, now).orders().fenceFor().isPresent();
+      return !confirms && machine.electionView(state, now).orders().fenceFor().isPresent();
     }
 
     boolean leads() {
@@ -201,8 +201,8 @@ final class StoreBench {
           whileReading.run();
           takes(
               cutOff
-                  ? new StoreInput.Silent(now, StoreCall.READ, "no answer")
-                  : new StoreInput.HasRead(now, store.keys()));
+                  ? new StoreInput.CallFailed(now, StoreCall.READ, "no answer")
+                  : new StoreInput.KeysRead(now, store.keys()));
         }
         case StoreEffect.Confirm() -> takes(new StoreInput.Confirmed(now, store.keys()));
         case StoreEffect.Grant _ when full ->
@@ -210,21 +210,21 @@ final class StoreBench {
         case StoreEffect.Grant(var ttl) ->
             takes(
                 cutOff
-                    ? new StoreInput.Silent(now, StoreCall.LEASE, "no answer")
+                    ? new StoreInput.CallFailed(now, StoreCall.LEASE, "no answer")
                     : new StoreInput.Granted(now, ttl, store.grant(longer(ttl), now)));
         case StoreEffect.Renew(var lease) ->
             takes(
                 cutOff
-                    ? new StoreInput.Silent(now, StoreCall.LEASE, "no answer")
+                    ? new StoreInput.CallFailed(now, StoreCall.LEASE, "no answer")
                     : new StoreInput.Renewed(
                         now, now.minus(slowness), store.keepAlive(lease, now)));
         case StoreEffect.Write(var call, var write) ->
             takes(new StoreInput.Written(now, call, outcome(write)));
-        case StoreEffect.Ask(var apis) -> takes(new StoreInput.Answered(now, answers(apis)));
+        case StoreEffect.QueryMembers(var apis) -> takes(new StoreInput.Answered(now, answers(apis)));
         case StoreEffect.CheckAgent(var member, _) ->
             takes(new StoreInput.AgentChecked(now, member, nodes.containsKey(member)));
-        case StoreEffect.AskToGoOn(var apis) ->
-            takes(new StoreInput.Agreed(now, now, agreed(apis.keySet())));
+        case StoreEffect.RequestFailsafe(var apis) ->
+            takes(new StoreInput.FailsafeAgreed(now, now, agreed(apis.keySet())));
         case StoreEffect.Decided(var id, var verdict) -> verdicts.put(id, verdict);
       }
     }
@@ -257,7 +257,7 @@ final class StoreBench {
       for (var node : nodes.values()) {
         if (asked.contains(node.id)
             && node.machine.failsafeAnswer(node.state) == FailsafeAnswer.ACCEPTED) {
-          node.takes(new StoreInput.HeardLeader(now));
+          node.takes(new StoreInput.FailsafeAccepted(now));
           agreed.add(node.id);
         }
       }

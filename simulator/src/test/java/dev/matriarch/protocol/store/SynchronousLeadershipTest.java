@@ -89,11 +89,11 @@ class SynchronousLeadershipTest {
   }
 
   private ElectionOrders orders(StoreBench.Node node) {
-    return node.machine.outlook(node.state, bench.now).orders();
+    return node.machine.electionView(node.state, bench.now).orders();
   }
 
   private static boolean isOfSet(StoreWrite write) {
-    return has(StoreChange.Synchronise.class).test(write);
+    return has(StoreChange.PutSync.class).test(write);
   }
 
   @Test
@@ -318,7 +318,7 @@ class SynchronousLeadershipTest {
         new StoreWrite(
             List.of(),
             List.of(
-                new StoreChange.Order(
+                new StoreChange.PutFailover(
                     new FailoverKey(
                         Optional.empty(), Optional.of(new NodeId("c")), Optional.empty())))));
 
@@ -379,7 +379,7 @@ class SynchronousLeadershipTest {
     dies("a");
     dies("c");
     var order = new FailoverKey(Optional.empty(), Optional.of(new NodeId("c")), Optional.empty());
-    var _ = bench.store.write(new StoreWrite(List.of(), List.of(new StoreChange.Order(order))));
+    var _ = bench.store.write(new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(order))));
 
     bench.untilLeads(node("b"));
 

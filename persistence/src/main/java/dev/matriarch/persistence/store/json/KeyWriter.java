@@ -32,18 +32,18 @@ public final class KeyWriter {
 
   public static Text write(StoreChange change) {
     return switch (change) {
-      case StoreChange.Lead(var name, var lease) ->
+      case StoreChange.PutLeader(var name, var lease) ->
           new Text(StoreKey.LEADER.text(), Optional.of(name), lease);
       case StoreChange.Announce(var member, var lease) ->
           new Text(member(member.node()), Optional.of(MemberText.write(member)), lease);
       case StoreChange.Withdraw(var member) -> new Text(member(member), Optional.empty(), 0);
       case StoreChange.Initialize(var identifier) -> new Text(StoreKey.INITIALIZE, identifier);
       case StoreChange.Configure(var config) -> new Text(StoreKey.CONFIG, Form.write(config));
-      case StoreChange.Report(var status) -> new Text(StoreKey.STATUS, status(status));
-      case StoreChange.Synchronise(var sync) -> new Text(StoreKey.SYNC, sync(sync));
-      case StoreChange.Chronicle(var history) -> new Text(StoreKey.HISTORY, history(history));
-      case StoreChange.Order(var failover) -> new Text(StoreKey.FAILOVER, failover(failover));
-      case StoreChange.Protect(var members) ->
+      case StoreChange.PutStatus(var status) -> new Text(StoreKey.STATUS, status(status));
+      case StoreChange.PutSync(var sync) -> new Text(StoreKey.SYNC, sync(sync));
+      case StoreChange.PutHistory(var history) -> new Text(StoreKey.HISTORY, history(history));
+      case StoreChange.PutFailover(var failover) -> new Text(StoreKey.FAILOVER, failover(failover));
+      case StoreChange.PutFailsafe(var members) ->
           new Text(StoreKey.FAILSAFE, Form.write(byName(members)));
       case StoreChange.Leave(var leaving) -> new Text(StoreKey.MATRIARCH, leaving(leaving));
       case StoreChange.Delete(var key) -> new Text(key.text(), Optional.empty(), 0);

@@ -139,7 +139,7 @@ class KeyFormsTest {
       })
   void aMemberThatCannotBeReadIsOneOfWhichNothingIsKnown(String text) {
     var key = memberKey(text);
-    assertThat(key.ours()).isFalse();
+    assertThat(key.runsMatriarch()).isFalse();
     assertThat(key.lease()).isEqualTo(LEASE);
     assertThat(key.status().newest()).isEmpty();
     assertThat(key.status().postgres()).isEmpty();
@@ -192,7 +192,7 @@ class KeyFormsTest {
         text(new StoreChange.Announce(full(PgRole.REPLICA, true), LEASE))
             .replace("\"MUTE\"", "\"DEAF\"");
     var read = memberKey(text);
-    assertThat(read.ours()).isTrue();
+    assertThat(read.runsMatriarch()).isTrue();
     assertThat(read.status().transport()).isEmpty();
     assertThat(read.status().received()).contains(new Lsn(256));
   }
@@ -254,20 +254,20 @@ class KeyFormsTest {
             Optional.of(2),
             Optional.empty(),
             Optional.of("the agent is stopping"));
-    assertThat(readBack(new StoreChange.Report(status)).status().value()).contains(status);
+    assertThat(readBack(new StoreChange.PutStatus(status)).status().value()).contains(status);
   }
 
   @Test
   void eachKeyIsWrittenAsPatroniWritesItAndReadBack() {
     var status = new StatusKey(new Lsn(67), Map.of("n1", new Lsn(66)), Set.of("n1"));
-    assertThat(text(new StoreChange.Report(status)))
+    assertThat(text(new StoreChange.PutStatus(status)))
         .isEqualTo("{\"optime\":67,\"slots\":{\"n1\":66},\"retain_slots\":[\"n1\"]}");
-    assertThat(readBack(new StoreChange.Report(status)).status().value()).contains(status);
+    assertThat(readBack(new StoreChange.PutStatus(status)).status().value()).contains(status);
 
     var sync = new SyncKey(Optional.of(N2), Set.of(new NodeId("n3"), N1), 1);
-    assertThat(text(new StoreChange.Synchronise(sync)))
+    assertThat(text(new StoreChange.PutSync(sync)))
         .isEqualTo("{\"leader\":\"n2\",\"sync_standby\":\"n1,n3\",\"quorum\":1}");
-    assertThat(readBack(new StoreChange.Synchronise(sync)).sync().value()).contains(sync);
+    assertThat(readBack(new StoreChange.PutSync(sync)).sync().value()).contains(sync);
 
     var row =
         new HistoryRow(
@@ -276,17 +276,17 @@ class KeyFormsTest {
             "no recovery target specified",
             Optional.of("2026-12-21T22:50:48+00:00"),
             Optional.of(N2));
-    assertThat(text(new StoreChange.Chronicle(List.of(row))))
+    assertThat(text(new StoreChange.PutHistory(List.of(row))))
         .isEqualTo(
             "[[1,67,\"no recovery target specified\",\"2026-12-21T22:50:48+00:00\",\"n2\"]]");
-    assertThat(readBack(new StoreChange.Chronicle(List.of(row))).history().value())
+    assertThat(readBack(new StoreChange.PutHistory(List.of(row))).history().value())
         .contains(List.of(row));
 
     var order = new FailoverKey(Optional.of(N1), Optional.of(N2), Optional.empty());
-    assertThat(text(new StoreChange.Order(order)))
+    assertThat(text(new StoreChange.PutFailover(order)))
         .isEqualTo("{\"leader\":\"n1\",\"member\":\"n2\"}");
-    assertThat(readBack(new StoreChange.Order(order)).failover().value()).contains(order);
-    assertThat(text(new StoreChange.Order(FailoverKey.NONE))).isEqualTo("{}");
+    assertThat(readBack(new StoreChange.PutFailover(order)).failover().value()).contains(order);
+    assertThat(text(new StoreChange.PutFailover(FailoverKey.NONE))).isEqualTo("{}");
 
     var leaving = new LeavingKey(Map.of(N1, new Endpoint("10.0.0.1", 7400)));
     assertThat(text(new StoreChange.Leave(leaving)))
@@ -294,9 +294,9 @@ class KeyFormsTest {
     assertThat(readBack(new StoreChange.Leave(leaving)).leaving().value()).contains(leaving);
 
     var urls = Map.of(N1, "http://10.0.0.1:8008/patroni");
-    assertThat(text(new StoreChange.Protect(urls)))
+    assertThat(text(new StoreChange.PutFailsafe(urls)))
         .isEqualTo("{\"n1\":\"http://10.0.0.1:8008/patroni\"}");
-    assertThat(readBack(new StoreChange.Protect(urls)).failsafe().value()).contains(urls);
+    assertThat(readBack(new StoreChange.PutFailsafe(urls)).failsafe().value()).contains(urls);
   }
 
   @Test

@@ -74,7 +74,7 @@ public final class HistoryRows {
    * omitted.
    */
   public static List<HistoryEntry> entries(
-      List<HistoryRow> rows, Map<Integer, FailoverSummary> courses) {
+      List<HistoryRow> rows, Map<Integer, FailoverSummary> failoverTimings) {
     var entries = new ArrayList<HistoryEntry>();
     var parent = 0;
     var fork = Optional.<Lsn>empty();
@@ -85,13 +85,13 @@ public final class HistoryRows {
         parent = row.timeline();
       }
       fork = Optional.of(row.fork());
-      entries.add(entry(row, parent, courses));
+      entries.add(entry(row, parent, failoverTimings));
     }
     return entries;
   }
 
   private static HistoryEntry entry(
-      HistoryRow row, int parent, Map<Integer, FailoverSummary> courses) {
+      HistoryRow row, int parent, Map<Integer, FailoverSummary> failoverTimings) {
     var timeline = row.timeline() + 1;
     return new HistoryEntry(
         0,
@@ -102,6 +102,6 @@ public final class HistoryRows {
         row.reason(),
         Optional.of(parent),
         Optional.empty(),
-        Optional.ofNullable(courses.get(timeline)));
+        Optional.ofNullable(failoverTimings.get(timeline)));
   }
 }

@@ -12,7 +12,7 @@ public record LeaderKey(String name, long lease, long created) {
   public static final String LEFT = "matriarch:own-election";
 
   /** Whether the cluster has left etcd for the built-in election. */
-  public boolean isMark() {
+  public boolean isLeftMarker() {
     return name.equals(LEFT);
   }
 }

@@ -14,7 +14,7 @@ public sealed interface StoreChange {
    * @param name a member's name, or {@link LeaderKey#LEFT}
    * @param lease the ID of the key's lease, or 0 if the key never expires
    */
-  record Lead(String name, long lease) implements StoreChange {}
+  record PutLeader(String name, long lease) implements StoreChange {}
 
   /** Writes a member's key, which expires with {@code lease}. */
   record Announce(MemberStatus member, long lease) implements StoreChange {}
@@ -36,26 +36,26 @@ public sealed interface StoreChange {
     }
   }
 
-  record Report(StatusKey status) implements StoreChange {}
+  record PutStatus(StatusKey status) implements StoreChange {}
 
-  record Synchronise(SyncKey sync) implements StoreChange {}
+  record PutSync(SyncKey sync) implements StoreChange {}
 
   /** Writes the history key, with the oldest timeline first. */
-  record Chronicle(List<HistoryRow> history) implements StoreChange {
-    public Chronicle {
+  record PutHistory(List<HistoryRow> history) implements StoreChange {
+    public PutHistory {
       history = List.copyOf(history);
     }
   }
 
-  record Order(FailoverKey failover) implements StoreChange {}
+  record PutFailover(FailoverKey failover) implements StoreChange {}
 
   /**
    * Writes the failsafe key.
    *
    * @param members the REST API URL of each member
    */
-  record Protect(Map<NodeId, String> members) implements StoreChange {
-    public Protect {
+  record PutFailsafe(Map<NodeId, String> members) implements StoreChange {
+    public PutFailsafe {
       members = OrderedCopy.map(members);
     }
   }

@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * All keys of a cluster at one etcd revision.
  *
- * @param epoch etcd's Raft term in the response
+ * @param raftTerm etcd's Raft term in the response
  * @param initialize PostgreSQL's system identifier; an empty string during the bootstrap
  * @param config the dynamic configuration, in JSON's types
  * @param failsafe the members that a leader asks while etcd is unreachable, with their REST API
@@ -17,7 +17,7 @@ import java.util.Optional;
  */
 public record StoreKeys(
     long revision,
-    long epoch,
+    long raftTerm,
     Entry<String> initialize,
     Optional<LeaderKey> leader,
     Map<NodeId, MemberKey> members,
@@ -33,10 +33,10 @@ public record StoreKeys(
   }
 
   /** The keys of a cluster that does not exist in etcd. */
-  public static StoreKeys none(long revision, long epoch) {
+  public static StoreKeys none(long revision, long raftTerm) {
     return new StoreKeys(
         revision,
-        epoch,
+        raftTerm,
         Entry.absent(),
         Optional.empty(),
         Map.of(),

@@ -34,9 +34,9 @@ public record StoreWrite(List<Condition> conditions, List<StoreChange> changes) 
      * The changes were applied.
      *
      * @param revision the revision that contains them
-     * @param epoch etcd's Raft term in the response
+     * @param raftTerm etcd's Raft term in the response
      */
-    record Done(long revision, long epoch) implements Outcome {}
+    record Done(long revision, long raftTerm) implements Outcome {}
 
     /** Nothing was changed, because a condition failed or a key's lease has expired. */
     record Refused() implements Outcome {}

@@ -26,7 +26,7 @@ public record Attempt(long number) {
    * Whether {@code message} belongs to this attempt, or is part of a pre-vote, which binds no
    * voter.
    */
-  public boolean hears(ElectionMessage message) {
+  public boolean accepts(ElectionMessage message) {
     return switch (message) {
       case ElectionMessage.Beat it -> has(it.version());
       case ElectionMessage.Granted it -> has(it.store()) && has(it.ballot());

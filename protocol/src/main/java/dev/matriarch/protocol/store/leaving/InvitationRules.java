@@ -25,7 +25,7 @@ final class InvitationRules {
 
   /** Whether the cluster has left etcd. The marker overrides all other keys. */
   static boolean isMarked(StoreKeys keys) {
-    return keys.leader().filter(LeaderKey::isMark).isPresent();
+    return keys.leader().filter(LeaderKey::isLeftMarker).isPresent();
   }
 
   /** The current leader's invitation, or the one with which the cluster left etcd. */
@@ -43,11 +43,11 @@ final class InvitationRules {
 
   /** Why the keys do not allow the cluster to leave etcd, as a message for the operator. */
   static Optional<String> obstacle(StoreKeys keys) {
-    var foreign = names(keys, it -> !it.ours());
+    var foreign = names(keys, it -> !it.runsMatriarch());
     if (!foreign.isEmpty()) {
       return Optional.of("Patroni is still running on %s. Replace it first.".formatted(foreign));
     }
-    var stranger = stranger(keys, keys.members().keySet());
+    var stranger = absentSyncMember(keys, keys.members().keySet());
     if (stranger.isPresent()) {
       return Optional.of(
           "the agent of the synchronous standby %s is not running. Start it."
@@ -76,7 +76,7 @@ final class InvitationRules {
   }
 
   /** A member of the synchronous set that is not among {@code members}. */
-  static Optional<NodeId> stranger(StoreKeys keys, Set<NodeId> members) {
+  static Optional<NodeId> absentSyncMember(StoreKeys keys, Set<NodeId> members) {
     return keys.sync().value().map(SyncKey::members).orElse(Set.of()).stream()
         .filter(it -> !members.contains(it))
         .findFirst();
@@ -93,7 +93,7 @@ final class InvitationRules {
   /**
    * All members with the addresses of their agents. Empty if an address is missing or not unique.
    */
-  static Optional<LeavingKey> everybody(StoreKeys keys) {
+  static Optional<LeavingKey> allMembers(StoreKeys keys) {
     var members = new TreeMap<NodeId, Endpoint>();
     keys.members()
         .forEach((node, key) ->

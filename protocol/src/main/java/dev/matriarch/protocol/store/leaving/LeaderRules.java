@@ -40,7 +40,7 @@ final class LeaderRules {
   sealed interface Move {
     record Wait(String because) implements Move {}
 
-    record CallOff(String because) implements Move {}
+    record Cancel(String because) implements Move {}
 
     record Mark() implements Move {}
   }
@@ -53,7 +53,7 @@ final class LeaderRules {
       Duration now) {
     var obstacle = InvitationRules.obstacle(keys);
     if (obstacle.isPresent()) {
-      return new Move.CallOff(obstacle.get());
+      return new Move.Cancel(obstacle.get());
     }
     var awaited = awaited(state, keys, leading, note, now);
     if (awaited.isEmpty()) {
@@ -61,7 +61,7 @@ final class LeaderRules {
     }
     return now.compareTo(state.since().plus(ATTEMPT_TIMEOUT)) < 0
         ? new Move.Wait(awaited.get())
-        : new Move.CallOff("timed out: " + awaited.get());
+        : new Move.Cancel("timed out: " + awaited.get());
   }
 
   private static Optional<String> awaited(
@@ -70,14 +70,14 @@ final class LeaderRules {
       StoreRole.Leading leading,
       LeavingNote note,
       Duration now) {
-    if (!(state.byMembers().map(ElectionView::lease).orElseGet(LeaseView.Loading::new)
+    if (!(state.electionView().map(ElectionView::lease).orElseGet(LeaseView.Loading::new)
         instanceof LeaseView.Mine members)) {
       return Optional.of("the members have not elected this leader yet");
     }
     var until = members.until();
     var record = members.record();
     var unreachable = new TreeSet<>(note.members().keySet());
-    unreachable.removeAll(state.byMembers().orElseThrow().reachableVoters());
+    unreachable.removeAll(state.electionView().orElseThrow().reachableVoters());
     if (!unreachable.isEmpty()) {
       return Optional.of(
           unreachable.stream()
@@ -93,7 +93,7 @@ final class LeaderRules {
     var isNewest = keys.config().value().equals(Optional.of(record.config()));
     if (!isNewest
         || state
-            .byStore()
+            .etcdView()
             .flatMap(it -> it.lease().known())
             .filter(it -> isSame(it, record))
             .isEmpty()) {
@@ -105,7 +105,7 @@ final class LeaderRules {
       return Optional.of(
           "the history does not show yet where timeline %d begins".formatted(record.timeline()));
     }
-    var stranger = InvitationRules.stranger(keys, note.members().keySet());
+    var stranger = InvitationRules.absentSyncMember(keys, note.members().keySet());
     if (stranger.isPresent()) {
       return Optional.of(
           "the synchronous standby %s was absent when the migration began"
@@ -116,7 +116,7 @@ final class LeaderRules {
       return Optional.of(
           "the synchronous standbys in etcd differ from those in the cluster record");
     }
-    if (until.compareTo(state.told()) < 0) {
+    if (until.compareTo(state.guardianDeadline()) < 0) {
       return Optional.of("PostgreSQL is running under a longer lease, which must run down first");
     }
     var half = Duration.ofMillis(record.ttlMs() / 2);
@@ -142,21 +142,21 @@ final class LeaderRules {
         .collect(Collectors.toMap(HistoryEntry::timeline, HistoryEntry::fork, (_, it) -> it));
   }
 
-  static StoreWrite invite(NodeId self, StoreRole.Reign reign, StoreChange.Leave invitation) {
-    return write(self, reign, 0, invitation);
+  static StoreWrite invite(NodeId self, StoreRole.Tenure tenure, StoreChange.Leave invitation) {
+    return write(self, tenure, 0, invitation);
   }
 
-  static StoreWrite callOff(NodeId self, StoreRole.Reign reign, long invitation) {
-    return write(self, reign, invitation, new StoreChange.Delete(StoreKey.MATRIARCH));
+  static StoreWrite cancel(NodeId self, StoreRole.Tenure tenure, long invitation) {
+    return write(self, tenure, invitation, new StoreChange.Delete(StoreKey.MATRIARCH));
   }
 
   /**
    * The marker has no lease: a member that returns after any time must not find the leader key
    * vacant.
    */
-  static StoreWrite mark(NodeId self, StoreRole.Reign reign, StoreKeys keys) {
+  static StoreWrite mark(NodeId self, StoreRole.Tenure tenure, StoreKeys keys) {
     var mark =
-        write(self, reign, keys.leaving().modified(), new StoreChange.Lead(LeaderKey.LEFT, 0));
+        write(self, tenure, keys.leaving().modified(), new StoreChange.PutLeader(LeaderKey.LEFT, 0));
     var conditions = new ArrayList<>(mark.conditions());
     conditions.add(new Condition.Unmodified(StoreKey.CONFIG, keys.config().modified()));
     conditions.add(new Condition.Unmodified(StoreKey.FAILOVER, keys.failover().modified()));
@@ -168,12 +168,12 @@ final class LeaderRules {
   }
 
   private static StoreWrite write(
-      NodeId self, StoreRole.Reign reign, long invitation, StoreChange change) {
+      NodeId self, StoreRole.Tenure tenure, long invitation, StoreChange change) {
     return new StoreWrite(
         List.of(
             new Condition.LedBy(self.value()),
-            new Condition.LedUnder(reign.lease()),
-            new Condition.LedSince(reign.created()),
+            new Condition.LedUnder(tenure.lease()),
+            new Condition.LedSince(tenure.created()),
             new Condition.Unmodified(StoreKey.MATRIARCH, invitation)),
         List.of(change));
   }

@@ -15,21 +15,21 @@ public sealed interface LeavingEffect {
   record Write(StoreWrite write) implements LeavingEffect {}
 
   /** Gives the built-in election the content of its first cluster record. */
-  record Found(BootstrapConfig founding) implements LeavingEffect {}
+  record BootstrapWith(BootstrapConfig bootstrap) implements LeavingEffect {}
 
   /** Reports the local PostgreSQL to the built-in election. */
-  record Tell(LocalPostgres local) implements LeavingEffect {}
+  record ReportLocal(LocalPostgres local) implements LeavingEffect {}
 
   /**
    * Saves {@code note} and restarts the actor system. PostgreSQL keeps running.
    *
    * @param note absent if the attempt was canceled
    */
-  record BeginAnew(Optional<LeavingNote> note, String because) implements LeavingEffect {}
+  record Restart(Optional<LeavingNote> note, String because) implements LeavingEffect {}
 
   /** The cluster has left etcd: saves {@code note} and stops using etcd. */
   record Leave(LeavingNote note) implements LeavingEffect {}
 
   /** Logs a message. */
-  record Say(String text) implements LeavingEffect {}
+  record Log(String text) implements LeavingEffect {}
 }

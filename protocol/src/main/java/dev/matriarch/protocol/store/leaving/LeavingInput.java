@@ -10,13 +10,13 @@ public sealed interface LeavingInput {
   Duration now();
 
   /** The state of the etcd protocol. It precedes the view that follows from it. */
-  record Knew(Duration now, StoreState state) implements LeavingInput {}
+  record EtcdStateChanged(Duration now, StoreState state) implements LeavingInput {}
 
   /** The leadership according to etcd. */
-  record StoreSays(Duration now, ElectionView view) implements LeavingInput {}
+  record EtcdViewChanged(Duration now, ElectionView view) implements LeavingInput {}
 
   /** The leadership according to the built-in election. */
-  record MembersSay(Duration now, ElectionView view) implements LeavingInput {}
+  record ElectionViewChanged(Duration now, ElectionView view) implements LeavingInput {}
 
   record LocalChanged(Duration now, LocalPostgres local) implements LeavingInput {}
 

@@ -37,18 +37,18 @@ public record LeavingMachine(NodeId self) {
   public LeavingStep step(LeavingState state, LeavingInput input) {
     var turn = new LeavingTurn(state, input.now());
     switch (input) {
-      case LeavingInput.Knew(_, var store) -> turn.store = Optional.of(store);
-      case LeavingInput.StoreSays(_, var view) -> turn.byStore = Optional.of(view);
-      case LeavingInput.MembersSay(_, var view) -> {
-        turn.byMembers = Optional.of(view);
+      case LeavingInput.EtcdStateChanged(_, var store) -> turn.store = Optional.of(store);
+      case LeavingInput.EtcdViewChanged(_, var view) -> turn.etcdView = Optional.of(view);
+      case LeavingInput.ElectionViewChanged(_, var view) -> {
+        turn.electionView = Optional.of(view);
         if (view.lease() instanceof LeaseView.Mine mine) {
-          turn.ownUntil = later(turn.ownUntil, mine.until());
+          turn.electionLeaseEnd = later(turn.electionLeaseEnd, mine.until());
         }
       }
       case LeavingInput.LocalChanged(_, var local) -> turn.local = local;
       case LeavingInput.Asked _ -> invite(turn);
     }
-    if (turn.over) {
+    if (turn.restarting) {
       whileRestarting(turn);
     } else if (!turn.hasLeft()) {
       followKeys(turn);
@@ -72,7 +72,7 @@ public record LeavingMachine(NodeId self) {
     }
     return InvitationRules.obstacle(turn.keys().get())
         .or(() ->
-            InvitationRules.everybody(turn.keys().get()).isEmpty()
+            InvitationRules.allMembers(turn.keys().get()).isEmpty()
                 ? Optional.of(
                     "each agent needs its own address for the connections between agents. Set"
                         + " cluster.connect_address.")
@@ -98,10 +98,10 @@ public record LeavingMachine(NodeId self) {
     if (obstacle(turn.end().state(), turn.now).isPresent()) {
       return;
     }
-    InvitationRules.everybody(turn.keys().orElseThrow())
+    InvitationRules.allMembers(turn.keys().orElseThrow())
         .map(StoreChange.Leave::new)
         .ifPresent(
-            it -> turn.write(LeaderRules.invite(self, turn.leading().orElseThrow().reign(), it)));
+            it -> turn.write(LeaderRules.invite(self, turn.leading().orElseThrow().tenure(), it)));
   }
 
   private void followKeys(LeavingTurn turn) {
@@ -113,36 +113,36 @@ public record LeavingMachine(NodeId self) {
     var everybody = InvitationRules.invitation(keys);
     var invitation = everybody.filter(it -> it.members().containsKey(self));
     if (InvitationRules.isMarked(keys) && invitation.isEmpty()) {
-      turn.say(
+      turn.log(
           "the cluster has left etcd without this member. In the configuration file, add '%s' to the"
                   .formatted(everybody.map(LeavingNote::section).orElse("members"))
               + " 'cluster' section, include this member in it, and remove the 'etcd3' section.");
     } else if (InvitationRules.isMarked(keys)) {
       leave(turn, invitation.get());
     } else if (turn.note.isEmpty() && invitation.isPresent()) {
-      turn.beginAnew(invitation, "starting the built-in election alongside etcd");
+      turn.restart(invitation, "starting the built-in election alongside etcd");
     } else if (turn.note.isPresent() && keys.leaving().modified() != turn.note.get().attempt()) {
-      turn.beginAnew(Optional.empty(), "leaving etcd was canceled");
+      turn.restart(Optional.empty(), "leaving etcd was canceled");
     } else if (keys.leaving().modified() > 0) {
       turn.leading()
           .filter(_ -> turn.mayWrite())
           .ifPresent(leading -> {
             if (turn.note.isEmpty() || invitation.isEmpty()) {
-              turn.say("leaving etcd was canceled: the leader has changed");
-              turn.write(LeaderRules.callOff(self, leading.reign(), keys.leaving().modified()));
+              turn.log("leaving etcd was canceled: the leader has changed");
+              turn.write(LeaderRules.cancel(self, leading.tenure(), keys.leaving().modified()));
               return;
             }
             switch (LeaderRules.next(
                 turn.end().state(), keys, leading, invitation.get(), turn.now)) {
               case LeaderRules.Move.Wait(var because) ->
-                  turn.say("preparing to leave etcd: " + because);
-              case LeaderRules.Move.CallOff(var because) -> {
-                turn.say("leaving etcd was canceled: " + because);
-                turn.write(LeaderRules.callOff(self, leading.reign(), keys.leaving().modified()));
+                  turn.log("preparing to leave etcd: " + because);
+              case LeaderRules.Move.Cancel(var because) -> {
+                turn.log("leaving etcd was canceled: " + because);
+                turn.write(LeaderRules.cancel(self, leading.tenure(), keys.leaving().modified()));
               }
               case LeaderRules.Move.Mark() -> {
-                turn.marked = true;
-                turn.write(LeaderRules.mark(self, leading.reign(), keys));
+                turn.markerSent = true;
+                turn.write(LeaderRules.mark(self, leading.tenure(), keys));
               }
             }
           });
@@ -163,17 +163,17 @@ public record LeavingMachine(NodeId self) {
         .filter(_ -> invitation.filter(it -> it > 0).isPresent())
         .ifPresentOrElse(
             leading -> {
-              turn.say("leaving etcd was canceled: this agent could not save the progress on disk");
-              turn.write(LeaderRules.callOff(self, leading.reign(), invitation.orElseThrow()));
+              turn.log("leaving etcd was canceled: this agent could not save the progress on disk");
+              turn.write(LeaderRules.cancel(self, leading.tenure(), invitation.orElseThrow()));
             },
-            () -> turn.over = false);
+            () -> turn.restarting = false);
   }
 
   private static void leave(LeavingTurn turn, LeavingNote invitation) {
     if (turn.note.isEmpty()) {
-      turn.beginAnew(Optional.of(invitation), "the members elect their leader");
+      turn.restart(Optional.of(invitation), "the members elect their leader");
     } else if (turn.note.get().attempt() != invitation.attempt()) {
-      turn.beginAnew(Optional.empty(), "the voter state is from an earlier attempt to leave etcd");
+      turn.restart(Optional.empty(), "the voter state is from an earlier attempt to leave etcd");
     } else {
       turn.note = Optional.of(invitation);
       turn.effects.add(new LeavingEffect.Leave(invitation));
@@ -188,7 +188,7 @@ public record LeavingMachine(NodeId self) {
     turn.note
         .filter(_ -> turn.now.compareTo(turn.since.plus(UNREACHABLE_ADVICE_AFTER)) >= 0)
         .ifPresent(it ->
-            turn.say(
+            turn.log(
                 "etcd is unavailable, and the cluster was about to leave it. If it has left, add"
                     + " '%s' to the 'cluster' section of the configuration file, remove the 'etcd3' section,"
                         .formatted(it.section())
@@ -210,15 +210,15 @@ public record LeavingMachine(NodeId self) {
             .filter(it -> it.systemIdentifier().isPresent());
     if (!turn.hasLeft() && origin.isPresent()) {
       var bootstrap = BootstrapConfig.of(origin.get());
-      if (!turn.founding.equals(Optional.of(bootstrap))) {
-        turn.founding = Optional.of(bootstrap);
-        turn.effects.add(new LeavingEffect.Found(bootstrap));
+      if (!turn.bootstrap.equals(Optional.of(bootstrap))) {
+        turn.bootstrap = Optional.of(bootstrap);
+        turn.effects.add(new LeavingEffect.BootstrapWith(bootstrap));
       }
     }
     var local = turn.hasLeft() || origin.isPresent() ? turn.local : ineligible(turn.local);
-    if (!turn.toldMembers.equals(Optional.of(local))) {
-      turn.toldMembers = Optional.of(local);
-      turn.effects.add(new LeavingEffect.Tell(local));
+    if (!turn.reportedLocal.equals(Optional.of(local))) {
+      turn.reportedLocal = Optional.of(local);
+      turn.effects.add(new LeavingEffect.ReportLocal(local));
     }
   }
 
@@ -238,13 +238,13 @@ public record LeavingMachine(NodeId self) {
   }
 
   private void show(LeavingTurn turn) {
-    var view = turn.hasLeft() ? turn.byMembers : turn.byStore.map(it -> withinBoth(turn, it));
+    var view = turn.hasLeft() ? turn.electionView : turn.etcdView.map(it -> withinBoth(turn, it));
     if (view.isPresent() && !turn.shown.equals(view)) {
       turn.shown = view;
       turn.effects.add(new LeavingEffect.Show(view.get()));
     }
     if (!turn.hasLeft()) {
-      turn.told = later(turn.told, latestDeadline(turn));
+      turn.guardianDeadline = later(turn.guardianDeadline, latestDeadline(turn));
     }
   }
 
@@ -270,11 +270,11 @@ public record LeavingMachine(NodeId self) {
    * the members can elect another leader when that lease expires.
    */
   private static ElectionView withinBoth(LeavingTurn turn, ElectionView view) {
-    return turn.marked
+    return turn.markerSent
             && view.lease() instanceof LeaseView.Mine(var ballot, var until, var record)
-            && turn.ownUntil.compareTo(until) < 0
+            && turn.electionLeaseEnd.compareTo(until) < 0
         ? new ElectionView(
-                new LeaseView.Mine(ballot, turn.ownUntil, record),
+                new LeaseView.Mine(ballot, turn.electionLeaseEnd, record),
                 view.orders(),
                 view.incarnation(),
                 view.reachableVoters(),
@@ -282,7 +282,7 @@ public record LeavingMachine(NodeId self) {
                 view.successorAwaitsWal(),
                 view.lastLeaderPosition())
             .withAddressUntil(
-                view.addressUntil().map(it -> Collections.min(List.of(it, turn.ownUntil))))
+                view.addressUntil().map(it -> Collections.min(List.of(it, turn.electionLeaseEnd))))
         : view;
   }
 

@@ -12,31 +12,31 @@ import java.util.Optional;
  *
  * @param note the saved progress; absent if this member takes part in no attempt
  * @param since when the actor system started
- * @param over whether the actor system is about to restart
+ * @param restarting whether the actor system is about to restart
  * @param store the last reported state of the etcd protocol
- * @param byStore the leadership according to etcd
- * @param byMembers the leadership according to the built-in election
- * @param told the latest deadline that the guardian may have
- * @param ownUntil the latest end of a lease that the election has granted this member
- * @param marked whether this member has sent the marker, which may be applied at any time
- * @param founding the first cluster record that the election was given
+ * @param etcdView the leadership according to etcd
+ * @param electionView the leadership according to the built-in election
+ * @param guardianDeadline the latest deadline that the guardian may have
+ * @param electionLeaseEnd the latest end of a lease that the election has granted this member
+ * @param markerSent whether this member has sent the marker, which may be applied at any time
+ * @param bootstrap the first cluster record that the election was given
  * @param triedAt when this member last wrote to etcd or requested a restart
  * @param because the last progress message
  */
 public record LeavingState(
     Optional<LeavingNote> note,
     Duration since,
-    boolean over,
+    boolean restarting,
     Optional<StoreState> store,
-    Optional<ElectionView> byStore,
-    Optional<ElectionView> byMembers,
+    Optional<ElectionView> etcdView,
+    Optional<ElectionView> electionView,
     Optional<ElectionView> shown,
     LocalPostgres local,
-    Optional<LocalPostgres> toldMembers,
-    Duration told,
-    Duration ownUntil,
-    boolean marked,
-    Optional<BootstrapConfig> founding,
+    Optional<LocalPostgres> reportedLocal,
+    Duration guardianDeadline,
+    Duration electionLeaseEnd,
+    boolean markerSent,
+    Optional<BootstrapConfig> bootstrap,
     Duration triedAt,
     String because) {
 

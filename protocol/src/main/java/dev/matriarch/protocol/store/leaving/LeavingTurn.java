@@ -22,17 +22,17 @@ final class LeavingTurn {
   final Duration since;
   final List<LeavingEffect> effects = new ArrayList<>();
   Optional<LeavingNote> note;
-  boolean over;
+  boolean restarting;
   Optional<StoreState> store;
-  Optional<ElectionView> byStore;
-  Optional<ElectionView> byMembers;
+  Optional<ElectionView> etcdView;
+  Optional<ElectionView> electionView;
   Optional<ElectionView> shown;
   LocalPostgres local;
-  Optional<LocalPostgres> toldMembers;
-  Duration told;
-  Duration ownUntil;
-  boolean marked;
-  Optional<BootstrapConfig> founding;
+  Optional<LocalPostgres> reportedLocal;
+  Duration guardianDeadline;
+  Duration electionLeaseEnd;
+  boolean markerSent;
+  Optional<BootstrapConfig> bootstrap;
   Duration triedAt;
   String because;
 
@@ -40,17 +40,17 @@ final class LeavingTurn {
     this.now = now;
     since = before.since();
     note = before.note();
-    over = before.over();
+    restarting = before.restarting();
     store = before.store();
-    byStore = before.byStore();
-    byMembers = before.byMembers();
+    etcdView = before.etcdView();
+    electionView = before.electionView();
     shown = before.shown();
     local = before.local();
-    toldMembers = before.toldMembers();
-    told = before.told();
-    ownUntil = before.ownUntil();
-    marked = before.marked();
-    founding = before.founding();
+    reportedLocal = before.reportedLocal();
+    guardianDeadline = before.guardianDeadline();
+    electionLeaseEnd = before.electionLeaseEnd();
+    markerSent = before.markerSent();
+    bootstrap = before.bootstrap();
     triedAt = before.triedAt();
     because = before.because();
   }
@@ -73,7 +73,7 @@ final class LeavingTurn {
 
   /** This member's lease and record, if it is the leader according to etcd. */
   Optional<LeaseView.Mine> mine() {
-    return byStore
+    return etcdView
         .map(ElectionView::lease)
         .flatMap(it -> it instanceof LeaseView.Mine own ? Optional.of(own) : Optional.empty());
   }
@@ -88,17 +88,17 @@ final class LeavingTurn {
     effects.add(new LeavingEffect.Write(write));
   }
 
-  void say(String text) {
+  void log(String text) {
     if (!because.equals(text)) {
       because = text;
-      effects.add(new LeavingEffect.Say(text));
+      effects.add(new LeavingEffect.Log(text));
     }
   }
 
-  void beginAnew(Optional<LeavingNote> next, String why) {
-    over = true;
+  void restart(Optional<LeavingNote> next, String why) {
+    restarting = true;
     triedAt = now;
-    effects.add(new LeavingEffect.BeginAnew(next, why));
+    effects.add(new LeavingEffect.Restart(next, why));
   }
 
   LeavingStep end() {
@@ -106,17 +106,17 @@ final class LeavingTurn {
         new LeavingState(
             note,
             since,
-            over,
+            restarting,
             store,
-            byStore,
-            byMembers,
+            etcdView,
+            electionView,
             shown,
             local,
-            toldMembers,
-            told,
-            ownUntil,
-            marked,
-            founding,
+            reportedLocal,
+            guardianDeadline,
+            electionLeaseEnd,
+            markerSent,
+            bootstrap,
             triedAt,
             because),
         effects);

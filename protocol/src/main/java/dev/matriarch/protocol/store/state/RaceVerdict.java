@@ -5,16 +5,16 @@ import java.time.Duration;
 /** What a member does while the leader key is vacant. {@code because} is shown to operators. */
 public sealed interface RaceVerdict {
   /** Acquire the leader key. */
-  record Stand(String because) implements RaceVerdict {}
+  record Campaign(String because) implements RaceVerdict {}
 
   /**
    * Do not campaign now, and check again soon.
    *
-   * @param leftLog whether the cause is that this member's WAL has diverged from the cluster's
+   * @param diverged whether the cause is that this member's WAL has diverged from the cluster's
    *     history
    */
-  record KeepBack(String because, boolean leftLog) implements RaceVerdict {
-    public KeepBack(String because) {
+  record Defer(String because, boolean diverged) implements RaceVerdict {
+    public Defer(String because) {
       this(because, false);
     }
   }

@@ -12,11 +12,11 @@ public enum StoreCall {
   /** Applies a proposed change of the cluster record. */
   CHANGE,
   /** Deletes a finished switchover or failover request. */
-  WISH,
+  CLEAR_REQUEST,
   /** Queries the other members in a leader race. */
   ASK,
   /** Writes the failsafe key. */
-  PROTECT,
+  FAILSAFE_KEY,
   /** Asks the other members to extend the lease while etcd is unreachable. */
   FAILSAFE
 }

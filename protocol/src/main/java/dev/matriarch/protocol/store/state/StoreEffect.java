@@ -30,8 +30,8 @@ public sealed interface StoreEffect {
    *
    * @param apis their REST API URLs
    */
-  record Ask(Map<NodeId, String> apis) implements StoreEffect {
-    public Ask {
+  record QueryMembers(Map<NodeId, String> apis) implements StoreEffect {
+    public QueryMembers {
       apis = OrderedCopy.map(apis);
     }
   }
@@ -41,8 +41,8 @@ public sealed interface StoreEffect {
    *
    * @param apis their REST API URLs
    */
-  record AskToGoOn(Map<NodeId, String> apis) implements StoreEffect {
-    public AskToGoOn {
+  record RequestFailsafe(Map<NodeId, String> apis) implements StoreEffect {
+    public RequestFailsafe {
       apis = OrderedCopy.map(apis);
     }
   }

@@ -21,9 +21,9 @@ public sealed interface StoreInput {
   record Tick(Duration now) implements StoreInput {}
 
   /** Some key may have changed. */
-  record Rang(Duration now) implements StoreInput {}
+  record WatchFired(Duration now) implements StoreInput {}
 
-  record HasRead(Duration now, StoreKeys keys) implements StoreInput {}
+  record KeysRead(Duration now, StoreKeys keys) implements StoreInput {}
 
   /**
    * A new lease was granted.
@@ -46,7 +46,7 @@ public sealed interface StoreInput {
   /** The outcome of a write, or of a request for a lease that a full etcd has rejected. */
   record Written(Duration now, StoreCall call, StoreWrite.Outcome outcome) implements StoreInput {}
 
-  /** The responses to a {@link StoreEffect.Ask}, from the members that answered in time. */
+  /** The responses to a {@link StoreEffect.QueryMembers}, from the members that answered in time. */
   record Answered(Duration now, Map<NodeId, PeerAnswer> answers) implements StoreInput {
     public Answered {
       answers = OrderedCopy.map(answers);
@@ -59,17 +59,17 @@ public sealed interface StoreInput {
    * @param sentAt when the first request was sent
    * @param members those that have agreed to wait for another lease
    */
-  record Agreed(Duration now, Duration sentAt, Set<NodeId> members) implements StoreInput {
-    public Agreed {
+  record FailsafeAgreed(Duration now, Duration sentAt, Set<NodeId> members) implements StoreInput {
+    public FailsafeAgreed {
       members = OrderedCopy.set(members);
     }
   }
 
   /** This member has accepted a leader's failsafe request. */
-  record HeardLeader(Duration now) implements StoreInput {}
+  record FailsafeAccepted(Duration now) implements StoreInput {}
 
   /** A call has failed without a result. */
-  record Silent(Duration now, StoreCall call, String reason) implements StoreInput {}
+  record CallFailed(Duration now, StoreCall call, String reason) implements StoreInput {}
 
   /** This member's status has changed. */
   record Announce(Duration now, MemberStatus status) implements StoreInput {}
@@ -101,7 +101,7 @@ public sealed interface StoreInput {
    *
    * @param modified the revision of that request
    */
-  record WishEnded(Duration now, long modified) implements StoreInput {}
+  record FailoverRequestEnded(Duration now, long modified) implements StoreInput {}
 
   /** An operator makes this node the leader, and accepts that commits are lost. */
   record Force(Duration now) implements StoreInput {}

@@ -16,29 +16,29 @@ import java.util.Optional;
 /**
  * The last keys that were read, and what this agent has concluded from all reads since it started.
  *
- * @param signAt when a leader was last seen active, or else the time of the first read
+ * @param leaderSeenAt when a leader was last seen active, or else the time of the first read
  * @param released whether the last leader stopped PostgreSQL and released its key
- * @param led the last leader key that was seen
+ * @param lastLeader the last leader key that was seen
  * @param timeline the highest timeline that any member was on or was elected for
- * @param company the current members and, while there is no leader, those whose keys have expired
+ * @param knownMembers the current members and, while there is no leader, those whose keys have expired
  *     since the last one
- * @param courses the timings of the failovers that this member won, by timeline; etcd has no key
+ * @param failoverTimings the timings of the failovers that this member won, by timeline; etcd has no key
  *     for them
  * @param full whether etcd has rejected a request for lack of space, and this member has not
  *     written since
  */
 public record StoreMemory(
     StoreKeys keys,
-    Duration signAt,
+    Duration leaderSeenAt,
     boolean released,
-    Optional<LeaderKey> led,
+    Optional<LeaderKey> lastLeader,
     int timeline,
-    Map<NodeId, MemberStatus> company,
-    Map<Integer, FailoverSummary> courses,
+    Map<NodeId, MemberStatus> knownMembers,
+    Map<Integer, FailoverSummary> failoverTimings,
     boolean full) {
   public StoreMemory {
-    company = OrderedCopy.map(company);
-    courses = OrderedCopy.map(courses);
+    knownMembers = OrderedCopy.map(knownMembers);
+    failoverTimings = OrderedCopy.map(failoverTimings);
   }
 
   /**
@@ -58,34 +58,34 @@ public record StoreMemory(
   }
 
   /** The memory after another read. */
-  public StoreMemory then(StoreKeys newer, Duration now) {
+  public StoreMemory afterRead(StoreKeys newer, Duration now) {
     var leaderSeen =
         newer.status().modified() != keys.status().modified()
             || newer.leader().map(LeaderKey::created).stream()
-                .anyMatch(it -> led.filter(old -> old.created() == it).isEmpty())
+                .anyMatch(it -> lastLeader.filter(old -> old.created() == it).isEmpty())
             || (isPaused(keys) && !isPaused(newer)); // let a running primary reacquire the key
-    var known = new HashMap<>(newer.leader().isPresent() ? Map.of() : company);
+    var known = new HashMap<>(newer.leader().isPresent() ? Map.of() : knownMembers);
     known.putAll(statuses(newer));
     return new StoreMemory(
         newer,
-        leaderSeen ? now : signAt,
-        isReleasedByMatriarch(newer, led) || isReleasedByPatroni(newer, leaderSeen),
-        newer.leader().or(() -> led),
+        leaderSeen ? now : leaderSeenAt,
+        isReleasedByMatriarch(newer, lastLeader) || isReleasedByPatroni(newer, leaderSeen),
+        newer.leader().or(() -> lastLeader),
         Math.max(timeline, timeline(newer)),
         known,
-        courses,
+        failoverTimings,
         full);
   }
 
   public StoreMemory with(int ofTimeline, FailoverSummary summary) {
-    var all = new HashMap<>(courses);
+    var all = new HashMap<>(failoverTimings);
     all.put(ofTimeline, summary);
-    return new StoreMemory(keys, signAt, released, led, timeline, company, all, full);
+    return new StoreMemory(keys, leaderSeenAt, released, lastLeader, timeline, knownMembers, all, full);
   }
 
   /** A leader was seen through its failsafe request. */
-  public StoreMemory heard(Duration now) {
-    return new StoreMemory(keys, now, false, led, timeline, company, courses, full);
+  public StoreMemory leaderSeen(Duration now) {
+    return new StoreMemory(keys, now, false, lastLeader, timeline, knownMembers, failoverTimings, full);
   }
 
   /** Why the last leader stepped down. Patroni and older agents give no reason. */
@@ -94,7 +94,7 @@ public record StoreMemory(
   }
 
   public StoreMemory filled() {
-    return new StoreMemory(keys, signAt, released, led, timeline, company, courses, true);
+    return new StoreMemory(keys, leaderSeenAt, released, lastLeader, timeline, knownMembers, failoverTimings, true);
   }
 
   /**
@@ -103,7 +103,7 @@ public record StoreMemory(
    */
   public StoreMemory writable(Duration now) {
     return full
-        ? new StoreMemory(keys, now, released, led, timeline, company, courses, false)
+        ? new StoreMemory(keys, now, released, lastLeader, timeline, knownMembers, failoverTimings, false)
         : this;
   }
 
@@ -112,18 +112,18 @@ public record StoreMemory(
    *
    * @param ttl assumed for a leader that does not report its lease, as Patroni does not
    */
-  public Duration free(Duration ttl) {
-    return signAt.plus(keys.status().value().flatMap(StatusKey::lease).orElse(ttl));
+  public Duration leaseExpiry(Duration ttl) {
+    return leaderSeenAt.plus(keys.status().value().flatMap(StatusKey::lease).orElse(ttl));
   }
 
   /**
    * A Matriarch leader reports a lease of zero when it steps down. That is stale if a newer leader
    * key was seen: Patroni acquires the key without writing the status.
    */
-  private static boolean isReleasedByMatriarch(StoreKeys keys, Optional<LeaderKey> led) {
+  private static boolean isReleasedByMatriarch(StoreKeys keys, Optional<LeaderKey> lastLeader) {
     return keys.leader().isEmpty()
         && keys.status().value().flatMap(StatusKey::lease).filter(Duration::isZero).isPresent()
-        && led.filter(it -> it.created() > keys.status().modified()).isEmpty();
+        && lastLeader.filter(it -> it.created() > keys.status().modified()).isEmpty();
   }
 
   private boolean isReleasedByPatroni(StoreKeys newer, boolean leaderSeen) {

@@ -24,11 +24,11 @@ public record StoreRequest(
     this(id, change, at, lease, false, 0, false);
   }
 
-  public StoreRequest isLost() {
+  public StoreRequest withUnknownOutcome() {
     return new StoreRequest(id, change, at, lease, true, done, agentChecked);
   }
 
-  public StoreRequest isDone(long revision) {
+  public StoreRequest appliedAt(long revision) {
     return new StoreRequest(id, change, at, lease, unsure, revision, agentChecked);
   }
 

@@ -11,15 +11,15 @@ public sealed interface StoreRole {
   /**
    * Neither the leader nor a candidate.
    *
-   * @param leftLog see {@link RaceVerdict.KeepBack}
+   * @param diverged see {@link RaceVerdict.Defer}
    */
-  record Following(boolean leftLog) implements StoreRole {}
+  record Following(boolean diverged) implements StoreRole {}
 
   /** Querying the other members before campaigning. */
   record Asking() implements StoreRole {}
 
   /** Waiting for the transaction that acquires the leader key. */
-  record Taking(Reign reign) implements StoreRole {}
+  record Acquiring(Tenure tenure) implements StoreRole {}
 
   /**
    * The leader, until its lease expires.
@@ -29,7 +29,7 @@ public sealed interface StoreRole {
    * @param retake present while the leader key is rewritten, because it was lost or the lease has
    *     changed
    */
-  record Leading(Reign reign, Duration until, Optional<Renewal> renewal, Optional<Reign> retake)
+  record Leading(Tenure tenure, Duration until, Optional<Renewal> renewal, Optional<Tenure> retake)
       implements StoreRole {
     public boolean isLive(Duration now) {
       return now.compareTo(until) < 0;
@@ -51,7 +51,7 @@ public sealed interface StoreRole {
   /**
    * Writing a manual failover to this member into the failover key, so that the others defer to it.
    */
-  record Ordering() implements StoreRole {}
+  record Forcing() implements StoreRole {}
 
   /**
    * One period of leadership.
@@ -61,13 +61,13 @@ public sealed interface StoreRole {
    * @param timeline the timeline on which PostgreSQL is or will be the primary
    * @param begun the history entry, if this leader starts a timeline by a promotion
    */
-  record Reign(long created, long lease, int timeline, Optional<HistoryEntry> begun) {
-    public Reign since(long revision) {
-      return new Reign(revision, lease, timeline, begun);
+  record Tenure(long created, long lease, int timeline, Optional<HistoryEntry> begun) {
+    public Tenure since(long revision) {
+      return new Tenure(revision, lease, timeline, begun);
     }
 
-    public Reign under(long newLease) {
-      return new Reign(created, newLease, timeline, begun);
+    public Tenure under(long newLease) {
+      return new Tenure(created, newLease, timeline, begun);
     }
   }
 
@@ -75,7 +75,7 @@ public sealed interface StoreRole {
    * A renewal that etcd has answered, and that a write in the same Raft term has yet to confirm.
    *
    * @param until the end of the lease once confirmed
-   * @param epoch etcd's Raft term in the response
+   * @param raftTerm etcd's Raft term in the response
    */
-  record Renewal(Duration until, long epoch) {}
+  record Renewal(Duration until, long raftTerm) {}
 }

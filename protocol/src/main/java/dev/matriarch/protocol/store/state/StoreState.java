@@ -12,7 +12,7 @@ import java.util.Set;
 /**
  * The state of the etcd protocol between two inputs.
  *
- * @param own this member's status
+ * @param ownStatus this member's status
  * @param announced the last write of its member key; absent if there was none, or it failed
  * @param memory absent before the first read
  * @param calls the calls in progress
@@ -21,12 +21,12 @@ import java.util.Set;
  * @param outdated whether the last read was stale; a second such read is accepted
  * @param because why this member is not the leader, for operators
  * @param requests the pending proposals, oldest first
- * @param deaf whether the last call to etcd failed, so that this member could not become the leader
- * @param wishEnded the revision of the last finished request in the failover key, or 0
+ * @param etcdUnreachable whether the last call to etcd failed, so that this member could not become the leader
+ * @param endedRequest the revision of the last finished request in the failover key, or 0
  */
 public record StoreState(
     LocalPostgres local,
-    Optional<MemberStatus> own,
+    Optional<MemberStatus> ownStatus,
     Optional<Announced> announced,
     Optional<StoreMemory> memory,
     Optional<HeldLease> lease,
@@ -37,10 +37,10 @@ public record StoreState(
     boolean outdated,
     String because,
     List<StoreRequest> requests,
-    boolean deaf,
+    boolean etcdUnreachable,
     FailsafeState failsafe,
     PauseState pause,
-    long wishEnded) {
+    long endedRequest) {
   public StoreState {
     calls = OrderedCopy.set(calls);
     due = OrderedCopy.map(due);

@@ -76,7 +76,7 @@ public record Mutant(Optional<StoreRule> off) {
   }
 
   private static boolean isElectedBeside(LeavingState state, LeavingInput input) {
-    return input instanceof LeavingInput.MembersSay(_, var view)
+    return input instanceof LeavingInput.ElectionViewChanged(_, var view)
         && view.lease() instanceof LeaseView.Mine
         && state.note().isPresent()
         && !state.hasLeft();
@@ -86,7 +86,7 @@ public record Mutant(Optional<StoreRule> off) {
     var effects = new ArrayList<>(step.effects());
     var note = step.state().note().orElseThrow();
     effects.add(new LeavingEffect.Leave(new LeavingNote(note.attempt(), note.members(), true)));
-    return new LeavingStep(with(step.state(), true, step.state().told()), effects);
+    return new LeavingStep(with(step.state(), true, step.state().guardianDeadline()), effects);
   }
 
   /** Forgets the guardian's deadline, and that the lease must be limited after the marker. */
@@ -98,17 +98,17 @@ public record Mutant(Optional<StoreRule> off) {
     return new LeavingState(
         it.note().map(note -> new LeavingNote(note.attempt(), note.members(), left)),
         it.since(),
-        it.over(),
+        it.restarting(),
         it.store(),
-        it.byStore(),
-        it.byMembers(),
+        it.etcdView(),
+        it.electionView(),
         it.shown(),
         it.local(),
-        it.toldMembers(),
+        it.reportedLocal(),
         told,
-        it.ownUntil(),
-        it.marked() && !told.isZero(),
-        it.founding(),
+        it.electionLeaseEnd(),
+        it.markerSent() && !told.isZero(),
+        it.bootstrap(),
         it.triedAt(),
         it.because());
   }
@@ -120,8 +120,8 @@ public record Mutant(Optional<StoreRule> off) {
                 write.conditions(),
                 write.changes().stream()
                     .map(it ->
-                        it instanceof StoreChange.Lead(var name, _)
-                            ? new StoreChange.Lead(name, lease(write))
+                        it instanceof StoreChange.PutLeader(var name, _)
+                            ? new StoreChange.PutLeader(name, lease(write))
                             : it)
                     .toList()))
         : effect;
@@ -135,10 +135,10 @@ public record Mutant(Optional<StoreRule> off) {
   }
 
   private StoreInput input(StoreInput input, Set<NodeId> everybody) {
-    if (is(StoreRule.ALL_AGREE) && input instanceof StoreInput.Agreed(var now, var sentAt, _)) {
-      return new StoreInput.Agreed(now, sentAt, everybody);
+    if (is(StoreRule.ALL_AGREE) && input instanceof StoreInput.FailsafeAgreed(var now, var sentAt, _)) {
+      return new StoreInput.FailsafeAgreed(now, sentAt, everybody);
     }
-    if (is(StoreRule.HEARD_WITHOUT_STORE) && input instanceof StoreInput.HeardLeader(var now)) {
+    if (is(StoreRule.HEARD_WITHOUT_STORE) && input instanceof StoreInput.FailsafeAccepted(var now)) {
       return new StoreInput.Tick(now);
     }
     if (is(StoreRule.WAIT_AFTER_FULL)
@@ -181,12 +181,12 @@ public record Mutant(Optional<StoreRule> off) {
     }
     if (is(StoreRule.RENEWAL_CONFIRMED)
         && input instanceof StoreInput.Renewed
-        && after.role() instanceof StoreRole.Leading(var reign, _, var renewal, var retake)
+        && after.role() instanceof StoreRole.Leading(var tenure, _, var renewal, var retake)
         && renewal.isPresent()) {
       return with(
           after,
           after.memory(),
-          new StoreRole.Leading(reign, renewal.get().until(), renewal, retake),
+          new StoreRole.Leading(tenure, renewal.get().until(), renewal, retake),
           after.due());
     }
     return after;
@@ -202,10 +202,10 @@ public record Mutant(Optional<StoreRule> off) {
                     it.keys(),
                     LONG_AGO,
                     it.released(),
-                    it.led(),
+                    it.lastLeader(),
                     it.timeline(),
-                    it.company(),
-                    it.courses(),
+                    it.knownMembers(),
+                    it.failoverTimings(),
                     it.full()));
     var due = new HashMap<>(state.due());
     due.remove(StoreCall.LEAD);
@@ -216,7 +216,7 @@ public record Mutant(Optional<StoreRule> off) {
       StoreState it, Optional<StoreMemory> memory, StoreRole role, Map<StoreCall, Duration> due) {
     return new StoreState(
         it.local(),
-        it.own(),
+        it.ownStatus(),
         it.announced(),
         memory,
         it.lease(),
@@ -227,10 +227,10 @@ public record Mutant(Optional<StoreRule> off) {
         it.outdated(),
         it.because(),
         it.requests(),
-        it.deaf(),
+        it.etcdUnreachable(),
         it.failsafe(),
         it.pause(),
-        it.wishEnded());
+        it.endedRequest());
   }
 
   private StoreEffect effect(StoreEffect effect, StoreMachine machine) {
@@ -240,7 +240,7 @@ public record Mutant(Optional<StoreRule> off) {
             new StoreWrite(
                 write.conditions().stream().filter(this::isKept).toList(),
                 write.changes().stream()
-                    .filter(it -> !(dropsSyncKey(write) && it instanceof StoreChange.Synchronise))
+                    .filter(it -> !(dropsSyncKey(write) && it instanceof StoreChange.PutSync))
                     .map(it -> change(it, machine))
                     .toList()))
         : effect;
@@ -248,7 +248,7 @@ public record Mutant(Optional<StoreRule> off) {
 
   private boolean dropsSyncKey(StoreWrite write) {
     return is(StoreRule.SET_OF_HEIR)
-        && write.changes().stream().anyMatch(StoreChange.Lead.class::isInstance);
+        && write.changes().stream().anyMatch(StoreChange.PutLeader.class::isInstance);
   }
 
   private boolean isKept(Condition condition) {
@@ -261,7 +261,7 @@ public record Mutant(Optional<StoreRule> off) {
   }
 
   private StoreChange change(StoreChange change, StoreMachine machine) {
-    if (!(change instanceof StoreChange.Report(var status))) {
+    if (!(change instanceof StoreChange.PutStatus(var status))) {
       return change;
     }
     var lease =
@@ -269,7 +269,7 @@ public record Mutant(Optional<StoreRule> off) {
             ? status.lease().map(it -> it.isZero() ? it : machine.timing().ttl())
             : status.lease();
     var timeline = is(StoreRule.TOLD_TIMELINE) ? Optional.<Integer>empty() : status.timeline();
-    return new StoreChange.Report(
+    return new StoreChange.PutStatus(
         new StatusKey(
             status.end(),
             status.slots(),

@@ -114,7 +114,7 @@ class AttemptTest {
       while (!mail.isEmpty()) {
         var letter = mail.remove();
         var to = agent(letter.getKey());
-        if (to.listensTo().filter(it -> !it.hears(letter.getValue())).isEmpty()) {
+        if (to.listensTo().filter(it -> !it.accepts(letter.getValue())).isEmpty()) {
           takes(letter.getKey(), new ElectionInput.Received(now, letter.getValue(), Duration.ZERO));
         }
       }

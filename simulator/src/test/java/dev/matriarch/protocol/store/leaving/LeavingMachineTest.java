@@ -62,7 +62,7 @@ class LeavingMachineTest {
         new StoreChange.Configure(CONFIG),
         new StoreChange.Announce(status(A), lease),
         new StoreChange.Announce(status(B), lease));
-    write(new StoreChange.Lead("a", lease));
+    write(new StoreChange.PutLeader("a", lease));
     looks(true);
   }
 
@@ -86,19 +86,19 @@ class LeavingMachineTest {
   private void looks(boolean leads) {
     var keys = store.keys();
     var started = StoreState.started();
-    var reign =
-        new StoreRole.Reign(
+    var tenure =
+        new StoreRole.Tenure(
             keys.leader().map(LeaderKey::created).orElse(0L), lease, 1, Optional.empty());
     StoreRole role =
         leads
-            ? new StoreRole.Leading(reign, now.plus(TTL), Optional.empty(), Optional.empty())
+            ? new StoreRole.Leading(tenure, now.plus(TTL), Optional.empty(), Optional.empty())
             : new StoreRole.Following(false);
     takes(
-        new LeavingInput.Knew(
+        new LeavingInput.EtcdStateChanged(
             now,
             new StoreState(
                 started.local(),
-                started.own(),
+                started.ownStatus(),
                 started.announced(),
                 Optional.of(StoreMemory.first(keys, now)),
                 Optional.of(new HeldLease(lease, TTL)),
@@ -176,7 +176,7 @@ class LeavingMachineTest {
     takes(new LeavingInput.Asked(now));
     assertThat(carriesOut()).isInstanceOf(StoreWrite.Outcome.Done.class);
     looks(true);
-    state = LeavingState.started(effect(LeavingEffect.BeginAnew.class).orElseThrow().note(), now);
+    state = LeavingState.started(effect(LeavingEffect.Restart.class).orElseThrow().note(), now);
     takes(
         new LeavingInput.LocalChanged(
             now,
@@ -189,7 +189,7 @@ class LeavingMachineTest {
                 1,
                 0,
                 LocalPostgres.Replication.NONE)));
-    takes(new LeavingInput.StoreSays(now, byStore(now.plus(TTL))));
+    takes(new LeavingInput.EtcdViewChanged(now, byStore(now.plus(TTL))));
     looks(true);
   }
 
@@ -202,7 +202,7 @@ class LeavingMachineTest {
         .extracting(Object::toString)
         .allMatch(it -> it.contains("7400"));
     looks(true);
-    assertThat(effect(LeavingEffect.BeginAnew.class).orElseThrow().note())
+    assertThat(effect(LeavingEffect.Restart.class).orElseThrow().note())
         .get()
         .satisfies(it -> assertThat(it.left()).isFalse());
   }
@@ -210,7 +210,7 @@ class LeavingMachineTest {
   @Test
   void itIsRefusedWhileASwitchoverWaitsOrTheClusterIsPaused() {
     assertThat(machine.obstacle(state, now)).isEmpty();
-    write(new StoreChange.Order(new FailoverKey(Optional.of(A), Optional.of(B), Optional.empty())));
+    write(new StoreChange.PutFailover(new FailoverKey(Optional.of(A), Optional.of(B), Optional.empty())));
     looks(true);
     assertThat(machine.obstacle(state, now)).get().asString().contains("switchover");
     write(
@@ -237,18 +237,18 @@ class LeavingMachineTest {
   /** With a different set, the members could elect a standby that lacks commits. */
   @Test
   void theSynchronousSetGoesOverAsItIs() {
-    write(new StoreChange.Synchronise(new SyncKey(Optional.of(A), Set.of(B), 0)));
+    write(new StoreChange.PutSync(new SyncKey(Optional.of(A), Set.of(B), 0)));
     looks(true);
     isBeside();
     now = now.plusSeconds(1);
     var both = new SyncSet(Set.of(Incarnation.ofMember(A), Incarnation.ofMember(B)), 2);
 
-    takes(new LeavingInput.MembersSay(now, byMembers(now.plus(TTL), Set.of(A, B))));
+    takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plus(TTL), Set.of(A, B))));
     assertThat(effect(LeavingEffect.Write.class)).isEmpty();
     assertThat(state.because()).contains("standbys in etcd differ");
 
-    takes(new LeavingInput.MembersSay(now, byMembers(now.plus(TTL), Set.of(A, B), both)));
-    write(new StoreChange.Synchronise(new SyncKey(Optional.of(A), Set.of(), 0)));
+    takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plus(TTL), Set.of(A, B), both)));
+    write(new StoreChange.PutSync(new SyncKey(Optional.of(A), Set.of(), 0)));
     assertThat(carriesOut()).isInstanceOf(StoreWrite.Outcome.Refused.class);
   }
 
@@ -257,14 +257,14 @@ class LeavingMachineTest {
     takes(new LeavingInput.Asked(now));
     carriesOut();
     looks(true);
-    assertThat(state.over()).isTrue();
+    assertThat(state.restarting()).isTrue();
     now = now.plusSeconds(10);
     looks(true);
     assertThat(carriesOut()).isInstanceOf(StoreWrite.Outcome.Done.class);
     assertThat(store.keys().leaving().modified()).isZero();
     now = now.plusSeconds(10);
     looks(true);
-    assertThat(state.over()).isFalse();
+    assertThat(state.restarting()).isFalse();
     assertThat(machine.obstacle(state, now)).isEmpty();
   }
 
@@ -280,10 +280,10 @@ class LeavingMachineTest {
     takes(new LeavingInput.Asked(now));
     carriesOut();
     write(new StoreChange.Delete(StoreKey.LEADER));
-    write(new StoreChange.Lead("a", lease));
+    write(new StoreChange.PutLeader("a", lease));
     state = LeavingState.started(Optional.empty(), now);
     looks(true);
-    assertThat(effect(LeavingEffect.BeginAnew.class)).isEmpty();
+    assertThat(effect(LeavingEffect.Restart.class)).isEmpty();
     assertThat(carriesOut()).isInstanceOf(StoreWrite.Outcome.Done.class);
     assertThat(store.keys().leaving().modified()).isZero();
   }
@@ -292,15 +292,15 @@ class LeavingMachineTest {
   void theMarkWaitsForAllMembersAndForALeaseThatIsAsLongAsTheGuardians() {
     isBeside();
     now = now.plusSeconds(1);
-    takes(new LeavingInput.MembersSay(now, byMembers(now.plus(TTL), Set.of(A))));
+    takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plus(TTL), Set.of(A))));
     assertThat(effect(LeavingEffect.Write.class)).isEmpty();
     assertThat(state.because()).contains("b is unreachable");
-    takes(new LeavingInput.MembersSay(now, byMembers(now.plusSeconds(3), Set.of(A, B))));
+    takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plusSeconds(3), Set.of(A, B))));
     assertThat(effect(LeavingEffect.Write.class)).isEmpty();
-    takes(new LeavingInput.MembersSay(now, byMembers(now.plus(TTL), Set.of(A, B))));
+    takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plus(TTL), Set.of(A, B))));
     assertThat(carriesOut()).isInstanceOf(StoreWrite.Outcome.Done.class);
     assertThat(store.keys().leader().orElseThrow())
-        .satisfies(it -> assertThat(it.isMark()).isTrue())
+        .satisfies(it -> assertThat(it.isLeftMarker()).isTrue())
         .satisfies(it -> assertThat(it.lease()).isZero());
   }
 
@@ -309,9 +309,9 @@ class LeavingMachineTest {
     isBeside();
     now = now.plusSeconds(1);
     var own = now.plus(TTL);
-    takes(new LeavingInput.MembersSay(now, byMembers(own, Set.of(A, B))));
-    assertThat(state.marked()).isTrue();
-    takes(new LeavingInput.StoreSays(now, byStore(own.plusSeconds(2))));
+    takes(new LeavingInput.ElectionViewChanged(now, byMembers(own, Set.of(A, B))));
+    assertThat(state.markerSent()).isTrue();
+    takes(new LeavingInput.EtcdViewChanged(now, byStore(own.plusSeconds(2))));
     assertThat(effect(LeavingEffect.Show.class).orElseThrow().view().lease())
         .isInstanceOfSatisfying(LeaseView.Mine.class, it -> assertThat(it.until()).isEqualTo(own));
   }
@@ -320,25 +320,25 @@ class LeavingMachineTest {
   void aMarkThatIsLateDoesNotSurviveThatItWasCalledOff() {
     isBeside();
     now = now.plusSeconds(1);
-    takes(new LeavingInput.MembersSay(now, byMembers(now.plus(TTL), Set.of(A, B))));
+    takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plus(TTL), Set.of(A, B))));
     var mark = effect(LeavingEffect.Write.class).orElseThrow().write();
     write(new StoreChange.Delete(StoreKey.MATRIARCH));
     assertThat(store.write(mark)).isInstanceOf(StoreWrite.Outcome.Refused.class);
     looks(true);
-    assertThat(effect(LeavingEffect.BeginAnew.class).orElseThrow().note()).isEmpty();
+    assertThat(effect(LeavingEffect.Restart.class).orElseThrow().note()).isEmpty();
   }
 
   @Test
   void whoKnowsOfTheMarkGoesByTheMembersAlone() {
     isBeside();
     var own = byMembers(now.plus(TTL), Set.of(A, B));
-    takes(new LeavingInput.MembersSay(now, own));
+    takes(new LeavingInput.ElectionViewChanged(now, own));
     assertThat(state.shown()).get().isNotEqualTo(own);
-    write(new StoreChange.Lead(LeaderKey.LEFT, 0));
+    write(new StoreChange.PutLeader(LeaderKey.LEFT, 0));
     looks(false);
     assertThat(effect(LeavingEffect.Leave.class).orElseThrow().note().left()).isTrue();
     assertThat(effect(LeavingEffect.Show.class).orElseThrow().view()).isEqualTo(own);
-    takes(new LeavingInput.StoreSays(now, byStore(now.plusSeconds(60))));
+    takes(new LeavingInput.EtcdViewChanged(now, byStore(now.plusSeconds(60))));
     assertThat(effects).isEmpty();
   }
 
@@ -346,21 +346,21 @@ class LeavingMachineTest {
   void whoHasVotedInAnEarlierAttemptBeginsAnewBeforeItGoesByTheMembers() {
     write(
         new StoreChange.Leave(new LeavingKey(Map.of(A, new Endpoint("a", 7400)))),
-        new StoreChange.Lead(LeaderKey.LEFT, 0));
+        new StoreChange.PutLeader(LeaderKey.LEFT, 0));
     var earlier = new LeavingNote(1, Map.of(A, new Endpoint("a", 7400)), false);
     state = LeavingState.started(Optional.of(earlier), now);
     looks(false);
     assertThat(effect(LeavingEffect.Leave.class)).isEmpty();
-    assertThat(effect(LeavingEffect.BeginAnew.class).orElseThrow().note()).isEmpty();
+    assertThat(effect(LeavingEffect.Restart.class).orElseThrow().note()).isEmpty();
   }
 
   @Test
   void whoWasNoMemberIsToldWhatToWriteIntoItsFile() {
     write(
         new StoreChange.Leave(new LeavingKey(Map.of(B, new Endpoint("b", 7400)))),
-        new StoreChange.Lead(LeaderKey.LEFT, 0));
+        new StoreChange.PutLeader(LeaderKey.LEFT, 0));
     looks(false);
-    assertThat(effect(LeavingEffect.Say.class).orElseThrow().text())
+    assertThat(effect(LeavingEffect.Log.class).orElseThrow().text())
         .contains("without this member", "'members: {b: b:7400}'");
   }
 
@@ -369,17 +369,17 @@ class LeavingMachineTest {
     var note = new LeavingNote(1, Map.of(A, new Endpoint("a", 7400)), false);
     state = LeavingState.started(Optional.of(note), now);
     takes(new LeavingInput.LocalChanged(now, LocalPostgres.UNKNOWN));
-    assertThat(effect(LeavingEffect.Say.class)).isEmpty();
+    assertThat(effect(LeavingEffect.Log.class)).isEmpty();
     now = now.plusSeconds(10);
     takes(new LeavingInput.LocalChanged(now, LocalPostgres.UNKNOWN));
-    assertThat(effect(LeavingEffect.Say.class).orElseThrow().text())
+    assertThat(effect(LeavingEffect.Log.class).orElseThrow().text())
         .contains("etcd is unavailable", "'members: {a: a:7400}'");
   }
 
   @Test
   void aFollowerCannotBeElectedBesideTheStore() {
     isBeside();
-    assertThat(state.toldMembers().orElseThrow().promotable()).isTrue();
+    assertThat(state.reportedLocal().orElseThrow().promotable()).isTrue();
     var theirs =
         new ElectionView(
             new LeaseView.Theirs(B, record(VoterSet.withUnknownStores(Set.of()))),
@@ -389,7 +389,7 @@ class LeavingMachineTest {
             false,
             false,
             Optional.empty());
-    takes(new LeavingInput.StoreSays(now, theirs));
-    assertThat(effect(LeavingEffect.Tell.class).orElseThrow().local().promotable()).isFalse();
+    takes(new LeavingInput.EtcdViewChanged(now, theirs));
+    assertThat(effect(LeavingEffect.ReportLocal.class).orElseThrow().local().promotable()).isFalse();
   }
 }

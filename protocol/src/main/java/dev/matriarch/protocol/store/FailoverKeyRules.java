@@ -18,13 +18,13 @@ import java.util.Optional;
  * and deletes it when it has ended. A new leader deletes a request that was addressed to its
  * predecessor.
  */
-final class WishRules {
-  private WishRules() {}
+final class FailoverKeyRules {
+  private FailoverKeyRules() {}
 
   /** The open request to the leader {@code self}, if any. */
   static Optional<Entry<FailoverKey>> of(StoreKeys keys, NodeId self) {
     return Optional.of(keys.failover())
-        .filter(it -> it.value().filter(WishRules::isRequest).isPresent())
+        .filter(it -> it.value().filter(FailoverKeyRules::isRequest).isPresent())
         .filter(it -> !isObsolete(it.value().orElseThrow(), self));
   }
 
@@ -41,27 +41,27 @@ final class WishRules {
     if (!(turn.role instanceof StoreRole.Leading leading)
         || !leading.isLive(turn.now)
         || !turn.isUpToDate()
-        || !turn.isDue(StoreCall.WISH)) {
+        || !turn.isDue(StoreCall.CLEAR_REQUEST)) {
       return;
     }
     var entry = turn.keys().orElseThrow().failover();
     var ends =
         entry
             .value()
-            .filter(WishRules::isRequest)
-            .filter(it -> isObsolete(it, turn.self()) || entry.modified() == turn.wishEnded)
+            .filter(FailoverKeyRules::isRequest)
+            .filter(it -> isObsolete(it, turn.self()) || entry.modified() == turn.endedRequest)
             .isPresent();
     if (ends) {
-      var conditions = new ArrayList<>(turn.leads(leading.reign()));
+      var conditions = new ArrayList<>(turn.leaderConditions(leading.tenure()));
       conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.FAILOVER, entry.modified()));
       turn.write(
-          StoreCall.WISH,
+          StoreCall.CLEAR_REQUEST,
           new StoreWrite(conditions, List.of(new StoreChange.Delete(StoreKey.FAILOVER))));
     }
   }
 
   static void written(StoreTurn turn) {
-    turn.again(StoreCall.WISH);
-    turn.readAnew();
+    turn.retryLater(StoreCall.CLEAR_REQUEST);
+    turn.readNow();
   }
 }

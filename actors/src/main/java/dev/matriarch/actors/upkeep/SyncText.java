@@ -70,7 +70,7 @@ final class SyncText {
       case SyncStep.SetPostgres(var setting, var because) ->
           "setting synchronous_standby_names to '%s': %s"
               .formatted(StandbyNames.of(setting, leader).format(), because);
-      case SyncStep.GiveUp(var setting, var because) ->
+      case SyncStep.Abandon(var setting, var because) ->
           "reverting synchronous_standby_names to '%s': %s"
               .formatted(StandbyNames.of(setting, leader).format(), because);
     };

@@ -87,7 +87,7 @@ public final class SynchronousKeys {
         root.flag(STRICT, false),
         root.integer(NODE_COUNT, 1, 1),
         lag.map(OptionalLong::of).orElseGet(OptionalLong::empty),
-        SyncPolicy.PATIENCE,
+        SyncPolicy.GRACE_PERIOD,
         Placement.of(
             root.read(CROSS_SITE, "any", CROSS_SITE_VALUES, SynchronousKeys::crossSite)
                 .orElse(CrossSite.ANY)));

@@ -52,7 +52,7 @@ class SynchronousKeysTest {
     assertThat(policy(all))
         .isEqualTo(
             new SyncPolicy(
-                SyncMode.PRIORITY, true, 2, OptionalLong.of(16 << 20), SyncPolicy.PATIENCE));
+                SyncMode.PRIORITY, true, 2, OptionalLong.of(16 << 20), SyncPolicy.GRACE_PERIOD));
     assertThat(SynchronousKeys.problems(all)).isEmpty();
     assertThat(DynamicSettingsReader.read(all).warnings()).isEmpty();
     assertThat(DynamicSettingsReader.read(all).unused()).isEmpty();
@@ -101,7 +101,7 @@ class SynchronousKeysTest {
 
     assertThat(reading.settings().synchronous())
         .isEqualTo(
-            new SyncPolicy(SyncMode.QUORUM, false, 1, OptionalLong.empty(), SyncPolicy.PATIENCE));
+            new SyncPolicy(SyncMode.QUORUM, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD));
     assertThat(reading.warnings())
         .containsExactlyInAnyOrder(
             "synchronous_mode is not off, on or quorum: quorum is used instead, as the safe choice",

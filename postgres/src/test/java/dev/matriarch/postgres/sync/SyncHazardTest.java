@@ -227,12 +227,12 @@ class SyncHazardTest {
     var b = cluster.standby("b", B);
     var agent = SyncCluster.agent(b, TIMING);
     assertThat(agent.state()).isEqualTo(SyncState.UNKNOWN);
-    assertThat(agent.state().seen()).isFalse();
+    assertThat(agent.state().observed()).isFalse();
     inForce(agent.prepareStandby(StandbyNames.NONE));
-    assertThat(agent.state().seen()).isTrue();
+    assertThat(agent.state().observed()).isTrue();
     b.kill();
     assertThat(agent.look().proven()).isEmpty();
-    assertThat(agent.state().seen()).as("it was").isTrue();
+    assertThat(agent.state().observed()).as("it was").isTrue();
   }
 
   @Test

@@ -143,7 +143,7 @@ class SyncInOrderTest {
     assertThat(agent.look().possible()).containsExactly(value);
     assertThat(agent.look().proven()).contains(value);
     assertThat(inForce(agent.bring(first(B, C))).proofs()).isEmpty();
-    assertThat(agent.look().asked()).isEqualTo(first(B, C));
+    assertThat(agent.look().requested()).isEqualTo(first(B, C));
   }
 
   /** With more names than required standbys, the synchronous ones can change at any time. */

@@ -126,7 +126,7 @@ class SyncSettingRolloutTest {
 
     var after = cluster.agent(TIMING);
     assertThat(after.look().possible()).containsExactly(StandbyNames.NONE, StandbyNames.HOLD);
-    assertThat(after.look().asked()).isEqualTo(any(2, B, C));
+    assertThat(after.look().requested()).isEqualTo(any(2, B, C));
     var waiting = write(primary);
     awaitWaiting();
     inForce(after.bring(any(2, B, C)));

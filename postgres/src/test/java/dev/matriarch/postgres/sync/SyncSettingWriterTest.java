@@ -54,7 +54,7 @@ class SyncSettingWriterTest {
     assertThat(hand.state()).isEqualTo(SyncState.UNKNOWN);
     assertThat(hand.standbys()).isEmpty();
     look();
-    assertThat(hand.state().seen()).isTrue();
+    assertThat(hand.state().observed()).isTrue();
     assertThat(hand.state().possible()).containsExactly(StandbyNames.NONE);
   }
 
@@ -132,7 +132,7 @@ class SyncSettingWriterTest {
     var change = CompletableFuture.supplyAsync(() -> hand.bring(FOR_B), Thread::startVirtualThread);
     TestHost.eventually("it has begun", () -> hand.state().possible().size() > 1);
     assertThat(hand.state().possible()).containsExactly(StandbyNames.NONE, StandbyNames.HOLD);
-    assertThat(hand.state().asked()).isEqualTo(FOR_B);
+    assertThat(hand.state().requested()).isEqualTo(FOR_B);
     // The configuration file is derived from the stored state, so that is written first.
     TestHost.eventually(
         "it is on disk", () -> hand.forConfiguration().equals(Optional.of(StandbyNames.HOLD)));

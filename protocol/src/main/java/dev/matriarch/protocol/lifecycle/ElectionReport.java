@@ -90,7 +90,7 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
         .filter(it -> !it.inUse().isEmpty())
         .ifPresent(it -> {
           it.inUse().forEach(setting -> settings.add(setting.waitsFor()));
-          settings.add(it.asked().waitsFor());
+          settings.add(it.requested().waitsFor());
         });
     return new LocalPostgres.Replication(
         work.rebuildsData() ? Optional.empty() : node.postgres().incarnation(),

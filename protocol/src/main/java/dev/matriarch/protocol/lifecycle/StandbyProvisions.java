@@ -57,7 +57,7 @@ public final class StandbyProvisions {
     // A restarted agent has no reports yet, and trusts the setting of its primary.
     node.sync()
         .waitsFor()
-        .flatMap(it -> it.asked().waitsFor())
+        .flatMap(it -> it.requested().waitsFor())
         .ifPresent(set -> members.removeIf(set::names));
     return members;
   }

@@ -116,7 +116,7 @@ public final class SyncRules {
       turn.emit(new NodeEffect.EndSyncSession());
       return;
     }
-    if (!turn.readings.sync().state().seen()) {
+    if (!turn.readings.sync().state().observed()) {
       work(turn, new NodeEffect.ObserveStandbys());
       return;
     }
@@ -138,7 +138,7 @@ public final class SyncRules {
     switch (step) {
       case SyncStep.ProposeRecord(var next, _) -> propose(turn, lease.ballot(), next);
       case SyncStep.SetPostgres(var setting, _) -> apply(turn, setting);
-      case SyncStep.GiveUp(var setting, _) -> apply(turn, setting);
+      case SyncStep.Abandon(var setting, _) -> apply(turn, setting);
       case SyncStep.Wait _ -> observeAfter(turn, OBSERVE_SOON);
       case SyncStep.Nothing _ ->
           observeAfter(turn, suspects ? OBSERVE_SOON : observesEvery(turn.node()).orElseThrow());
@@ -171,7 +171,7 @@ public final class SyncRules {
     }
     var goal = StandbyProvisions.standbyNames(node);
     var state = node.readings().sync().state();
-    if (!state.asked().sameAs(goal) || state.possible().size() > 1) {
+    if (!state.requested().sameAs(goal) || state.possible().size() > 1) {
       work(turn, new NodeEffect.PrepareStandbyNames(goal));
     }
   }

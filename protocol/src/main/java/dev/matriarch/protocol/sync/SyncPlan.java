@@ -29,8 +29,8 @@ public final class SyncPlan {
     this.view = view;
     this.postgres = view.postgres();
     this.recordSetting =
-        isKept(postgres.asked())
-            ? postgres.asked()
+        isKept(postgres.requested())
+            ? postgres.requested()
             : policy.settingFor(view.record(), view.unchecked());
   }
 
@@ -49,7 +49,7 @@ public final class SyncPlan {
             : new SyncPlan(policy, view).next();
     // The wait would never end if no rollout is tracking the setting, so apply it again.
     return step instanceof SyncStep.Wait(var because) && !view.postgres().watched()
-        ? new SyncStep.SetPostgres(view.postgres().asked(), because)
+        ? new SyncStep.SetPostgres(view.postgres().requested(), because)
         : step;
   }
 
@@ -61,7 +61,7 @@ public final class SyncPlan {
       return new SyncStep.Wait("the cluster record does not list this data directory yet");
     }
     if (!guaranteesRecord()) {
-      return postgres.asked().equals(recordSetting)
+      return postgres.requested().equals(recordSetting)
           ? new SyncStep.Wait("the recorded setting is not in effect yet")
           : new SyncStep.SetPostgres(recordSetting, "the cluster record requires it");
     }
@@ -91,8 +91,8 @@ public final class SyncPlan {
   private SyncSet next(SyncSet wanted) {
     var leader = view.leader().node();
     return view.leader().isOfMember() && policy.mode() == SyncMode.PRIORITY
-        ? SyncRoute.nextWhole(leader, view.record(), wanted)
-        : SyncRoute.next(leader, view.record(), wanted, view::worth);
+        ? SyncRoute.nextFullyReplicated(leader, view.record(), wanted)
+        : SyncRoute.next(leader, view.record(), wanted, view::retentionRank);
   }
 
   /**
@@ -109,7 +109,7 @@ public final class SyncPlan {
     var leader = view.leader().node();
     var relied =
         SyncRoute.recordFirst(leader, view.record(), next)
-            ? postgres.asked()
+            ? postgres.requested()
             : policy.settingFor(Optional.of(next));
     return relied instanceof SyncSetting.Held ? SyncRoute.alone(leader, view.record().get()) : next;
   }
@@ -144,7 +144,7 @@ public final class SyncPlan {
   }
 
   private boolean isAwaited(SyncView.Standby standby) {
-    return view.isMember(standby.incarnation()) && standby.mayReturn(view.now(), policy.patience());
+    return view.isMember(standby.incarnation()) && standby.mayReturn(view.now(), policy.gracePeriod());
   }
 
   private long missing(SyncSet set, int wanted) {
@@ -170,34 +170,34 @@ public final class SyncPlan {
       return keepRecord("a standby has not been checked for divergence yet");
     }
     var setting = policy.settingFor(Optional.of(next));
-    if (postgres.asked().equals(setting)) {
-      if (!postgres.inForce(setting)) {
+    if (postgres.requested().equals(setting)) {
+      if (!postgres.isInEffect(setting)) {
         return new SyncStep.Wait("%s is not in effect yet".formatted(text(next)));
       }
       return postgres.proven().equals(Optional.of(next))
           ? new SyncStep.ProposeRecord(Optional.of(next), text(next) + " is confirmed")
           : new SyncStep.Wait("earlier commits are not on %s yet".formatted(text(next)));
     }
-    return postgres.inForce(postgres.asked())
+    return postgres.isInEffect(postgres.requested())
         ? new SyncStep.SetPostgres(setting, "changing to " + text(next))
         : keepRecord("another setting is not in effect yet");
   }
 
   /** The step while the record stays unchanged: return PostgreSQL to the record's setting. */
   private SyncStep keepRecord(String because) {
-    if (postgres.inForce(recordSetting)) {
+    if (postgres.isInEffect(recordSetting)) {
       return view.record().equals(SyncTarget.of(policy, view))
           ? new SyncStep.Nothing(because)
           : new SyncStep.Wait(because);
     }
-    if (postgres.asked().equals(recordSetting)) {
+    if (postgres.requested().equals(recordSetting)) {
       return new SyncStep.Wait("the recorded setting is not in effect yet");
     }
     var proven =
-        postgres.inForce(postgres.asked()) && postgres.asked().waitsFor().equals(postgres.proven());
+        postgres.isInEffect(postgres.requested()) && postgres.requested().waitsFor().equals(postgres.proven());
     return proven
         ? new SyncStep.SetPostgres(recordSetting, "the cluster record requires it")
-        : new SyncStep.GiveUp(recordSetting, because);
+        : new SyncStep.Abandon(recordSetting, because);
   }
 
   private static String text(SyncSet set) {

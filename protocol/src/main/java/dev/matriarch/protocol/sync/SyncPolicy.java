@@ -17,7 +17,7 @@ import java.util.Set;
  *     are available; at least 1
  * @param lagMaxBytes {@code maximum_lag_on_syncnode}: a standby that lags the best one by more is
  *     not used; empty for no limit
- * @param patience how long a member that is suspected to have failed stays in the set
+ * @param gracePeriod how long a member that is suspected to have failed stays in the set
  * @param placement {@code synchronous_cross_site}, with the known sites
  */
 public record SyncPolicy(
@@ -25,13 +25,13 @@ public record SyncPolicy(
     boolean strict,
     int nodeCount,
     OptionalLong lagMaxBytes,
-    Duration patience,
+    Duration gracePeriod,
     Placement placement) {
   /**
    * The default grace period. Commits may stall for this long, but one slow reply removes no
    * standby.
    */
-  public static final Duration PATIENCE = Duration.ofMillis(500);
+  public static final Duration GRACE_PERIOD = Duration.ofMillis(500);
 
   /**
    * The set shrinks to the leader alone once all its standbys have been suspected for this long.
@@ -40,7 +40,7 @@ public record SyncPolicy(
 
   /** Asynchronous replication. */
   public static final SyncPolicy ASYNCHRONOUS =
-      new SyncPolicy(SyncMode.OFF, false, 1, OptionalLong.empty(), PATIENCE);
+      new SyncPolicy(SyncMode.OFF, false, 1, OptionalLong.empty(), GRACE_PERIOD);
 
   /**
    * Validates the policy.
@@ -58,19 +58,19 @@ public record SyncPolicy(
           "the maximum lag is %d bytes, but must not be negative. Omit it for no limit."
               .formatted(lagMaxBytes.getAsLong()));
     }
-    if (patience.isNegative()) {
-      throw new IllegalArgumentException("negative patience: " + patience);
+    if (gracePeriod.isNegative()) {
+      throw new IllegalArgumentException("negative patience: " + gracePeriod);
     }
   }
 
   /** Without regard to sites. */
   public SyncPolicy(
-      SyncMode mode, boolean strict, int nodeCount, OptionalLong lagMaxBytes, Duration patience) {
-    this(mode, strict, nodeCount, lagMaxBytes, patience, Placement.ANYWHERE);
+      SyncMode mode, boolean strict, int nodeCount, OptionalLong lagMaxBytes, Duration gracePeriod) {
+    this(mode, strict, nodeCount, lagMaxBytes, gracePeriod, Placement.ANYWHERE);
   }
 
   public SyncPolicy with(Placement other) {
-    return new SyncPolicy(mode, strict, nodeCount, lagMaxBytes, patience, other);
+    return new SyncPolicy(mode, strict, nodeCount, lagMaxBytes, gracePeriod, other);
   }
 
   /** Whether commits wait rather than be acknowledged on one site alone. */

@@ -58,7 +58,7 @@ final class SyncRoute {
    * Like {@link #next}, but only through sets in which every member has every commit. The route
    * passes through the members that both sets share, at worst the leader alone.
    */
-  static SyncSet nextWhole(NodeId leader, Optional<SyncSet> record, SyncSet wanted) {
+  static SyncSet nextFullyReplicated(NodeId leader, Optional<SyncSet> record, SyncSet wanted) {
     if (record.isEmpty() || isOneChange(leader, record.get(), wanted)) {
       return wanted;
     }

@@ -10,13 +10,13 @@ import java.util.stream.Collectors;
  * What is known about {@code synchronous_standby_names} on the local PostgreSQL.
  *
  * @param possible all values that a process may still be using
- * @param asked the last requested value
+ * @param requested the last requested value
  * @param proven the value that all processes use, once all earlier WAL is on as many standbys as it
  *     requires
- * @param seen whether this was observed; an observation may otherwise equal {@link #UNKNOWN}
+ * @param observed whether this was observed; an observation may otherwise equal {@link #UNKNOWN}
  */
 public record SyncState(
-    List<StandbyNames> possible, StandbyNames asked, Optional<StandbyNames> proven, boolean seen) {
+    List<StandbyNames> possible, StandbyNames requested, Optional<StandbyNames> proven, boolean observed) {
 
   /** Before the first observation, commits are assumed to wait for no standby. */
   public static final SyncState UNKNOWN =
@@ -27,13 +27,13 @@ public record SyncState(
   }
 
   /** An observed state. */
-  public SyncState(List<StandbyNames> possible, StandbyNames asked, Optional<StandbyNames> proven) {
-    this(possible, asked, proven, true);
+  public SyncState(List<StandbyNames> possible, StandbyNames requested, Optional<StandbyNames> proven) {
+    this(possible, requested, proven, true);
   }
 
   /** Drops the proof, for a server that can no longer be observed. */
   public SyncState unproven() {
-    return new SyncState(possible, asked, Optional.empty(), seen);
+    return new SyncState(possible, requested, Optional.empty(), observed);
   }
 
   /**
@@ -44,7 +44,7 @@ public record SyncState(
   public SyncView.Postgres postgres(Incarnation leader, boolean watched) {
     return new SyncView.Postgres(
         possible.stream().map(it -> it.meaning(leader)).collect(Collectors.toSet()),
-        asked.meaning(leader),
+        requested.meaning(leader),
         provenSet(leader),
         watched);
   }

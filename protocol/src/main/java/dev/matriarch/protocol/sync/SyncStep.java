@@ -26,5 +26,5 @@ public sealed interface SyncStep {
   record Wait(String because) implements SyncStep {}
 
   /** Abandon a change that has not been proposed, and return PostgreSQL to the record's setting. */
-  record GiveUp(SyncSetting setting, String because) implements SyncStep {}
+  record Abandon(SyncSetting setting, String because) implements SyncStep {}
 }

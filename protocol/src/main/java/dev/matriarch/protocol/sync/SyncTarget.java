@@ -107,11 +107,11 @@ final class SyncTarget {
         || !IncarnationName.canName(node)) {
       return false;
     }
-    return (standby.isWell() && (standby.settled() || view.isMember(standby.incarnation())))
-        || (standby.mayReturn(view.now(), policy.patience())
+    return (standby.isHealthy() && (standby.incarnationFinal() || view.isMember(standby.incarnation())))
+        || (standby.mayReturn(view.now(), policy.gracePeriod())
             && view.isMember(standby.incarnation())
             && view.standbys().stream()
-                .noneMatch(it -> it.isWell() && it.incarnation().node().equals(node)));
+                .noneMatch(it -> it.isHealthy() && it.incarnation().node().equals(node)));
   }
 
   private static boolean keepsUp(SyncPolicy policy, Standby standby, Lsn best) {
@@ -125,7 +125,7 @@ final class SyncTarget {
    * another standby is a few bytes ahead.
    */
   private static Comparator<Standby> order(Placement placement, SyncView view) {
-    var asked = view.postgres().asked().waitsFor();
+    var asked = view.postgres().requested().waitsFor();
     return Comparator.comparingInt((Standby it) -> placement.rank(it.node()))
         .thenComparing(it -> !it.tags().mayLead())
         .thenComparing(it -> it.tags().syncPriority(), Comparator.reverseOrder())

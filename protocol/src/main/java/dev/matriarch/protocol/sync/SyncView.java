@@ -51,26 +51,26 @@ public record SyncView(
    * The state of the primary.
    *
    * @param inUse every setting that one of its processes may still be using; empty if unknown
-   * @param asked the last requested setting
+   * @param requested the last requested setting
    * @param proven the set that all processes use, once all earlier WAL is on as many members as it
    *     requires
    * @param watched whether a rollout is tracking that proof. If not, as after an agent restart or a
    *     promotion, the setting must be applied again even if it is in effect
    */
   public record Postgres(
-      Set<SyncSetting> inUse, SyncSetting asked, Optional<SyncSet> proven, boolean watched) {
+      Set<SyncSetting> inUse, SyncSetting requested, Optional<SyncSet> proven, boolean watched) {
     public Postgres {
       inUse = OrderedCopy.set(inUse);
     }
 
-    boolean inForce(SyncSetting setting) {
-      return asked.equals(setting) && inUse.equals(Set.of(setting));
+    boolean isInEffect(SyncSetting setting) {
+      return requested.equals(setting) && inUse.equals(Set.of(setting));
     }
 
     /** The settings in use, and the requested one. */
     Set<SyncSetting> possible() {
       var all = new HashSet<>(inUse);
-      all.add(asked);
+      all.add(requested);
       return all;
     }
   }
@@ -80,14 +80,14 @@ public record SyncView(
    *
    * @param streaming whether it receives WAL from this primary, and has caught up once
    * @param confirmed its flush position, or its replay position with {@code remote_apply}
-   * @param settled whether its agent has reported this incarnation number and the end of its WAL,
+   * @param incarnationFinal whether its agent has reported this incarnation number and the end of its WAL,
    *     so that the number is not about to change
    * @param suspectedSince when it stopped replying or disconnected; empty if it is healthy
    */
   public record Standby(
       Incarnation incarnation,
       boolean streaming,
-      boolean settled,
+      boolean incarnationFinal,
       Lsn confirmed,
       Optional<Duration> suspectedSince,
       Tags tags) {
@@ -96,13 +96,13 @@ public record SyncView(
       return incarnation.node();
     }
 
-    boolean isWell() {
+    boolean isHealthy() {
       return streaming && suspectedSince.isEmpty();
     }
 
     /** Whether it is suspected, but still within the grace period for reconnecting. */
-    boolean mayReturn(Duration now, Duration patience) {
-      return suspectedSince.filter(it -> now.minus(it).compareTo(patience) < 0).isPresent();
+    boolean mayReturn(Duration now, Duration gracePeriod) {
+      return suspectedSince.filter(it -> now.minus(it).compareTo(gracePeriod) < 0).isPresent();
     }
   }
 
@@ -118,18 +118,18 @@ public record SyncView(
   /**
    * Returns 2 for an available member, 1 for an unavailable one, and 0 for a replaced incarnation.
    */
-  int worth(Incarnation member) {
+  int retentionRank(Incarnation member) {
     if (isPresent(member)) {
       return 2;
     }
     var isReplaced =
         standbys.stream()
-            .anyMatch(it -> it.isWell() && it.incarnation().node().equals(member.node()));
+            .anyMatch(it -> it.isHealthy() && it.incarnation().node().equals(member.node()));
     return isReplaced ? 0 : 1;
   }
 
   boolean isPresent(Incarnation incarnation) {
     return incarnation.equals(leader)
-        || standbys.stream().anyMatch(it -> it.incarnation().equals(incarnation) && it.isWell());
+        || standbys.stream().anyMatch(it -> it.incarnation().equals(incarnation) && it.isHealthy());
   }
 }

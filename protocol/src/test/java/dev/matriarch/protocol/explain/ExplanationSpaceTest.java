@@ -69,7 +69,7 @@ class ExplanationSpaceTest {
     Explanation.Member explained() {
       var members = Members.healthy().set(set).leader(leader).hears(b);
       var view = (heard ? members : members.silent(B)).view();
-      var policy = new SyncPolicy(mode, false, 1, OptionalLong.of(500), SyncPolicy.PATIENCE);
+      var policy = new SyncPolicy(mode, false, 1, OptionalLong.of(500), SyncPolicy.GRACE_PERIOD);
       return Explanation.of(view, new Limits(LAG_MAX, policy), NOW).members().get(1);
     }
 

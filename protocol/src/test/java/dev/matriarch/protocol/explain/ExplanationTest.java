@@ -31,7 +31,7 @@ class ExplanationTest {
   private static final SyncPolicy PRIORITY = policy(SyncMode.PRIORITY, false, OptionalLong.empty());
 
   private static SyncPolicy policy(SyncMode mode, boolean strict, OptionalLong lag) {
-    return new SyncPolicy(mode, strict, 1, lag, SyncPolicy.PATIENCE);
+    return new SyncPolicy(mode, strict, 1, lag, SyncPolicy.GRACE_PERIOD);
   }
 
   private static Explanation.Member member(Members members, SyncPolicy policy, NodeId node) {

@@ -35,7 +35,7 @@ class OlderPatroniTest {
 
   private static Limits limits(SyncMode mode) {
     return new Limits(
-        100, new SyncPolicy(mode, false, 1, OptionalLong.empty(), SyncPolicy.PATIENCE));
+        100, new SyncPolicy(mode, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD));
   }
 
   @Test

@@ -21,14 +21,14 @@ import org.junit.jupiter.api.Test;
 
 class TopologyExplanationTest {
   private static final SyncPolicy QUORUM =
-      new SyncPolicy(SyncMode.QUORUM, false, 1, OptionalLong.empty(), SyncPolicy.PATIENCE);
+      new SyncPolicy(SyncMode.QUORUM, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD);
   private static final SyncPolicy TWO_SITES =
       new SyncPolicy(
           SyncMode.QUORUM,
           true,
           1,
           OptionalLong.empty(),
-          SyncPolicy.PATIENCE,
+          SyncPolicy.GRACE_PERIOD,
           Placement.of(CrossSite.REMOTE_ONLY));
 
   private static Explanation explain(Members members) {

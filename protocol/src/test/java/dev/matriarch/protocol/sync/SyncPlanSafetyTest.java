@@ -238,6 +238,6 @@ class SyncPlanSafetyTest {
   }
 
   private static SyncPolicy policy(SyncMode mode, boolean strict, int nodeCount) {
-    return new SyncPolicy(mode, strict, nodeCount, OptionalLong.empty(), SyncPolicy.PATIENCE);
+    return new SyncPolicy(mode, strict, nodeCount, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD);
   }
 }

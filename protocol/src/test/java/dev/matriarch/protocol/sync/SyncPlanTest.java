@@ -222,7 +222,7 @@ class SyncPlanTest extends SyncViews {
     var alone = Optional.of(set(1, "a"));
     var wanted = first(set(2, "a", "b"));
     var step = next(ONE, view(alone, List.of(UNSET, wanted), wanted, Optional.empty(), gone("b")));
-    assertThat(step).isInstanceOf(SyncStep.GiveUp.class);
+    assertThat(step).isInstanceOf(SyncStep.Abandon.class);
     assertThat(settingOf(step)).isEqualTo(UNSET);
   }
 

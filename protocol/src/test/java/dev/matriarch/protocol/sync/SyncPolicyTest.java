@@ -19,7 +19,7 @@ class SyncPolicyTest {
   private static final SyncSet BOTH = new SyncSet(Set.of(A, B), 2);
 
   private static SyncPolicy policy(SyncMode mode, boolean strict) {
-    return new SyncPolicy(mode, strict, 1, OptionalLong.empty(), SyncPolicy.PATIENCE);
+    return new SyncPolicy(mode, strict, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD);
   }
 
   /** The record that includes b may be chosen after the restart, and b may then be elected. */

@@ -16,7 +16,7 @@ class SyncRouteTest extends SyncViews {
   private static final NodeId LEADER = new NodeId("a");
 
   private static SyncSet next(SyncSet now, SyncSet wanted) {
-    return SyncRoute.nextWhole(LEADER, Optional.of(now), wanted);
+    return SyncRoute.nextFullyReplicated(LEADER, Optional.of(now), wanted);
   }
 
   @Test

@@ -15,8 +15,8 @@ class SyncTargetTest extends SyncViews {
   @Test
   void memberThatReconnectsWithinThePatienceStays() {
     var both = Optional.of(set(2, "a", "b"));
-    var within = standby("b", false, 0, NOW.minus(SyncPolicy.PATIENCE).plusMillis(1), Map.of());
-    var after = standby("b", false, 0, NOW.minus(SyncPolicy.PATIENCE), Map.of());
+    var within = standby("b", false, 0, NOW.minus(SyncPolicy.GRACE_PERIOD).plusMillis(1), Map.of());
+    var after = standby("b", false, 0, NOW.minus(SyncPolicy.GRACE_PERIOD), Map.of());
     assertSettled(ONE, view(both, first(both.get()), within, well("c")));
     assertProposes(ONE, view(both, first(both.get()), after, well("c")), set(2, "a", "b", "c"));
   }
@@ -79,7 +79,7 @@ class SyncTargetTest extends SyncViews {
   @Test
   void memberIsReplacedOnlyOnceItLagsMoreThanAllowed() {
     var limited =
-        new SyncPolicy(SyncMode.PRIORITY, false, 1, OptionalLong.of(100), SyncPolicy.PATIENCE);
+        new SyncPolicy(SyncMode.PRIORITY, false, 1, OptionalLong.of(100), SyncPolicy.GRACE_PERIOD);
     var both = Optional.of(set(2, "a", "b"));
     var setting = first(both.get());
     assertSettled(limited, view(both, setting, well("b", 1), well("c", 101)));

@@ -42,7 +42,7 @@ abstract class SyncViews {
   static SyncSetting settingOf(SyncStep step) {
     return switch (step) {
       case SyncStep.SetPostgres(var setting, _) -> setting;
-      case SyncStep.GiveUp(var setting, _) -> setting;
+      case SyncStep.Abandon(var setting, _) -> setting;
       case SyncStep.Nothing _, SyncStep.Wait _, SyncStep.ProposeRecord _ ->
           throw new AssertionError(step);
     };
@@ -73,14 +73,14 @@ abstract class SyncViews {
   static SyncView view(
       Optional<SyncSet> record,
       List<SyncSetting> inUse,
-      SyncSetting asked,
+      SyncSetting requested,
       Optional<SyncSet> proven,
       Standby... standbys) {
     return new SyncView(
         incarnation("a"),
         record,
         false,
-        new SyncView.Postgres(Set.copyOf(inUse), asked, proven, true),
+        new SyncView.Postgres(Set.copyOf(inUse), requested, proven, true),
         List.of(standbys),
         NOW);
   }
@@ -128,6 +128,6 @@ abstract class SyncViews {
   }
 
   static SyncPolicy policy(SyncMode mode, boolean strict, int nodeCount) {
-    return new SyncPolicy(mode, strict, nodeCount, OptionalLong.empty(), SyncPolicy.PATIENCE);
+    return new SyncPolicy(mode, strict, nodeCount, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD);
   }
 }

@@ -44,7 +44,7 @@ final class SyncWorld {
   /** A record that only some voters have stored; a winner adopts it or the chosen one. */
   private List<Optional<SyncSet>> proposed = List.of();
 
-  private SyncSetting asked = new SyncSetting.Unset();
+  private SyncSetting requested = new SyncSetting.Unset();
   private Optional<SyncSet> proven = Optional.empty();
   private int inForceAt = -1;
   private int promotedAt;
@@ -55,7 +55,7 @@ final class SyncWorld {
     data = new TreeMap<>();
     well = new HashSet<>();
     acknowledged = new TreeSet<>();
-    inUse = new HashSet<>(Set.of(asked));
+    inUse = new HashSet<>(Set.of(requested));
     for (var i = 0; i < nodes; i++) {
       var incarnation = new Incarnation(new NodeId(String.valueOf((char) ('a' + i))), 1);
       data.put(incarnation.node(), incarnation);
@@ -75,7 +75,7 @@ final class SyncWorld {
     leader = it.leader;
     record = it.record;
     proposed = it.proposed;
-    asked = it.asked;
+    requested = it.requested;
     proven = it.proven;
     inForceAt = it.inForceAt;
     promotedAt = it.promotedAt;
@@ -104,7 +104,7 @@ final class SyncWorld {
         leader,
         record,
         !proposed.isEmpty(),
-        new SyncView.Postgres(inUse, asked, proven, inForceAt >= 0),
+        new SyncView.Postgres(inUse, requested, proven, inForceAt >= 0),
         rows,
         NOW);
   }
@@ -117,14 +117,14 @@ final class SyncWorld {
     switch (step) {
       case SyncStep.Nothing _, SyncStep.Wait _ -> {}
       case SyncStep.SetPostgres(var setting, _) -> ask(setting);
-      case SyncStep.GiveUp(var setting, _) -> ask(setting);
+      case SyncStep.Abandon(var setting, _) -> ask(setting);
       case SyncStep.ProposeRecord(var set, _) -> propose(set);
     }
     check();
   }
 
   private void ask(SyncSetting setting) {
-    asked = setting;
+    requested = setting;
     inUse.add(setting);
     forgetProof();
   }
@@ -156,14 +156,14 @@ final class SyncWorld {
    */
   void bringIntoForce() {
     inUse.clear();
-    inUse.add(asked);
+    inUse.add(requested);
     inForceAt = at(leader);
     promoted = promoted || mayPromote();
     check();
   }
 
   void prove() {
-    asked
+    requested
         .waitsFor()
         .filter(set -> inForceAt >= 0 && holders(set, inForceAt) >= set.copies())
         .ifPresent(set -> proven = Optional.of(set));
@@ -290,7 +290,7 @@ final class SyncWorld {
     forgetProof();
     if (!same) {
       promotedAt = behind;
-      asked = stale;
+      requested = stale;
       inUse.clear();
       inUse.add(stale);
       promoted = false;
@@ -369,7 +369,7 @@ final class SyncWorld {
   }
 
   SyncSetting asked() {
-    return asked;
+    return requested;
   }
 
   private static int compare(Incarnation a, Incarnation b) {
@@ -380,6 +380,6 @@ final class SyncWorld {
   @Override
   public String toString() {
     return "%s leads, record %s, proposed %s, asked %s of %s, well %s, positions %s"
-        .formatted(leader, record, proposed, asked, inUse, well, position);
+        .formatted(leader, record, proposed, requested, inUse, well, position);
   }
 }

@@ -64,7 +64,7 @@ final class SyncWish {
 
   private SyncPolicy scripted() {
     var mode = world.setup.synchronous() ? SyncMode.QUORUM : SyncMode.OFF;
-    return new SyncPolicy(mode, false, 1, OptionalLong.empty(), SyncPolicy.PATIENCE);
+    return new SyncPolicy(mode, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD);
   }
 
   /** The current policy; empty if the run does not use the planner. */

@@ -52,7 +52,7 @@ final class SyncSettingWork {
   void perform(NodeEffect.OnSync effect) {
     switch (effect) {
       case NodeEffect.SyncPlanned(var step, _) -> {
-        if (step instanceof SyncStep.GiveUp) {
+        if (step instanceof SyncStep.Abandon) {
           host.world.marks.reached(Mark.SYNCHRONOUS_CHANGE_GIVEN_UP);
         }
       }

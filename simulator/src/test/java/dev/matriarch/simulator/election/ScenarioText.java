@@ -135,7 +135,7 @@ record ScenarioText(
         found.group(2) != null,
         count,
         OptionalLong.empty(),
-        SyncPolicy.PATIENCE);
+        SyncPolicy.GRACE_PERIOD);
   }
 
   /** The whole file with this trace. */

@@ -313,8 +313,8 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
         tools -> files().configure(tools, dynamic, limit, resources.reloadRequested()));
   }
 
-  public StandbyFence.Place fencePlace(Tools tools) {
-    return new StandbyFence.Place(
+  public StandbyFence.Target fencePlace(Tools tools) {
+    return new StandbyFence.Target(
         dataDir(),
         new PgConf(ConfPlace.of(settings()), tools.binaries().version()),
         resources.numbers(),

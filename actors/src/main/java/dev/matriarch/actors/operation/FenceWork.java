@@ -126,7 +126,7 @@ final class FenceWork {
     inUse.lock();
     try {
       // A fence that was only rehearsed has no sessions.
-      return fence.filter(_ -> settings.isPresent()).flatMap(StandbyFence::handOver);
+      return fence.filter(_ -> settings.isPresent()).flatMap(StandbyFence::takeConnection);
     } finally {
       inUse.unlock();
     }

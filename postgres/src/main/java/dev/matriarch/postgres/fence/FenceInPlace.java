@@ -47,9 +47,9 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
    * The end of the WAL of a fenced server.
    *
    * @param position the end of the last complete record
-   * @param whole whether no partial record was received after it
+   * @param atRecordBoundary whether no partial record was received after it
    */
-  record End(Position position, boolean whole) {}
+  record End(Position position, boolean atRecordBoundary) {}
 
   /** How an attempt ended. */
   sealed interface Attempt {
@@ -58,9 +58,9 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
     /**
      * The server has to be stopped.
      *
-     * @param noted the end of its WAL; empty if unknown, or if more may have arrived since
+     * @param walEnd the end of its WAL; empty if unknown, or if more may have arrived since
      */
-    record NeedsStop(String why, Optional<Position> noted) implements Attempt {}
+    record NeedsStop(String why, Optional<Position> walEnd) implements Attempt {}
   }
 
   /**
@@ -155,7 +155,7 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
   }
 
   /** Warms up the parts of a fence that have no effect. */
-  static void rehearse(RunningPostmaster running) {
+  static void warmUp(RunningPostmaster running) {
     var receivers = ServerProcesses.walReceivers(running.process());
     receivers.forEach(ProcessId::sleep);
     var _ = running.process().signal(PosixCalls.NO_SIGNAL);

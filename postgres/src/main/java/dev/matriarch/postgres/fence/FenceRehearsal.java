@@ -19,15 +19,15 @@ public record FenceRehearsal(StandbyFence fence) {
    * @throws SQLException if a login or a query fails
    */
   public Optional<String> run() throws SQLException {
-    var place = fence.place();
-    try (var sessions = new FenceSessions(place.superuser(), place.replication())) {
+    var target = fence.target();
+    try (var sessions = new FenceSessions(target.superuser(), target.replication())) {
       sessions.open(TIMEOUT, TIMEOUT);
       var state = sessions.state();
       var _ = sessions.identify();
-      if (RunningPostmaster.find(place.dataDir())
+      if (RunningPostmaster.find(target.dataDir())
           .filter(it -> it.process().signal(PosixCalls.NO_SIGNAL))
           .isEmpty()) {
-        return Optional.of("could not signal the postmaster of " + place.dataDir());
+        return Optional.of("could not signal the postmaster of " + target.dataDir());
       }
       return state.startup().filter(it -> it.signal(PosixCalls.NO_SIGNAL)).isEmpty()
           ? Optional.of("could not find or signal the startup process")

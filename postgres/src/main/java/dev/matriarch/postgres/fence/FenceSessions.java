@@ -162,7 +162,7 @@ final class FenceSessions implements AutoCloseable {
   }
 
   /** Transfers the superuser's connection to the caller, for a promotion. */
-  Connection handOver(Duration timeout) throws SQLException {
+  Connection takeConnection(Duration timeout) throws SQLException {
     var connection = local.await(System.nanoTime() + timeout.toNanos());
     try (var statement = connection.createStatement()) {
       var timeoutMs = PgConnection.LONG_STATEMENT_TIMEOUT.toMillis();

@@ -72,7 +72,7 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
     }
     var onDisk = true;
     var progress = new Standstill<Position>(stallTimeout);
-    if (new PgReload(fence.place().dataDir()).run() instanceof Outcome.Failed(var reason)) {
+    if (new PgReload(fence.target().dataDir()).run() instanceof Outcome.Failed(var reason)) {
       return Optional.of(reason);
     }
     while (allowed.getAsBoolean() && !Thread.currentThread().isInterrupted()) {

@@ -70,7 +70,7 @@ public final class StandbyFence implements AutoCloseable {
    * @param superuser evaluated at each login, because a reload can change it
    * @param replication the same for the replication role
    */
-  public record Place(
+  public record Target(
       Path dataDir,
       PgConf conf,
       TimelineNumbers numbers,
@@ -106,10 +106,10 @@ public final class StandbyFence implements AutoCloseable {
      * The server receives no more WAL.
      *
      * @param position the end of its WAL; it has confirmed no later commit
-     * @param whole whether no partial record was received after that position
+     * @param atRecordBoundary whether no partial record was received after that position
      * @param detail for the log: why it was not fenced in place, or where the position comes from
      */
-    record Fenced(Position position, boolean whole, How how, String detail, Duration took)
+    record Fenced(Position position, boolean atRecordBoundary, How how, String detail, Duration took)
         implements Result {}
 
     /**
@@ -126,13 +126,13 @@ public final class StandbyFence implements AutoCloseable {
    * A server that has had no WAL source since it started.
    *
    * @param configuration the identity of its configuration file, which changes with every write
-   * @param noted the end of its WAL, if known from before the start
+   * @param walEnd the end of its WAL, if known from before the start
    * @param why why it had to be started
    */
   private record Isolated(
-      ProcessId postmaster, Object configuration, How how, Optional<Position> noted, String why) {}
+      ProcessId postmaster, Object configuration, How how, Optional<Position> walEnd, String why) {}
 
-  private final Place place;
+  private final Target target;
   private final Supplier<PgStart> start;
   private final Consumer<Guardian> onGuardian;
   private final PgConf conf;
@@ -146,12 +146,12 @@ public final class StandbyFence implements AutoCloseable {
    * @param start evaluated when the server has to be started
    * @param onGuardian receives the guardian as soon as a server is starting
    */
-  public StandbyFence(Place place, Supplier<PgStart> start, Consumer<Guardian> onGuardian) {
-    this.place = place;
+  public StandbyFence(Target target, Supplier<PgStart> start, Consumer<Guardian> onGuardian) {
+    this.target = target;
     this.start = start;
     this.onGuardian = onGuardian;
-    this.conf = place.conf;
-    this.sessions = new FenceSessions(place.superuser, place.replication);
+    this.conf = target.conf;
+    this.sessions = new FenceSessions(target.superuser, target.replication);
   }
 
   /**
@@ -185,7 +185,7 @@ public final class StandbyFence implements AutoCloseable {
   private void warmUp() {
     if (!warmedUp) {
       warmedUp = true;
-      RunningPostmaster.find(place.dataDir).ifPresent(it -> FenceInPlace.rehearse(it));
+      RunningPostmaster.find(target.dataDir).ifPresent(it -> FenceInPlace.warmUp(it));
     }
   }
 
@@ -195,14 +195,14 @@ public final class StandbyFence implements AutoCloseable {
    *
    * @return the connection, which the caller must close; empty if there is none
    */
-  public Optional<Connection> handOver() {
+  public Optional<Connection> takeConnection() {
     try {
-      return Optional.of(sessions.handOver(CONNECT_TIMEOUT));
+      return Optional.of(sessions.takeConnection(CONNECT_TIMEOUT));
     } catch (SQLException e) {
       // The cached session may belong to an earlier postmaster. Retry once.
     }
     try {
-      return Optional.of(sessions.handOver(CONNECT_TIMEOUT));
+      return Optional.of(sessions.takeConnection(CONNECT_TIMEOUT));
     } catch (SQLException e) {
       return Optional.empty();
     }
@@ -243,8 +243,8 @@ public final class StandbyFence implements AutoCloseable {
   }
 
   private Result run(Limits limits, long began, AtomicBoolean cancelled) {
-    var running = RunningPostmaster.find(place.dataDir);
-    var rebuilding = place.mark.isSet();
+    var running = RunningPostmaster.find(target.dataDir);
+    var rebuilding = target.mark.isSet();
     if (rebuilding && running.isEmpty()) {
       return noData(began);
     }
@@ -273,16 +273,16 @@ public final class StandbyFence implements AutoCloseable {
     return switch (attempt) {
       case Attempt.Fenced(var end) ->
           rebuilding ? noData(began) : fenced(end, How.IN_PLACE, "", began);
-      case Attempt.NeedsStop(var why, var noted) -> {
+      case Attempt.NeedsStop(var why, var walEnd) -> {
         LOG.warn("stopping PostgreSQL, because it could not be fenced while running: {}", why);
         sessions.close();
-        var stop = new PgStop(place.dataDir, PgStop.Mode.IMMEDIATE, limits.stop).run();
+        var stop = new PgStop(target.dataDir, PgStop.Mode.IMMEDIATE, limits.stop).run();
         if (stop instanceof Outcome.Failed(var reason)) {
           yield new Result.NotFenced("%s; could not stop PostgreSQL: %s".formatted(why, reason));
         }
         yield rebuilding
             ? noData(began)
-            : started(How.BY_STOP, noted, why, limits, began, cancelled);
+            : started(How.BY_STOP, walEnd, why, limits, began, cancelled);
       }
     };
   }
@@ -292,28 +292,28 @@ public final class StandbyFence implements AutoCloseable {
    * position.
    */
   private Result noData(long began) {
-    return withoutPosition("no data: " + place.mark.describe(), began);
+    return withoutPosition("no data: " + target.mark.describe(), began);
   }
 
   private Result started(
       How how,
-      Optional<Position> noted,
+      Optional<Position> walEnd,
       String why,
       Limits limits,
       long began,
       AtomicBoolean cancelled) {
-    if (place.numbers.clear() instanceof Outcome.Failed(var reason)) {
+    if (target.numbers.clear() instanceof Outcome.Failed(var reason)) {
       return withoutPosition(reason, began);
     }
     var starting = start.get();
     return switch (starting.asStandby()) {
       case Guardian.Start.NotStarted(var reason) ->
-          RunningPostmaster.find(place.dataDir).isPresent()
+          RunningPostmaster.find(target.dataDir).isPresent()
               ? new Result.NotFenced("PostgreSQL was started outside the agent: " + reason)
               : withoutPosition(reason, began);
       case Guardian.Start.Watching(var guardian) -> {
         onGuardian.accept(guardian);
-        var started = new Isolated(guardian.postmaster(), configuration(), how, noted, why);
+        var started = new Isolated(guardian.postmaster(), configuration(), how, walEnd, why);
         isolated = started;
         var until = System.nanoTime() + limits.replay.toNanos();
         var ready = starting.awaitReady(guardian, READY_SLICE);
@@ -376,15 +376,15 @@ public final class StandbyFence implements AutoCloseable {
    * Falls back on the position from before the restart, since replay may be delayed indefinitely.
    */
   private Result withEarlierPosition(Isolated server, String why, long began) {
-    if (server.noted.isEmpty()) {
+    if (server.walEnd.isEmpty()) {
       return withoutPosition("%s; %s".formatted(server.why, why), began);
     }
     Stream<Position> ends;
     try {
-      ends = Stream.of(server.noted.get(), sessions.identify());
+      ends = Stream.of(server.walEnd.get(), sessions.identify());
     } catch (SQLException e) {
       sessions.close();
-      ends = server.noted.stream();
+      ends = server.walEnd.stream();
     }
     return new Result.Fenced(
         ends.max(Comparator.naturalOrder()).orElseThrow(),
@@ -395,7 +395,7 @@ public final class StandbyFence implements AutoCloseable {
   }
 
   private static Result fenced(FenceInPlace.End end, How how, String detail, long began) {
-    return new Result.Fenced(end.position(), end.whole(), how, detail, since(began));
+    return new Result.Fenced(end.position(), end.atRecordBoundary(), how, detail, since(began));
   }
 
   private static Result withoutPosition(String why, long began) {
@@ -419,8 +419,8 @@ public final class StandbyFence implements AutoCloseable {
     return sessions;
   }
 
-  Place place() {
-    return place;
+  Target target() {
+    return target;
   }
 
   /** Writes {@code primary_conninfo} for the next reload. The empty string is the fenced state. */

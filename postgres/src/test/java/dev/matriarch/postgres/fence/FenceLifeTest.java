@@ -219,7 +219,7 @@ class FenceLifeTest {
   @Test
   void aPromotionGoesOnWithTheConnectionsOfTheFence() throws Exception {
     var fenced = b.fenced();
-    try (var superuser = b.fence.handOver().orElseThrow()) {
+    try (var superuser = b.fence.takeConnection().orElseThrow()) {
       assertThat(
               new Promote(b.node.numbers(), new TreeSet<>(Set.of("c", "d")))
                   .run(superuser, fenced.position().timeline(), 2, PgFixture.PATIENCE))
@@ -237,11 +237,11 @@ class FenceLifeTest {
     b.restart();
     assertThat(b.fence.prepare()).as("a fence may have to be made any moment").isTrue();
     b.restart();
-    try (var superuser = b.fence.handOver().orElseThrow()) {
+    try (var superuser = b.fence.takeConnection().orElseThrow()) {
       assertThat(superuser.isValid(1)).isTrue();
     }
     b.node.stop();
-    assertThat(b.fence.handOver()).isEmpty();
+    assertThat(b.fence.takeConnection()).isEmpty();
   }
 
   @Test

@@ -55,15 +55,15 @@ public final class FencedNode implements AutoCloseable {
 
   /** A fence without any state in memory, as after an agent restart. */
   StandbyFence newFence() {
-    var place =
-        new StandbyFence.Place(
+    var target =
+        new StandbyFence.Target(
             node.dataDir(),
             new PgConf(node.dataDir(), TestInstance.BINARIES.version()),
             node.numbers(),
             node.mark(),
             () -> PgConnection.local(node.settings()),
             () -> PgConnection.localReplication(node.settings()));
-    return new StandbyFence(place, this::start, guardians::add);
+    return new StandbyFence(target, this::start, guardians::add);
   }
 
   PgStart start() {

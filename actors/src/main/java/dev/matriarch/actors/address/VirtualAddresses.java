@@ -60,7 +60,7 @@ public final class VirtualAddresses implements AutoCloseable {
         // Without a common clock, an earlier "keep" must still end.
         tell(
             clock.getNow(null) instanceof GuardianClock.Related related
-                ? "deadline " + related.show(until.toMillis())
+                ? "deadline " + related.toGuardianTime(until.toMillis())
                 : "drop");
       }
       case NodeEffect.KeepAddress() -> {

@@ -54,7 +54,7 @@ public final class GuardianKeeper {
   public Readings.Guardian tell(GuardianRules.Order order, Duration ttl, Duration now) {
     obey(order);
     return new Readings.Guardian(
-        link.isThere(), link.protects(), link.fence(now), link.obstacle(ttl));
+        link.isAttached(), link.protects(), link.deadline(now), link.obstacle(ttl));
   }
 
   /** Returns false if the guardian turned out to be gone. */
@@ -62,10 +62,10 @@ public final class GuardianKeeper {
     if (order instanceof GuardianRules.Order.StopBefore(var until, _, _)) {
       startDeadline = startDeadline.map(_ -> until);
     }
-    var listens = link.obey(order);
+    var listens = link.send(order);
     if (!listens) {
       LOG.warn("the guardian has exited; starting a new one");
-      link.letGo();
+      link.detach();
     }
     return listens;
   }
@@ -133,8 +133,8 @@ public final class GuardianKeeper {
       return new NodeInput.Changed(now);
     }
     var byGuardian =
-        link.fence(now) instanceof HaView.GuardianDeadline.In(var left) && !left.isPositive();
-    link.letGo();
+        link.deadline(now) instanceof HaView.GuardianDeadline.In(var left) && !left.isPositive();
+    link.detach();
     var pid = guardian.postmaster().pid();
     // The result of a stop may arrive before this notice.
     if (exitIsExpected) {

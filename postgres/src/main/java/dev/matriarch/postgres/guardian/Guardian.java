@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
  * one cannot extend a lease. They are converted to the {@link GuardianClock} and written to a pipe,
  * which never blocks.
  *
- * <p>If the guardian fails, PostgreSQL keeps running unguarded. {@link #hasEnded} detects an exit,
- * and {@link #isDeaf} a stopped or starved guardian. {@link #adopt} replaces either.
+ * <p>If the guardian fails, PostgreSQL keeps running unguarded. {@link #hasExited} detects an exit,
+ * and {@link #isUnresponsive} a stopped or starved guardian. {@link #adopt} replaces either.
  *
  * <p>A guardian lives as long as its PostgreSQL, so its version may differ from the agent's. The
  * meaning of a command therefore never changes, and unknown commands are ignored.
@@ -54,7 +54,7 @@ public final class Guardian implements AutoCloseable {
   private static final String PIPE = "guardian.fifo";
 
   /** The outcome of sending a command to the guardian. */
-  public enum Told {
+  public enum SendResult {
     /** The command is in the pipe. */
     DELIVERED,
     /** The deadline has already passed; nothing was written. */
@@ -100,7 +100,7 @@ public final class Guardian implements AutoCloseable {
     }
 
     /** The output of a guardian that exited during startup, and of its PostgreSQL. */
-    String lastWords() {
+    String exitReason() {
       return Stream.concat(log.read().stream(), serverFailure().stream())
           .reduce((guardian, server) -> guardian + "\n" + server)
           .orElse(PgCommand.SILENT);
@@ -185,16 +185,16 @@ public final class Guardian implements AutoCloseable {
    *
    * @throws IllegalArgumentException if it is more than a day ahead, which indicates a wrong unit
    */
-  public Told setDeadline(long bootMillis) {
+  public SendResult setDeadline(long bootMillis) {
     var now = HostClock.bootMillis();
     if (bootMillis > now + DEADLINE_AHEAD_MAX.toMillis()) {
       throw new IllegalArgumentException(
           "a deadline at %d ms, now is %d ms: more than a day ahead".formatted(bootMillis, now));
     }
     return switch (baseline.clock) {
-      case GuardianClock.Unrelated _ -> Told.UNRELATED;
-      case GuardianClock.Related _ when bootMillis <= now -> Told.PAST;
-      case GuardianClock.Related related -> send("deadline " + related.show(bootMillis));
+      case GuardianClock.Unrelated _ -> SendResult.UNRELATED;
+      case GuardianClock.Related _ when bootMillis <= now -> SendResult.PAST;
+      case GuardianClock.Related related -> send("deadline " + related.toGuardianTime(bootMillis));
     };
   }
 
@@ -204,12 +204,12 @@ public final class Guardian implements AutoCloseable {
   }
 
   /** Removes the deadline, for a standby or a paused cluster. */
-  public Told clearDeadline() {
+  public SendResult clearDeadline() {
     return send("none");
   }
 
   /** Sends a command without effect, to check that the guardian is running. */
-  public Told ping() {
+  public SendResult ping() {
     return send("ping");
   }
 
@@ -220,19 +220,19 @@ public final class Guardian implements AutoCloseable {
    * @param later how long after the deadline the device may fire; keepalives stop in time for
    *     that @see #knowsWatchdog
    */
-  Told holdWatchdog(Path device, Duration firesAfter, Duration later) {
+  SendResult holdWatchdog(Path device, Duration firesAfter, Duration later) {
     return sendIfOpen(
         "watchdog %d %d %s"
             .formatted(firesAfter.toMillis(), later.toMillis(), device.toAbsolutePath()));
   }
 
   /** Tells the guardian to close the watchdog device. */
-  Told releaseWatchdog() {
+  SendResult releaseWatchdog() {
     return sendIfOpen("watchdog off");
   }
 
   /** Whether this guardian's version supports the watchdog device. */
-  boolean knowsWatchdog() {
+  boolean supportsWatchdog() {
     return protocol >= WITH_WATCHDOG;
   }
 
@@ -260,15 +260,15 @@ public final class Guardian implements AutoCloseable {
    * Whether the kernel has reported the guardian's exit. Unlike {@link #alive}, it does not read
    * /proc.
    */
-  public boolean hasEnded() {
+  public boolean hasExited() {
     return exit.isDone();
   }
 
   /**
    * Whether the guardian has left its pipe unread for so long that it must be stopped or starved.
    */
-  public synchronized boolean isDeaf() {
-    return !closed && backlog.isLostAt(PosixCalls.unread(fd), HostClock.now());
+  public synchronized boolean isUnresponsive() {
+    return !closed && backlog.isStalledAt(PosixCalls.unread(fd), HostClock.now());
   }
 
   public ProcessId process() {
@@ -285,7 +285,7 @@ public final class Guardian implements AutoCloseable {
   }
 
   /** Why a PostgreSQL that was started with this guardian has exited, without secrets. */
-  public String lastWords() {
+  public String exitReason() {
     var _ = awaitEnd(process, LOG_TIMEOUT); // the log is then complete
     return baseline.serverFailure().orElse(PgCommand.SILENT);
   }
@@ -300,25 +300,25 @@ public final class Guardian implements AutoCloseable {
   }
 
   /** Sends a command from a thread that may race with {@link #close}. */
-  private synchronized Told sendIfOpen(String line) {
-    return closed ? Told.GONE : send(line);
+  private synchronized SendResult sendIfOpen(String line) {
+    return closed ? SendResult.GONE : send(line);
   }
 
-  private synchronized Told send(String line) {
+  private synchronized SendResult send(String line) {
     if (closed) {
       throw new IllegalStateException("the connection to the guardian is closed");
     }
     // Shorter than PIPE_BUF, so it is written as a whole or not at all.
     var result = PosixCalls.write(fd, line + "\n");
     if (result > 0) {
-      backlog.spoken(HostClock.now());
-      return Told.DELIVERED;
+      backlog.written(HostClock.now());
+      return SendResult.DELIVERED;
     }
     if (result == -PosixCalls.EAGAIN) {
-      return Told.STUCK;
+      return SendResult.STUCK;
     }
     if (result == -PosixCalls.EPIPE) {
-      return Told.GONE;
+      return SendResult.GONE;
     }
     throw new IllegalStateException("could not write to the guardian's pipe, errno " + -result);
   }
@@ -347,7 +347,7 @@ public final class Guardian implements AutoCloseable {
                 "--data",
                 home.dataDir().toString()));
     if (deadline.isPresent() && baseline.clock instanceof GuardianClock.Related related) {
-      argv.addAll(List.of("--deadline", Long.toString(related.show(deadline.get()))));
+      argv.addAll(List.of("--deadline", Long.toString(related.toGuardianTime(deadline.get()))));
     }
     argv.addAll(arguments);
     var builder =
@@ -383,7 +383,7 @@ public final class Guardian implements AutoCloseable {
       if (!started.isAlive()) {
         return new Start.NotStarted(
             "the guardian exited with status %d: %s"
-                .formatted(started.exitValue(), baseline.lastWords()));
+                .formatted(started.exitValue(), baseline.exitReason()));
       }
       LockSupport.parkNanos(POLL_NANOS);
     }

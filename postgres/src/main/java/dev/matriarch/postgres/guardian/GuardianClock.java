@@ -26,7 +26,7 @@ public sealed interface GuardianClock {
    */
   record Related(long behindMillis) implements GuardianClock {
     /** Converts a time of the host's clock to the guardian's. */
-    public long show(long bootMillis) {
+    public long toGuardianTime(long bootMillis) {
       return bootMillis - behindMillis;
     }
   }
@@ -67,7 +67,7 @@ public sealed interface GuardianClock {
    * The tolerated variation of the offset in milliseconds. It rejects a clock that jumps or counts
    * whole seconds.
    */
-  long STRAYING_MAX = 50;
+  long VARIATION_MAX = 50;
 
   /** Measures the offset. This takes 100 ms if the clocks differ. */
   static GuardianClock measure() {
@@ -90,7 +90,7 @@ public sealed interface GuardianClock {
   static GuardianClock relate(List<Reading> readings) {
     var behind = readings.stream().mapToLong(it -> it.after - it.shown).min().orElseThrow();
     var farthest = readings.stream().mapToLong(it -> it.before - it.shown).max().orElseThrow();
-    return farthest - behind <= STRAYING_MAX
+    return farthest - behind <= VARIATION_MAX
         ? new Related(behind)
         : unrelated("it does not advance steadily");
   }

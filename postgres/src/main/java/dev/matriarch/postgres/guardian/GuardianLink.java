@@ -60,7 +60,7 @@ public final class GuardianLink {
     return guardian.isPresent() && watchdog.map(Watchdog::allowsPrimary).orElse(true);
   }
 
-  public boolean isThere() {
+  public boolean isAttached() {
     return guardian.isPresent();
   }
 
@@ -86,7 +86,7 @@ public final class GuardianLink {
   }
 
   /** Forgets the guardian, after it or its PostgreSQL has exited. */
-  public void letGo() {
+  public void detach() {
     guardian.ifPresent(Guardian::close);
     guardian = Optional.empty();
     lastOrder = new Sent.Nothing();
@@ -95,18 +95,18 @@ public final class GuardianLink {
   /**
    * Sends the order if it has changed. Returns false if the guardian has died or is unresponsive.
    */
-  public boolean obey(GuardianRules.Order order) {
-    return guardian.map(it -> isListening(it) && obey(it, order)).orElse(true);
+  public boolean send(GuardianRules.Order order) {
+    return guardian.map(it -> isListening(it) && send(it, order)).orElse(true);
   }
 
-  private boolean obey(Guardian it, GuardianRules.Order order) {
+  private boolean send(Guardian it, GuardianRules.Order order) {
     return switch (order) {
       case GuardianRules.Order.StopBefore(var until, var ttl, var spare) -> {
         var alive =
             needsUpdate(until)
                 ? delivered(it.setDeadline(until.toMillis()), new Sent.Deadline(until))
                 : pingIfIdle(it);
-        watchdog.filter(_ -> alive).ifPresent(device -> device.give(it, ttl, spare));
+        watchdog.filter(_ -> alive).ifPresent(device -> device.arm(it, ttl, spare));
         yield alive;
       }
       case GuardianRules.Order.LetRun() ->
@@ -123,11 +123,11 @@ public final class GuardianLink {
     var ending =
         lastOrder instanceof Sent.Deadline(var until)
             && HostClock.now().compareTo(until.minus(MARGIN)) >= 0;
-    if (!ending && it.isDeaf()) {
+    if (!ending && it.isUnresponsive()) {
       LOG.warn("the guardian (process {}) is not reading its input", it.process().pid());
       return false;
     }
-    return !it.hasEnded() || endedWithPostgres(it);
+    return !it.hasExited() || endedWithPostgres(it);
   }
 
   /** A guardian that exits with its postmaster has not failed. That exit is reported separately. */
@@ -146,7 +146,7 @@ public final class GuardianLink {
         || until.compareTo(old) < 0;
   }
 
-  private boolean delivered(Guardian.Told result, Sent line) {
+  private boolean delivered(Guardian.SendResult result, Sent line) {
     sentAt = HostClock.now();
     return switch (result) {
       case DELIVERED -> {
@@ -162,7 +162,7 @@ public final class GuardianLink {
     };
   }
 
-  public HaView.GuardianDeadline fence(Duration now) {
+  public HaView.GuardianDeadline deadline(Duration now) {
     return switch (lastOrder) {
       case Sent.Nothing() -> new HaView.GuardianDeadline.None();
       case Sent.Open() -> new HaView.GuardianDeadline.Open();

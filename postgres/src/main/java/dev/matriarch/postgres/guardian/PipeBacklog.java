@@ -11,7 +11,7 @@ import java.util.Optional;
  * a chance to run either.
  */
 final class PipeBacklog {
-  static final Duration PATIENCE = Duration.ofMillis(500);
+  static final Duration TIMEOUT = Duration.ofMillis(500);
   private static final int SAMPLES = 3;
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(50);
 
@@ -20,7 +20,7 @@ final class PipeBacklog {
   private int samples;
 
   /** A line was written. */
-  void spoken(Duration now) {
+  void written(Duration now) {
     unreadSince = unreadSince.or(() -> Optional.of(now));
   }
 
@@ -29,7 +29,7 @@ final class PipeBacklog {
    *
    * @param unread the bytes in the pipe; a negative error code is treated as none
    */
-  boolean isLostAt(int unread, Duration now) {
+  boolean isStalledAt(int unread, Duration now) {
     if (unread <= 0) {
       unreadSince = Optional.empty();
       samples = 0;
@@ -39,8 +39,8 @@ final class PipeBacklog {
       sampledAt = now;
       samples++;
     }
-    spoken(now);
+    written(now);
     return samples >= SAMPLES
-        && unreadSince.filter(it -> now.minus(it).compareTo(PATIENCE) >= 0).isPresent();
+        && unreadSince.filter(it -> now.minus(it).compareTo(TIMEOUT) >= 0).isPresent();
   }
 }

@@ -44,7 +44,7 @@ public final class Watchdog {
     record Preparing(Terms terms) implements State {}
 
     /** The guardian has been told to open the device; {@code seen} is when it last had it open. */
-    record Given(Terms terms, boolean held, Duration seen, Duration looked) implements State {}
+    record Given(Terms terms, boolean held, Duration seen, Duration checkedAt) implements State {}
 
     record Failed(Terms terms, Duration at, String reason) implements State {}
   }
@@ -54,7 +54,7 @@ public final class Watchdog {
   private String lastWarning = "";
 
   /**
-   * The last call of {@link #give}. A gap means that the guardian had no deadline, and closed the
+   * The last call of {@link #arm}. A gap means that the guardian had no deadline, and closed the
    * device.
    */
   private Duration calledAt = Duration.ZERO;
@@ -98,7 +98,7 @@ public final class Watchdog {
    * @param ttl length of the lease
    * @param spare how much later than the guardian's deadline the lease ends
    */
-  public synchronized void give(Guardian guardian, Duration ttl, Duration spare) {
+  public synchronized void arm(Guardian guardian, Duration ttl, Duration spare) {
     if (settings.mode() == WatchdogSettings.Mode.OFF) {
       return;
     }
@@ -119,7 +119,7 @@ public final class Watchdog {
 
   private State checkOpen(State.Given given, Duration now) {
     var interval = given.held ? CHECK_EVERY : Duration.ZERO;
-    if (now.minus(given.looked).compareTo(interval) < 0) {
+    if (now.minus(given.checkedAt).compareTo(interval) < 0) {
       return given;
     }
     if (given.terms.guardian.hasOpen(settings.device())) {
@@ -143,7 +143,7 @@ public final class Watchdog {
                 Optional.of(
                         "the guardian is from an earlier version (restart PostgreSQL to replace"
                             + " it)")
-                    .filter(_ -> !terms.guardian.knowsWatchdog()));
+                    .filter(_ -> !terms.guardian.supportsWatchdog()));
     if (problem.isPresent()) {
       return failed(terms, problem.get());
     }
@@ -168,7 +168,7 @@ public final class Watchdog {
     state =
         switch (setting) {
           case WatchdogDevice.Setting.Set() -> given(terms, wanted);
-          case WatchdogDevice.Setting.Otherwise(var how) -> {
+          case WatchdogDevice.Setting.Unsupported(var how) -> {
             var reason =
                 "%s %s, but a timeout of %d s is required"
                     .formatted(settings.device(), how, wanted.toSeconds());

@@ -25,7 +25,7 @@ record WatchdogDevice(Path path, boolean standIn) {
     record Set() implements Setting {}
 
     /** The driver does not support the timeout; {@code how} describes what it has instead. */
-    record Otherwise(String how) implements Setting {}
+    record Unsupported(String how) implements Setting {}
 
     /** The device could not be opened. */
     record Unusable(String reason) implements Setting {}
@@ -58,11 +58,11 @@ record WatchdogDevice(Path path, boolean standIn) {
       has = PosixCalls.ioctl(fd, GET_TIMEOUT, 0);
     }
     if (has <= 0) {
-      return new Setting.Otherwise("does not report its timeout");
+      return new Setting.Unsupported("does not report its timeout");
     }
     return has <= seconds
         ? new Setting.Set()
-        : new Setting.Otherwise("has a timeout of %d s".formatted(has));
+        : new Setting.Unsupported("has a timeout of %d s".formatted(has));
   }
 
   /**

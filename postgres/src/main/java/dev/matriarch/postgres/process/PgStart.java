@@ -166,7 +166,7 @@ public record PgStart(
         return new Readiness.NotYet("canceled while PostgreSQL was starting");
       }
     }
-    return new Readiness.Ended("PostgreSQL exited during startup: " + guardian.lastWords());
+    return new Readiness.Ended("PostgreSQL exited during startup: " + guardian.exitReason());
   }
 
   private Optional<PidFile> ownLockFile(int pid) {

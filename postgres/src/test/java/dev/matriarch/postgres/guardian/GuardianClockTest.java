@@ -85,7 +85,7 @@ class GuardianClockTest {
     var found = container.inside(() -> Guardian.find(root.resolve("control")).orElseThrow());
     var end = TestInstance.in(Duration.ofSeconds(1));
 
-    assertThat(found.setDeadline(end)).isEqualTo(Guardian.Told.DELIVERED);
+    assertThat(found.setDeadline(end)).isEqualTo(Guardian.SendResult.DELIVERED);
     assertThat(TestInstance.endOf(found)).isBetween(end - 700, end);
   }
 

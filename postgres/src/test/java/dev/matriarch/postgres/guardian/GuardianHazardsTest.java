@@ -228,7 +228,7 @@ class GuardianHazardsTest {
       long deadline = 0;
       for (var beat = 0; beat < 10; beat++) {
         deadline = TestInstance.in(Duration.ofMillis(1200));
-        assertThat(guardian.setDeadline(deadline)).isEqualTo(Guardian.Told.DELIVERED);
+        assertThat(guardian.setDeadline(deadline)).isEqualTo(Guardian.SendResult.DELIVERED);
         assertThat(TestInstance.survives(guardian, Duration.ofMillis(100))).isTrue();
       }
 

@@ -52,7 +52,7 @@ class GuardianLinkTest {
 
   @AfterEach
   void end() throws Exception {
-    link.letGo();
+    link.detach();
     signal("KILL", guardian.postmaster());
     Guardian.find(home.controlDir())
         .ifPresent(it -> {
@@ -88,7 +88,7 @@ class GuardianLinkTest {
   }
 
   private boolean renew() {
-    return link.obey(new GuardianRules.Order.StopBefore(now().plus(TTL), TTL, Duration.ZERO));
+    return link.send(new GuardianRules.Order.StopBefore(now().plus(TTL), TTL, Duration.ZERO));
   }
 
   /**
@@ -118,7 +118,7 @@ class GuardianLinkTest {
     assertThat(renew()).isTrue();
     signal("KILL", guardian.process());
     var began = now();
-    while (link.obey(new GuardianRules.Order.Nothing())) {
+    while (link.send(new GuardianRules.Order.Nothing())) {
       assertThat(now().minus(began)).isLessThan(Duration.ofMillis(300));
       LockSupport.parkNanos(Duration.ofMillis(1).toNanos());
     }
@@ -132,7 +132,7 @@ class GuardianLinkTest {
 
     assertThat(untilNobodyListens(Duration.ofSeconds(3))).isLessThan(Duration.ofSeconds(2));
 
-    link.letGo();
+    link.detach();
     var next =
         watching(
             Guardian.adopt(home, guardian.postmaster(), Optional.of(now().plus(TTL).toMillis())));
@@ -144,10 +144,10 @@ class GuardianLinkTest {
 
   @Test
   void aStoppedGuardianOfAStandbyIsNoticedToo() {
-    assertThat(link.obey(new GuardianRules.Order.LetRun())).isTrue();
+    assertThat(link.send(new GuardianRules.Order.LetRun())).isTrue();
     signal("STOP", guardian.process());
     var began = now();
-    while (link.obey(new GuardianRules.Order.LetRun())) {
+    while (link.send(new GuardianRules.Order.LetRun())) {
       assertThat(now().minus(began)).isLessThan(Duration.ofSeconds(5));
       LockSupport.parkNanos(Duration.ofMillis(200).toNanos());
     }
@@ -157,7 +157,7 @@ class GuardianLinkTest {
   void aGuardianThatEndsWithPostgresIsNotMissed() {
     signal("KILL", guardian.postmaster());
     var began = now();
-    while (!guardian.hasEnded()) {
+    while (!guardian.hasExited()) {
       assertThat(now().minus(began)).isLessThan(Duration.ofSeconds(5));
       LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
     }
@@ -178,14 +178,14 @@ class GuardianLinkTest {
   @Test
   void withoutAGuardianNothingIsProtected() {
     assertThat(link.protects()).isTrue();
-    link.letGo();
+    link.detach();
     assertThat(link.protects()).isFalse();
   }
 
   @Test
   void withoutTheRequiredWatchdogNothingIsPromoted() {
     assertThat(renew()).isTrue();
-    assertThat(link.fence(now())).isInstanceOf(HaView.GuardianDeadline.In.class);
+    assertThat(link.deadline(now())).isInstanceOf(HaView.GuardianDeadline.In.class);
     link.use(
         new Watchdog(
             new WatchdogSettings(
@@ -196,7 +196,7 @@ class GuardianLinkTest {
 
     assertThat(renew()).isTrue();
 
-    assertThat(link.fence(now())).isEqualTo(new HaView.GuardianDeadline.None());
+    assertThat(link.deadline(now())).isEqualTo(new HaView.GuardianDeadline.None());
     assertThat(link.obstacle(TTL).orElseThrow()).contains("no-device");
     assertThat(link.protects()).isFalse();
   }
@@ -211,7 +211,7 @@ class GuardianLinkTest {
                 Duration.ofSeconds(-1),
                 true)));
     var began = now();
-    while (!(link.fence(now()) instanceof HaView.GuardianDeadline.In)) {
+    while (!(link.deadline(now()) instanceof HaView.GuardianDeadline.In)) {
       assertThat(renew()).isTrue();
       assertThat(now().minus(began)).isLessThan(Duration.ofSeconds(5));
       LockSupport.parkNanos(Duration.ofMillis(50).toNanos());

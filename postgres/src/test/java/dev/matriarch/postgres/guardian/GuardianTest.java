@@ -48,7 +48,7 @@ class GuardianTest {
   void aPrimaryWhoseLeaseIsNotRenewedIsStopped() throws Exception {
     var guardian = instance.primary();
     var deadline = TestInstance.in(Duration.ofSeconds(3));
-    assertThat(guardian.setDeadline(deadline)).isEqualTo(Guardian.Told.DELIVERED);
+    assertThat(guardian.setDeadline(deadline)).isEqualTo(Guardian.SendResult.DELIVERED);
     assertThat(TestInstance.endOf(guardian)).isGreaterThanOrEqualTo(deadline - EARLIEST_MS);
   }
 
@@ -61,7 +61,7 @@ class GuardianTest {
     assertGoneAt(guardian, deadline);
     TestInstance.awaitEnd(guardian.process());
     assertThat(guardian.setDeadline(TestInstance.in(Duration.ofSeconds(9))))
-        .isEqualTo(Guardian.Told.GONE);
+        .isEqualTo(Guardian.SendResult.GONE);
   }
 
   @Test
@@ -71,7 +71,7 @@ class GuardianTest {
     long deadline = 0;
     for (var beat = 0; beat < 15; beat++) {
       deadline = TestInstance.in(Duration.ofMillis(900));
-      assertThat(guardian.setDeadline(deadline)).isEqualTo(Guardian.Told.DELIVERED);
+      assertThat(guardian.setDeadline(deadline)).isEqualTo(Guardian.SendResult.DELIVERED);
       assertThat(TestInstance.survives(guardian, Duration.ofMillis(100))).isTrue();
     }
 
@@ -129,7 +129,7 @@ class GuardianTest {
     assertThat(instance.query("SELECT pg_is_in_recovery()")).isEqualTo("t");
     var deadline = TestInstance.in(Duration.ofMillis(800));
     guardian.setDeadline(deadline);
-    assertThat(guardian.clearDeadline()).isEqualTo(Guardian.Told.DELIVERED);
+    assertThat(guardian.clearDeadline()).isEqualTo(Guardian.SendResult.DELIVERED);
     assertThat(TestInstance.survives(guardian, Duration.ofSeconds(1))).isTrue();
   }
 
@@ -155,7 +155,7 @@ class GuardianTest {
         """);
 
     assertThat(TestInstance.survives(guardian, Duration.ofMillis(500))).isTrue();
-    assertThat(guardian.ping()).isEqualTo(Guardian.Told.DELIVERED);
+    assertThat(guardian.ping()).isEqualTo(Guardian.SendResult.DELIVERED);
     assertThat(Files.readString(instance.home.log())).contains("ignored: 'quit'");
     var deadline = TestInstance.in(Duration.ofMillis(800));
     guardian.setDeadline(deadline);
@@ -191,11 +191,11 @@ class GuardianTest {
   void aStuckGuardianDoesNotBlockItsWriterAndCanBeReplaced() throws Exception {
     var stuck = instance.primary();
     stuck.process().signal(PosixCalls.SIGSTOP);
-    var told = Guardian.Told.DELIVERED;
-    for (var line = 0; line < 100_000 && told == Guardian.Told.DELIVERED; line++) {
-      told = stuck.setDeadline(TestInstance.in(Duration.ofSeconds(20)));
+    var sendResult = Guardian.SendResult.DELIVERED;
+    for (var line = 0; line < 100_000 && sendResult == Guardian.SendResult.DELIVERED; line++) {
+      sendResult = stuck.setDeadline(TestInstance.in(Duration.ofSeconds(20)));
     }
-    assertThat(told).isEqualTo(Guardian.Told.STUCK);
+    assertThat(sendResult).isEqualTo(Guardian.SendResult.STUCK);
     var deadline = TestInstance.in(Duration.ofMillis(1200));
 
     var replacement =
@@ -213,7 +213,7 @@ class GuardianTest {
     TestInstance.awaitEnd(killed.process());
 
     assertThat(killed.setDeadline(TestInstance.in(Duration.ofSeconds(9))))
-        .isEqualTo(Guardian.Told.GONE);
+        .isEqualTo(Guardian.SendResult.GONE);
     assertThat(killed.alive()).isFalse();
     assertThat(Guardian.find(instance.home.controlDir())).isEmpty();
     assertThat(killed.postmaster().alive()).isTrue();
@@ -240,7 +240,7 @@ class GuardianTest {
     assertThat(after.process()).isEqualTo(before.process());
     assertThat(after.postmaster()).isEqualTo(before.postmaster());
     var deadline = TestInstance.in(Duration.ofMillis(900));
-    assertThat(after.setDeadline(deadline)).isEqualTo(Guardian.Told.DELIVERED);
+    assertThat(after.setDeadline(deadline)).isEqualTo(Guardian.SendResult.DELIVERED);
     assertGoneAt(after, deadline);
   }
 
@@ -315,7 +315,7 @@ class GuardianTest {
   @Test
   void aDeadlineThatIsOverIsNotAccepted() {
     try (var guardian = instance.primary()) {
-      assertThat(guardian.setDeadline(HostClock.bootMillis())).isEqualTo(Guardian.Told.PAST);
+      assertThat(guardian.setDeadline(HostClock.bootMillis())).isEqualTo(Guardian.SendResult.PAST);
       assertThatThrownBy(() -> guardian.setDeadline(HostClock.bootNanos()))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("more than a day ahead");

@@ -35,12 +35,12 @@ class GuardianUpgradeTest {
 
     assertThat(found.process()).isEqualTo(old.process());
     assertThat(found.postmaster()).isEqualTo(old.postmaster());
-    assertThat(found.clearDeadline()).isEqualTo(Guardian.Told.DELIVERED);
-    assertThat(found.ping()).isEqualTo(Guardian.Told.DELIVERED);
+    assertThat(found.clearDeadline()).isEqualTo(Guardian.SendResult.DELIVERED);
+    assertThat(found.ping()).isEqualTo(Guardian.SendResult.DELIVERED);
     var deadline = TestInstance.in(Duration.ofMillis(1200));
-    assertThat(found.setDeadline(deadline)).isEqualTo(Guardian.Told.DELIVERED);
+    assertThat(found.setDeadline(deadline)).isEqualTo(Guardian.SendResult.DELIVERED);
     assertThat(TestInstance.survives(found, Duration.ofMillis(300))).isTrue();
-    assertThat(found.isDeaf()).isFalse();
+    assertThat(found.isUnresponsive()).isFalse();
     assertThat(TestInstance.endOf(found)).isBetween(deadline - 600, deadline);
   }
 
@@ -56,7 +56,7 @@ class GuardianUpgradeTest {
                 home, old.postmaster(), Optional.of(TestInstance.in(Duration.ofSeconds(20)))));
 
     assertThat(old.alive()).isFalse();
-    assertThat(present.knowsWatchdog()).isTrue();
+    assertThat(present.supportsWatchdog()).isTrue();
     assertThat(present.postmaster()).isEqualTo(old.postmaster());
     assertThat(instance.query("SELECT 1")).isEqualTo("1");
     var deadline = TestInstance.in(Duration.ofMillis(900));
@@ -73,7 +73,7 @@ class GuardianUpgradeTest {
             new WatchdogSettings(
                 WatchdogSettings.Mode.REQUIRED, device, Duration.ofSeconds(-1), true));
 
-    watchdog.give(old, Duration.ofSeconds(10), Duration.ZERO);
+    watchdog.arm(old, Duration.ofSeconds(10), Duration.ZERO);
 
     assertThat(watchdog.allowsPrimary()).isFalse();
     assertThat(watchdog.obstacle(Duration.ofSeconds(10)).orElseThrow()).contains("earlier version");

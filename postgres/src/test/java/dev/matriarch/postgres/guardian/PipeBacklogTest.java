@@ -9,12 +9,12 @@ class PipeBacklogTest {
   private final PipeBacklog attention = new PipeBacklog();
 
   private boolean lost(int unread, int atMillis) {
-    return attention.isLostAt(unread, Duration.ofMillis(atMillis));
+    return attention.isStalledAt(unread, Duration.ofMillis(atMillis));
   }
 
   @Test
   void whatStaysUnreadIsLostAfterAWhile() {
-    attention.spoken(Duration.ofSeconds(1));
+    attention.written(Duration.ofSeconds(1));
 
     assertThat(lost(5, 1100)).isFalse();
     assertThat(lost(5, 1200)).isFalse();
@@ -25,7 +25,7 @@ class PipeBacklogTest {
   @Test
   void aReaderThatReadsBetweenIsThere() {
     for (var now = 1000; now < 5000; now += 400) {
-      attention.spoken(Duration.ofMillis(now));
+      attention.written(Duration.ofMillis(now));
       assertThat(lost(5, now + 100)).isFalse();
       assertThat(lost(0, now + 200)).isFalse();
     }
@@ -33,7 +33,7 @@ class PipeBacklogTest {
 
   @Test
   void afterAPauseOfTheWholeHostTheReaderGetsItsTurn() {
-    attention.spoken(Duration.ofSeconds(1));
+    attention.written(Duration.ofSeconds(1));
 
     assertThat(lost(5, 60_000)).isFalse();
     assertThat(lost(5, 60_001)).isFalse();
@@ -44,7 +44,7 @@ class PipeBacklogTest {
 
   @Test
   void anErrorSaysNothing() {
-    attention.spoken(Duration.ofSeconds(1));
+    attention.written(Duration.ofSeconds(1));
 
     assertThat(lost(-9, 9000)).isFalse();
   }

@@ -57,7 +57,7 @@ class WatchdogTest {
   private static void renewUntil(Watchdog watchdog, Guardian guardian, BooleanSupplier condition) {
     await(() -> {
       guardian.setDeadline(TestInstance.in(TTL));
-      watchdog.give(guardian, TTL, Duration.ZERO);
+      watchdog.arm(guardian, TTL, Duration.ZERO);
       return condition.getAsBoolean();
     });
   }
@@ -120,7 +120,7 @@ class WatchdogTest {
     // The guardian's deadline alone would be too close to keep the watchdog alive.
     await(() -> {
       guardian.setDeadline(TestInstance.in(Duration.ofMillis(1900)));
-      watchdog.give(guardian, TTL, Duration.ofMillis(2100));
+      watchdog.arm(guardian, TTL, Duration.ofMillis(2100));
       return written().length() > 10;
     });
 
@@ -168,9 +168,9 @@ class WatchdogTest {
     var required = watchdog(Mode.REQUIRED);
     var off = watchdog(Mode.OFF);
 
-    automatic.give(guardian, TTL, Duration.ZERO);
-    required.give(guardian, TTL, Duration.ZERO);
-    off.give(guardian, TTL, Duration.ZERO);
+    automatic.arm(guardian, TTL, Duration.ZERO);
+    required.arm(guardian, TTL, Duration.ZERO);
+    off.arm(guardian, TTL, Duration.ZERO);
 
     assertThat(automatic.obstacle(TTL)).isEmpty();
     assertThat(automatic.allowsPrimary()).isTrue();

@@ -70,7 +70,7 @@ class RewindRoleTest {
     assertThat(problems.with(Failures.NONE)).isEmpty();
     watch.check(host.endpoint());
     assertThat(problems.with(Failures.NONE).getFirst()).contains("pg_rewind", "rewinder");
-    assertDone(host.postgres.firstRoles());
+    assertDone(host.postgres.createRoles());
     watch.check(host.endpoint());
     assertThat(problems.with(Failures.NONE)).isEmpty();
   }

@@ -160,12 +160,12 @@ class WritePathTest {
       assertThat(gone.because())
           .contains("no commit has succeeded for 1 s: a commit does not return");
       assertThat(took).isLessThan(Duration.ofSeconds(8));
-      assertThat(RunningPostmaster.isHeld(hostA.dataDir())).isTrue();
+      assertThat(RunningPostmaster.isStuckInKernel(hostA.dataDir())).isTrue();
       a.hears(new LeaseView.Theirs(B, record));
       a.decides("its processes are stuck in the kernel");
       disk.thaw();
       assertThat(commit.get(30, TimeUnit.SECONDS)).as("an acknowledgement").isEqualTo(-1);
-      TestHost.eventually("all has ended", () -> !RunningPostmaster.isHeld(hostA.dataDir()));
+      TestHost.eventually("all has ended", () -> !RunningPostmaster.isStuckInKernel(hostA.dataDir()));
     }
   }
 

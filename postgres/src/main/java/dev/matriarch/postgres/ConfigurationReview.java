@@ -1,7 +1,7 @@
 package dev.matriarch.postgres;
 
 import dev.matriarch.config.dynamic.EffectiveParameters;
-import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.RejectedHba;
 import dev.matriarch.postgres.connection.PgConnection;
@@ -79,7 +79,7 @@ public final class ConfigurationReview {
    */
   public List<String> problems(DynamicSettings dynamic, boolean restartPending)
       throws SQLException, IOException {
-    var place = ConfPlace.of(host.settings());
+    var place = ConfLocation.of(host.settings());
     var problems = new ArrayList<String>();
     try (var connection = host.local().open(PgConnection.SHORT_JOB, QUERY_TIMEOUT)) {
       var errors = Sql.rows(connection, FILE_ERRORS, Sql::columns);
@@ -108,7 +108,7 @@ public final class ConfigurationReview {
     return problems;
   }
 
-  private static boolean isUnread(Connection connection, ConfPlace place)
+  private static boolean isUnread(Connection connection, ConfLocation place)
       throws SQLException, IOException {
     long loadedAt = Sql.row(connection, LOADED_AT, row -> row.getLong(1));
     return Files.getLastModifiedTime(place.main()).toMillis() > loadedAt;
@@ -131,7 +131,7 @@ public final class ConfigurationReview {
     return problems;
   }
 
-  private List<String> notWritten(DynamicSettings dynamic, ConfPlace place) throws IOException {
+  private List<String> notWritten(DynamicSettings dynamic, ConfLocation place) throws IOException {
     var first = firstParameters.orElse(dynamic.parameters());
     firstParameters = Optional.of(first);
     var problems = new ArrayList<String>();

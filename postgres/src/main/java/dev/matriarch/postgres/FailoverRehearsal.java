@@ -1,7 +1,7 @@
 package dev.matriarch.postgres;
 
 import dev.matriarch.config.settings.ScriptSettings;
-import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.Promote;
 import dev.matriarch.postgres.fence.FenceRehearsal;
@@ -96,7 +96,7 @@ public record FailoverRehearsal(
   }
 
   private Optional<String> configuration() {
-    var main = ConfPlace.of(host.settings()).main();
+    var main = ConfLocation.of(host.settings()).main();
     return Optional.of(DurableFiles.parentOf(main))
         .filter(it -> !it.equals(host.dataDir()))
         .flatMap(this::writable)

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  *
  * @param mark marks the data directory as incomplete
  * @param numbers reserves timeline IDs for a promotion
- * @param synchrony writes {@code synchronous_standby_names}
+ * @param syncSetting writes {@code synchronous_standby_names}
  * @param generation the data generation in the newest local cluster record
  * @param reloadRequested an operator has requested a reload that PostgreSQL has not received yet
  */
@@ -30,7 +30,7 @@ public record HostResources(
     RebuildMark mark,
     TimelineNumbers numbers,
     PostgresInstallation tools,
-    SyncSettingWriter synchrony,
+    SyncSettingWriter syncSetting,
     MemberAddresses members,
     SlotFiles slotFiles,
     Latest<Optional<Generation>> generation,

@@ -2,7 +2,7 @@ package dev.matriarch.postgres;
 
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
-import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.LeftoverCleanup;
@@ -76,7 +76,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   ServerFiles files() {
     var agent = agent(); // read once, because a reload may replace it
     return new ServerFiles(
-        agent, agent.postgresql().orElseThrow(), resources.synchrony(), resources.members());
+        agent, agent.postgresql().orElseThrow(), resources.syncSetting(), resources.members());
   }
 
   public Path dataDir() {
@@ -88,10 +88,10 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   }
 
   /** Cleans up after a previous agent that was killed. */
-  public Outcome clearUp() {
+  public Outcome cleanUp() {
     if (Files.exists(dataDir().resolve("PG_VERSION"))) {
       try {
-        ConfPlace.of(settings()).find();
+        ConfLocation.of(settings()).find();
       } catch (IOException e) {
         return new Outcome.Failed("could not write the PostgreSQL configuration: " + e);
       }
@@ -122,20 +122,20 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     return new PromotionFile(dataDir(), agent().name());
   }
 
-  /** See {@link Founding#initialise}. */
+  /** See {@link ClusterBootstrap#initialise}. */
   public Outcome initialise(
       DynamicSettings dynamic, LongSupplier deadline, Consumer<Guardian> watching) {
-    return new Founding(this).initialise(dynamic, deadline, watching);
+    return new ClusterBootstrap(this).initialise(dynamic, deadline, watching);
   }
 
-  /** See {@link Founding#restore}. */
+  /** See {@link ClusterBootstrap#restore}. */
   public Outcome restore(DynamicSettings dynamic) {
-    return new Founding(this).restore(dynamic);
+    return new ClusterBootstrap(this).restore(dynamic);
   }
 
-  /** See {@link Founding#firstRoles}. */
-  public Outcome firstRoles() {
-    return new Founding(this).firstRoles();
+  /** See {@link ClusterBootstrap#createRoles}. */
+  public Outcome createRoles() {
+    return new ClusterBootstrap(this).createRoles();
   }
 
   /**
@@ -150,8 +150,8 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
       Consumer<Guardian> watching) {
     return withTools(tools -> {
       var primary = new PgConf.ServerRole.Primary();
-      if (names.count() > 0 || resources.synchrony().isOurs()) {
-        var set = resources.synchrony().beforeStart(names);
+      if (names.count() > 0 || resources.syncSetting().isOurs()) {
+        var set = resources.syncSetting().beforeStart(names);
         if (set instanceof Outcome.Failed) {
           return set;
         }
@@ -240,7 +240,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   /** After a major upgrade the member's file may still name the paths of the old version. */
   public void logPaths(Tools tools) {
     var binDir = tools.binaries().directory();
-    var configDir = ConfPlace.of(settings()).directory();
+    var configDir = ConfLocation.of(settings()).directory();
     if (!settings().binDir().orElse(binDir).equals(binDir)
         || !settings().configDir().equals(configDir)) {
       LOG.info(
@@ -316,7 +316,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   public StandbyFence.Target fencePlace(Tools tools) {
     return new StandbyFence.Target(
         dataDir(),
-        new PgConf(ConfPlace.of(settings()), tools.binaries().version()),
+        new PgConf(ConfLocation.of(settings()), tools.binaries().version()),
         resources.numbers(),
         resources.mark(),
         this::local,
@@ -338,7 +338,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   }
 
   /** Whether the primary has higher limits, such as {@code max_connections}, than this standby. */
-  public boolean isTooSmall() {
+  public boolean needsHigherLimits() {
     if (!(control() instanceof ControlData.Reading.Read(var control))) {
       return false;
     }

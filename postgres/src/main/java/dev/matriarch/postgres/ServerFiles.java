@@ -5,8 +5,8 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.conf.AgentAccess;
-import dev.matriarch.postgres.conf.AskedSetting;
-import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.SettingLookup;
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.CrashSyncMethod;
 import dev.matriarch.postgres.conf.HbaDefaults;
 import dev.matriarch.postgres.conf.MemberAddresses;
@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
 public record ServerFiles(
     AgentSettings agent,
     PostgresSettings settings,
-    SyncSettingWriter synchrony,
+    SyncSettingWriter syncSetting,
     MemberAddresses members) {
   /** Turned off while a standby creates the first WAL segment of a new timeline, to save time. */
   public static final String WAL_INIT_ZERO = "wal_init_zero";
@@ -78,7 +78,7 @@ public record ServerFiles(
   /** As {@code write}, for a running standby whose new upstream is just starting a timeline. */
   Outcome writeToBegin(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
     var parameters = parameters(tools, dynamic, role);
-    if (!new PgConf(ConfPlace.of(settings), tools.binaries().version())
+    if (!new PgConf(ConfLocation.of(settings), tools.binaries().version())
         .isOperators(WAL_INIT_ZERO)) {
       parameters.putIfAbsent(WAL_INIT_ZERO, "off");
     }
@@ -95,7 +95,7 @@ public record ServerFiles(
     if (passwords instanceof Outcome.Failed) {
       return passwords;
     }
-    var conf = new PgConf(ConfPlace.of(settings), tools.binaries().version());
+    var conf = new PgConf(ConfLocation.of(settings), tools.binaries().version());
     var results =
         List.of(
             conf.write(parameters, role),
@@ -125,7 +125,7 @@ public record ServerFiles(
     if (writePasswords() instanceof Outcome.Failed failed) {
       return failed;
     }
-    var conf = new PgConf(ConfPlace.of(settings), tools.binaries().version());
+    var conf = new PgConf(ConfLocation.of(settings), tools.binaries().version());
     var role =
         conf.isStandby()
             ? new PgConf.ServerRole.StandbyOf(Optional.empty(), Optional.empty(), limit)
@@ -159,7 +159,7 @@ public record ServerFiles(
    * @return whether a command is configured
    */
   boolean openArchive(Tools tools, DynamicSettings dynamic) {
-    var conf = new PgConf(ConfPlace.of(settings), tools.binaries().version());
+    var conf = new PgConf(ConfLocation.of(settings), tools.binaries().version());
     var command =
         EffectiveParameters.of(dynamic, settings, agent.scope()).get(PgConf.RESTORE_COMMAND);
     var written =
@@ -171,7 +171,7 @@ public record ServerFiles(
 
   /** See {@link RuntimeDirectories}. */
   void createDirectories(Tools tools, DynamicSettings dynamic) {
-    var conf = new PgConf(ConfPlace.of(settings), tools.binaries().version());
+    var conf = new PgConf(ConfLocation.of(settings), tools.binaries().version());
     new RuntimeDirectories(tools.binaries(), tools.user(), conf)
         .create(EffectiveParameters.of(dynamic, settings, agent.scope()));
   }
@@ -196,14 +196,14 @@ public record ServerFiles(
       Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
     var version = tools.binaries().version();
     var parameters = accepted(tools, dynamic);
-    var conf = new PgConf(ConfPlace.of(settings), version);
+    var conf = new PgConf(ConfLocation.of(settings), version);
     CrashSyncMethod.defaults(version)
         .forEach((name, value) -> {
           if (!conf.isOperators(name)) {
             parameters.putIfAbsent(name, value);
           }
         });
-    synchrony
+    syncSetting
         .forConfiguration()
         .ifPresent(it -> parameters.put(SyncSettingFile.PARAMETER, it.format()));
     if (holdsConsumers(dynamic, conf)) {
@@ -243,8 +243,8 @@ public record ServerFiles(
     return parameters;
   }
 
-  private static AskedSetting asked(Tools tools, PgConf conf) {
-    return new AskedSetting(tools.binaries(), tools.user(), conf, PgConf.RESTORE_COMMAND);
+  private static SettingLookup asked(Tools tools, PgConf conf) {
+    return new SettingLookup(tools.binaries(), tools.user(), conf, PgConf.RESTORE_COMMAND);
   }
 
   private SortedMap<String, String> standby(
@@ -322,7 +322,7 @@ public record ServerFiles(
    * checked also if this member's file overrides it, because another member's may not.
    */
   List<String> lockouts(Tools tools, DynamicSettings dynamic) {
-    var conf = new PgConf(ConfPlace.of(settings), tools.binaries().version());
+    var conf = new PgConf(ConfLocation.of(settings), tools.binaries().version());
     var needs = needs(tools, conf, dynamic);
     return Stream.of(dynamic.pgHba(), settings.pgHba())
         .filter(it -> !it.isEmpty())
@@ -344,8 +344,8 @@ public record ServerFiles(
         && Quantity.truth(parameters.getOrDefault("sync_replication_slots", "")).orElse(false)) {
       logins.add(AgentAccess.Login.sql(settings.replication()));
     }
-    var sockets = new AskedSetting(tools.binaries(), tools.user(), conf, "unix_socket_directories");
-    var tls = new AskedSetting(tools.binaries(), tools.user(), conf, "ssl");
+    var sockets = new SettingLookup(tools.binaries(), tools.user(), conf, "unix_socket_directories");
+    var tls = new SettingLookup(tools.binaries(), tools.user(), conf, "ssl");
     return new AgentAccess.Needs(
         settings.superuser(),
         System.getProperty("user.name"),

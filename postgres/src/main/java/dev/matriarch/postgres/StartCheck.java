@@ -1,6 +1,6 @@
 package dev.matriarch.postgres;
 
-import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.HbaCheck;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.process.PostgresInstallation;
@@ -64,7 +64,7 @@ public record StartCheck(PostgresHost host) {
   }
 
   private StartTrial trial(Tools tools) {
-    var configuration = ConfPlace.of(host.settings()).main();
+    var configuration = ConfLocation.of(host.settings()).main();
     return new StartTrial(tools.binaries(), tools.user(), host.dataDir(), configuration);
   }
 

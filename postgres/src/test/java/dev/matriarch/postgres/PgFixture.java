@@ -10,7 +10,7 @@ import dev.matriarch.postgres.data.InitDb;
 import dev.matriarch.postgres.data.Promote;
 import dev.matriarch.postgres.data.SourceWatch;
 import dev.matriarch.postgres.file.FileOwner;
-import dev.matriarch.postgres.file.LogPlace;
+import dev.matriarch.postgres.file.LogOffset;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.file.TimelineNumbers;
 import dev.matriarch.postgres.os.KernelMemory;
@@ -78,7 +78,7 @@ public final class PgFixture implements AutoCloseable {
   /** What all servers have logged. */
   String serverLogs() {
     return nodes.stream()
-        .map(it -> "---- %s%n%s".formatted(it.name(), new LogPlace(it.log(), 0).read().orElse("")))
+        .map(it -> "---- %s%n%s".formatted(it.name(), new LogOffset(it.log(), 0).read().orElse("")))
         .collect(Collectors.joining(System.lineSeparator()));
   }
 

@@ -99,7 +99,7 @@ public record PgBackRest(PostgresHost host, String stanza) {
     var sum =
         new PgCommand.Listener() {
           @Override
-          public boolean isNews(String line) {
+          public boolean consumeProgress(String line) {
             return false;
           }
 
@@ -249,7 +249,7 @@ public record PgBackRest(PostgresHost host, String stanza) {
     }
 
     @Override
-    public boolean isNews(String line) {
+    public boolean consumeProgress(String line) {
       if (!line.startsWith(" ")) {
         var found = LEVEL.matcher(line);
         level = found.find() ? found.group(1) : "ERROR";

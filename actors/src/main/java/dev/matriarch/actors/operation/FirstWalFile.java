@@ -3,7 +3,7 @@ package dev.matriarch.actors.operation;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.ServerFiles;
-import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.process.PgReload;
@@ -79,7 +79,7 @@ final class FirstWalFile {
   private void settle() {
     var settled =
         host.withTools(tools ->
-            switch (new PgConf(ConfPlace.of(host.settings()), tools.binaries().version())
+            switch (new PgConf(ConfLocation.of(host.settings()), tools.binaries().version())
                 .unset(ServerFiles.WAL_INIT_ZERO)) {
               case PgConf.Result.NotWritten(var reason) -> new Outcome.Failed(reason);
               case PgConf.Result.Written(var changed) ->

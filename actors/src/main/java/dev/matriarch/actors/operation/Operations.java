@@ -149,7 +149,7 @@ public final class Operations {
                   .isPresent()) {
                 return new Outcome.Failed("the data directory has been replaced");
               }
-              var last = host.resources().synchrony().forConfiguration();
+              var last = host.resources().syncSetting().forConfiguration();
               return host.startPrimary(
                   dynamic, last.map(atRestart).orElse(names), deadlineMs::get, watching);
             });

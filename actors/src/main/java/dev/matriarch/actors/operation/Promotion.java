@@ -61,8 +61,8 @@ record Promotion(PostgresHost host) {
     try {
       var connection = prepared.isPresent() ? prepared.get() : connect();
       try {
-        if ((names.count() > 0 || host.resources().synchrony().isOurs())
-            && host.resources().synchrony().prepareStandby(names, connection)
+        if ((names.count() > 0 || host.resources().syncSetting().isOurs())
+            && host.resources().syncSetting().prepareStandby(names, connection)
                 instanceof SyncSettingRollout.Result.NotYet(var because)) {
           return new Promote.Result.NotPromoted(
               "could not enable synchronous replication: " + because);

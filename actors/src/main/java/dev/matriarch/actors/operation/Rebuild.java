@@ -7,7 +7,7 @@ import dev.matriarch.postgres.Remains;
 import dev.matriarch.postgres.Upstream;
 import dev.matriarch.postgres.data.BaseBackup;
 import dev.matriarch.postgres.data.CrashRecovery;
-import dev.matriarch.postgres.data.HalfCopy;
+import dev.matriarch.postgres.data.PartialTablespaces;
 import dev.matriarch.postgres.data.ReplicaScript;
 import dev.matriarch.postgres.data.Rewind;
 import dev.matriarch.postgres.data.SourceWatch;
@@ -256,7 +256,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
         watch("start as a standby of", leader, leader, leads, Optional::empty)
             .during(() -> host.standby(tools, dynamic, upstream, name, watching));
     try {
-      new HalfCopy(host.agentDir()).over();
+      new PartialTablespaces(host.agentDir()).markComplete();
       if (started instanceof Outcome.Failed || host.isConsistent()) {
         host.resources().mark().clear();
       }

@@ -54,7 +54,7 @@ record Shutdown(PostgresHost host, NodeInbox inbox, List<ReplicationSlot> slots)
               stopDraining(drain, dispensableSenders, false, this::report);
           case HAND_OVER_ONCE_SENT -> stopDraining(drain, dispensableSenders, true, this::report);
         };
-    var held = outcome instanceof Outcome.Done && RunningPostmaster.isHeld(host.dataDir());
+    var held = outcome instanceof Outcome.Done && RunningPostmaster.isStuckInKernel(host.dataDir());
     if (mode == StopMode.FAST && outcome instanceof Outcome.Done && !held) {
       changeSlotFiles();
     }

@@ -4,7 +4,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.ArchiveQueue;
-import dev.matriarch.postgres.os.Standstill;
+import dev.matriarch.postgres.os.StallDetector;
 import dev.matriarch.postgres.process.ArchiveCommands;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import java.io.IOException;
@@ -40,12 +40,12 @@ public record WalSwitch(PostgresHost host) {
       }
       segment = Sql.value(connection, "SELECT pg_walfile_name(pg_switch_wal())").orElseThrow();
     }
-    var archiver = new Standstill<Optional<String>>(patience);
+    var archiver = new StallDetector<Optional<String>>(patience);
     var queue = new ArchiveQueue(host.dataDir());
     while (!queue.deferred().isEmpty()
         || queue.next().filter(it -> it.compareTo(segment) <= 0).isPresent()) {
-      archiver.saw(queue.next(), System.nanoTime());
-      if (archiver.isOver(System.nanoTime())) {
+      archiver.observe(queue.next(), System.nanoTime());
+      if (archiver.isStalled(System.nanoTime())) {
         throw new StepFailure(
             "WAL segment %s was not archived: the archiver has made no progress for %d s"
                 .formatted(segment, patience.toSeconds()));

@@ -4,8 +4,8 @@ import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.conf.AskedSetting;
-import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.SettingLookup;
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.StandbyLimits;
 import dev.matriarch.postgres.connection.PgConnection;
@@ -187,10 +187,10 @@ final class PrivateServer {
   /** From the member's settings, but so that its server keeps its memory and its disk space. */
   private Map<String, String> sizes() {
     var tools = tools();
-    var conf = new PgConf(ConfPlace.of(host.settings()), tools.binaries().version());
+    var conf = new PgConf(ConfLocation.of(host.settings()), tools.binaries().version());
     Function<String, Long> member =
         name -> {
-          var value = new AskedSetting(tools.binaries(), tools.user(), conf, name).inForce();
+          var value = new SettingLookup(tools.binaries(), tools.user(), conf, name).inForce();
           return value.matches("\\d+") ? Long.parseLong(value) : 0;
         };
     var buffers = member.apply("shared_buffers") * 8192 / 4;
@@ -208,10 +208,10 @@ final class PrivateServer {
   private SortedMap<String, String> inherited(DynamicSettings dynamic) {
     var tools = tools();
     var managed = EffectiveParameters.of(dynamic, host.settings(), host.agent().scope());
-    var conf = new PgConf(ConfPlace.of(host.settings()), tools.binaries().version());
+    var conf = new PgConf(ConfLocation.of(host.settings()), tools.binaries().version());
     var settings = new TreeMap<String, String>();
     for (var name : INHERITED) {
-      new AskedSetting(tools.binaries(), tools.user(), conf, name)
+      new SettingLookup(tools.binaries(), tools.user(), conf, name)
           .with(managed)
           .filter(it -> !it.isEmpty())
           .ifPresent(it -> settings.put(name, it));

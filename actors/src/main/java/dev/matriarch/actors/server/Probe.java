@@ -113,7 +113,7 @@ public final class Probe {
       return;
     }
     clearedUp = true;
-    switch (host.clearUp()) {
+    switch (host.cleanUp()) {
       case Outcome.Done(var what) when what.isEmpty() -> {}
       case Outcome.Done(var what) -> LOG.info("cleaning up after a killed agent: {}", what);
       case Outcome.Failed(var reason) -> LOG.warn("{}", reason);
@@ -179,7 +179,7 @@ public final class Probe {
 
   /** A server that was killed but has not exited is not queried, because it would not answer. */
   private Seen seen(Optional<RunningPostmaster> running, Optional<ClusterRecord> record) {
-    if (RunningPostmaster.isHeld(host.dataDir())) {
+    if (RunningPostmaster.isStuckInKernel(host.dataDir())) {
       query.close();
       return new Seen.Killed();
     }
@@ -223,7 +223,7 @@ public final class Probe {
     var stuck =
         status.role() instanceof InstanceStatus.Standby standby
             && standby.replayPaused()
-            && host.isTooSmall();
+            && host.needsHigherLimits();
     return new Seen.Up(status, stuck);
   }
 

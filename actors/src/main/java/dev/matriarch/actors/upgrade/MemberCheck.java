@@ -4,7 +4,7 @@ import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.postgres.CopySpace;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.postgres.os.PgCommand;
@@ -51,7 +51,7 @@ record MemberCheck(PostgresHost host, UpgradePlan plan, NodeView view) {
     } else {
       problems.addAll(CatalogSize.of(host).shortages(directories, self.equals(plan.owner())));
     }
-    ConfPlace.of(host.settings()).obstacleToVersion(plan.to()).ifPresent(problems::add);
+    ConfLocation.of(host.settings()).obstacleToVersion(plan.to()).ifPresent(problems::add);
     try {
       var programs = Programs.of(host, plan.to());
       Stream.of("pg_upgrade", "pg_dumpall", "psql", "vacuumdb")
@@ -89,7 +89,7 @@ record MemberCheck(PostgresHost host, UpgradePlan plan, NodeView view) {
                     .formatted(plan.to(), it.name(), it.reason())));
     var includes =
         Stream.of(
-                new PgConf(ConfPlace.of(host.settings()), binaries.version()).own(),
+                new PgConf(ConfLocation.of(host.settings()), binaries.version()).own(),
                 host.dataDir().resolve("postgresql.auto.conf"))
             .map(it -> "include_if_exists %s\n".formatted(ParameterText.quote(it.toString())))
             .collect(Collectors.joining());

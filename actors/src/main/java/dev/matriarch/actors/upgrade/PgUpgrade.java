@@ -141,7 +141,7 @@ record PgUpgrade(ScratchCluster old, ScratchCluster next, boolean losesSlots) {
 
   private record Steps(Consumer<String> progress) implements PgCommand.Listener {
     @Override
-    public boolean isNews(String line) {
+    public boolean consumeProgress(String line) {
       return false;
     }
 

@@ -2,7 +2,7 @@ package dev.matriarch.actors.upgrade;
 
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.HostClock;
@@ -26,7 +26,7 @@ record StandbyWork(PostgresHost host) {
     UpgradeDirectories.deleteAll(host);
     // The confirmation can come long after the check.
     StepFailure.ifAny(UpgradeDirectories.of(host, plan.suffix()).problems());
-    ConfPlace.of(host.settings()).copyForVersion(plan.to());
+    ConfLocation.of(host.settings()).copyForVersion(plan.to());
     // The restartpoint in the outage then has little to write.
     checkpoint();
   }

@@ -3,7 +3,7 @@ package dev.matriarch.actors.upkeep;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.ConfigurationReview;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.Observation;
@@ -69,7 +69,7 @@ public final class ConfigurationWatch {
 
   private void check(Subject subject, Duration now) {
     var modified =
-        ConfPlace.of(subject.own()).files().stream().map(it -> it.toFile().lastModified()).toList();
+        ConfLocation.of(subject.own()).files().stream().map(it -> it.toFile().lastModified()).toList();
     var before = last.get().map(Reviewed::found).orElse(List.of());
     var every = before.isEmpty() ? REVIEW_EVERY : REVIEW_PROBLEMS_EVERY;
     if (last.get()

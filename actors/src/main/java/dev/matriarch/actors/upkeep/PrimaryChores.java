@@ -199,7 +199,7 @@ public final class PrimaryChores {
     BlockingWork.start(
         "roles",
         () -> {
-          var made = isNew ? host.firstRoles() : createMissingRoles();
+          var made = isNew ? host.createRoles() : createMissingRoles();
           if (made instanceof Outcome.Failed(var reason)) {
             LOG.warn("could not create the agent's roles: {}", reason);
           }

@@ -34,7 +34,7 @@ public final class SyncKeeper {
   private Optional<String> lastProblem = Optional.empty();
 
   public SyncKeeper(PostgresHost host, Consumer<? super JobReport.SyncWorkEnded> reports) {
-    writer = host.resources().synchrony();
+    writer = host.resources().syncSetting();
     this.reports = reports;
   }
 

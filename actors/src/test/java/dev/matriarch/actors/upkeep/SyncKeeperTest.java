@@ -236,7 +236,7 @@ class SyncKeeperTest {
     assertThat(keeper.node.state().sync().waitsFor()).as("nobody has looked").isEmpty();
     assertThat(keeper.pieces()).isZero();
     assertThat(keeper.asked()).isEmpty();
-    assertThat(keeper.host.resources().synchrony().isOurs()).isFalse();
+    assertThat(keeper.host.resources().syncSetting().isOurs()).isFalse();
     var theirs = new StandbyNames(false, 1, List.of("their tool"));
     assertThat(StandbyProvisions.atRestart(keeper.node.state()).apply(theirs)).isEqualTo(theirs);
   }
@@ -288,7 +288,7 @@ class SyncKeeperTest {
     try {
       untilProblem(keeper);
       keeper.during(A_WHILE, "nothing more", () -> scene.shown().equals(HOLDS));
-      assertThat(keeper.host.resources().synchrony().forConfiguration())
+      assertThat(keeper.host.resources().syncSetting().forConfiguration())
           .contains(StandbyNames.HOLD);
       assertThat(keeper.asked()).isEmpty();
     } finally {
@@ -303,7 +303,7 @@ class SyncKeeperTest {
     untilAsked(keeper);
     keeper.follows(B.node(), QUORUM, Optional.empty());
     keeper.during(A_WHILE, "nothing is asked", () -> keeper.asked().size() == 1);
-    assertThat(keeper.host.resources().synchrony().standbys()).isEmpty();
+    assertThat(keeper.host.resources().syncSetting().standbys()).isEmpty();
     keeper.leads(3, QUORUM, Optional.empty());
     keeper.until("it is asked again", () -> keeper.asked().size() == 2);
   }
@@ -357,7 +357,7 @@ class SyncKeeperTest {
     untilAsked(keeper);
     keeper.chosen();
     keeper.until("all is as it should be", keeper::isSettled);
-    assertThat(keeper.host.resources().synchrony().standbys())
+    assertThat(keeper.host.resources().syncSetting().standbys())
         .extracting(SyncView.Standby::incarnation)
         .containsExactly(B);
     return keeper;
@@ -365,7 +365,7 @@ class SyncKeeperTest {
 
   /** Applies the value as an agent would that exits right afterward. */
   private static void bring(StandbyNames value) {
-    assertThat(SyncScene.agent(scene.primary).resources().synchrony().bring(value))
+    assertThat(SyncScene.agent(scene.primary).resources().syncSetting().bring(value))
         .isInstanceOf(SyncSettingRollout.Result.InForce.class);
   }
 }

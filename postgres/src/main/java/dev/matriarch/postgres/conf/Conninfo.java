@@ -29,7 +29,7 @@ public record Conninfo(
    * a silent host ten seconds. The server waits longer, because its client may stop reading while
    * it writes to a slow disk.
    */
-  public static final SortedMap<String, String> PATIENT =
+  public static final SortedMap<String, String> COPY =
       new TreeMap<>(
           Map.of(
               "connect_timeout",

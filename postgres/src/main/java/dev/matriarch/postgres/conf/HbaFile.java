@@ -19,12 +19,12 @@ import org.slf4j.LoggerFactory;
  *
  * @param server asked to check a new file; empty: it does not run
  */
-record HbaFile(ConfPlace place, String header, Optional<PgConnection> server) {
+record HbaFile(ConfLocation place, String header, Optional<PgConnection> server) {
   private static final Logger LOG = LoggerFactory.getLogger(HbaFile.class);
   private static final String KEY = "postgresql.pg_hba";
 
   Result write(List<String> lines, AgentAccess.Needs needs) {
-    var file = place.file(ConfPlace.HBA);
+    var file = place.file(ConfLocation.HBA);
     var rejected = new RejectedHba(place);
     try {
       if (lines.isEmpty()) {
@@ -57,7 +57,7 @@ record HbaFile(ConfPlace place, String header, Optional<PgConnection> server) {
       rejected.write(error.get(), lines);
       return amend(file, needs);
     } catch (IOException e) {
-      return new Result.NotWritten("could not write %s: %s".formatted(ConfPlace.HBA, e));
+      return new Result.NotWritten("could not write %s: %s".formatted(ConfLocation.HBA, e));
     }
   }
 

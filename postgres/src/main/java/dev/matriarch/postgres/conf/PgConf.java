@@ -35,12 +35,12 @@ import org.slf4j.LoggerFactory;
  * the generated one includes it and then has the managed settings. Files are replaced as a whole
  * and only when they change.
  */
-public record PgConf(ConfPlace place, PgVersion version) {
+public record PgConf(ConfLocation place, PgVersion version) {
   public static final String RESTORE_COMMAND = "restore_command";
 
   private static final Logger LOG = LoggerFactory.getLogger(PgConf.class);
-  private static final String MAIN = ConfPlace.MAIN;
-  private static final String BASE = ConfPlace.BASE;
+  private static final String MAIN = ConfLocation.MAIN;
+  private static final String BASE = ConfLocation.BASE;
   static final String AUTO = "postgresql.auto.conf";
   static final String HEADER =
       """
@@ -78,7 +78,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
 
   /** With all files in the data directory. */
   public PgConf(Path dataDir, PgVersion version) {
-    this(new ConfPlace(dataDir, dataDir, Optional.empty()), version);
+    this(new ConfLocation(dataDir, dataDir, Optional.empty()), version);
   }
 
   public Path dataDir() {
@@ -379,7 +379,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
 
   /** Adds {@code lines} to the {@code pg_hba.conf} that a new cluster came with. */
   public Result extendHba(List<String> lines) {
-    var file = place.file(ConfPlace.HBA);
+    var file = place.file(ConfLocation.HBA);
     try {
       var written = Files.exists(file) ? Files.readString(file) : HbaDefaults.FROM_THIS_HOST;
       var text = HbaDefaults.extend(written, lines);
@@ -391,10 +391,10 @@ public record PgConf(ConfPlace place, PgVersion version) {
 
   /** Writes {@code pg_ident.conf}; no lines: the file is the operator's and left alone. */
   public Result writeIdent(List<String> lines) {
-    return writeLines(ConfPlace.IDENT, lines);
+    return writeLines(ConfLocation.IDENT, lines);
   }
 
-  /** See {@link ConfPlace#keepCopies}. */
+  /** See {@link ConfLocation#keepCopies}. */
   public Result keepCopies() {
     try {
       place.keepCopies();

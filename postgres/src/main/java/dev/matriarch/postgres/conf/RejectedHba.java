@@ -13,8 +13,8 @@ import java.util.Optional;
  * The configured lines that were not written to {@code pg_hba.conf}, below a comment with the
  * reason. A start needs this file, because only a running server can check all of a line.
  */
-public record RejectedHba(ConfPlace place) {
-  private static final String NAME = ConfPlace.HBA + ".rejected";
+public record RejectedHba(ConfLocation place) {
+  private static final String NAME = ConfLocation.HBA + ".rejected";
   private static final String COMMENT = "# ";
 
   /** Why the configured lines are not in force; empty if they are. */

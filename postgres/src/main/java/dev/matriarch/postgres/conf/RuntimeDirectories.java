@@ -44,6 +44,6 @@ public record RuntimeDirectories(PgBinaries binaries, OsUser user, PgConf conf) 
   }
 
   private Stream<String> setting(String name, Map<String, String> managed) {
-    return new AskedSetting(binaries, user, conf, name).with(managed).stream();
+    return new SettingLookup(binaries, user, conf, name).with(managed).stream();
   }
 }

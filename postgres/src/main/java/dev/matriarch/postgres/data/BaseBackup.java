@@ -88,7 +88,7 @@ public record BaseBackup(
         SecretFile.passFile(agentDir, source.server(), source.replication(), osUser)) {
       mark.set(RebuildMark.Work.CLONE, dataDir);
       var command = PgCommand.of(osUser, argv(given, source, passFile.path()));
-      var tablespaces = new HalfCopy(agentDir);
+      var tablespaces = new PartialTablespaces(agentDir);
       Supplier<Outcome> copy =
           () -> command.runToSuccess(SourceWatch.UNTIL_ENDED, tablespaces.noting(watch));
       var outcome = watch.during(copy);
@@ -136,7 +136,7 @@ public record BaseBackup(
                     source.replication(),
                     source.applicationName(),
                     passFile,
-                    Conninfo.PATIENT)
+                    Conninfo.COPY)
                 .with(SessionSettings.withoutTimeouts(server))
                 .format());
     argv.add("--pgdata=" + dataDir);

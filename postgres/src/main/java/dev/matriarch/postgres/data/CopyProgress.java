@@ -12,9 +12,9 @@ import java.util.regex.Pattern;
  * @param state the latest message, for the log
  * @param changing pg_rewind has printed the message that precedes its first change
  * @param received all data has arrived, and only the local fsync remains
- * @param whole the program has exited, and all its output was read
+ * @param complete the program has exited, and all its output was read
  */
-record CopyProgress(String state, boolean changing, boolean received, boolean whole) {
+record CopyProgress(String state, boolean changing, boolean received, boolean complete) {
   static final CopyProgress NONE = new CopyProgress("in progress", false, false, false);
 
   private static final Pattern FIGURE = Pattern.compile("\\s*(\\d+)/(\\d+) kB \\(\\d+%\\).*");
@@ -36,24 +36,24 @@ record CopyProgress(String state, boolean changing, boolean received, boolean wh
   CopyProgress after(String line) {
     var amount = amount(line);
     if (amount.isPresent()) {
-      return new CopyProgress(amount.get().text(), changing, received, whole);
+      return new CopyProgress(amount.get().text(), changing, received, complete);
     }
     var message = MESSAGE.matcher(line);
     return new CopyProgress(
         message.matches() ? message.group(2) : line.strip(),
         changing || line.contains("need to copy"),
         received || line.contains("syncing "),
-        whole);
+        complete);
   }
 
   /** The program has ended. */
-  CopyProgress heardAll() {
+  CopyProgress outputEnded() {
     return new CopyProgress(state, changing, received, true);
   }
 
   /** Whether pg_rewind, which has ended or was killed, has left the directory as it was. */
   boolean hasChangedNothing() {
-    return whole && !changing;
+    return complete && !changing;
   }
 
   /**

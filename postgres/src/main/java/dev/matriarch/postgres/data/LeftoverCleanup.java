@@ -66,7 +66,7 @@ public record LeftoverCleanup(Path agentDir, Path controlDir, PostgresSettings s
             .toList();
     programs.forEach(ServerProcesses::killAll);
     for (var program : ServerProcesses.awaitEnd(programs, END_TIMEOUT)) {
-      if (!program.isHeld()) {
+      if (!program.isStuckInKernel()) {
         throw new IllegalStateException("could not terminate process %d".formatted(program.pid()));
       }
     }

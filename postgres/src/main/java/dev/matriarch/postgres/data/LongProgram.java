@@ -27,7 +27,7 @@ record LongProgram(String name, boolean verbose) {
     }
 
     @Override
-    public boolean isNews(String line) {
+    public boolean consumeProgress(String line) {
       printed(line);
       return false;
     }

@@ -2,7 +2,7 @@ package dev.matriarch.postgres.data;
 
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.TimelineNumbers;
-import dev.matriarch.postgres.os.Standstill;
+import dev.matriarch.postgres.os.StallDetector;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.postgres.sql.MemberSlots;
@@ -117,15 +117,15 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
   /** Waits for the end of recovery; returns the failure if replay stalls. */
   private Optional<String> awaitEnd(Connection connection, Duration standstill)
       throws SQLException, InterruptedException {
-    var replay = new Standstill<Lsn>(standstill);
+    var replay = new StallDetector<Lsn>(standstill);
     var wokenAt = System.nanoTime();
     var loggedAt = wokenAt;
     var graceEnd = wokenAt + CONFLICT_GRACE.toNanos();
     var terminated = new HashSet<String>();
     for (var at = replayed(connection); at.isPresent(); at = replayed(connection)) {
       var now = System.nanoTime();
-      replay.saw(at.get(), now);
-      if (replay.isOver(now)) {
+      replay.observe(at.get(), now);
+      if (replay.isStalled(now)) {
         return Optional.of(
             "WAL replay has been stalled at %s for %s".formatted(at.get(), standstill));
       }

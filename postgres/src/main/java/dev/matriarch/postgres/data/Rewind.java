@@ -174,7 +174,7 @@ public record Rewind(
                     source.role(),
                     PgConnection.SHORT_JOB,
                     passFile,
-                    Conninfo.PATIENT)
+                    Conninfo.COPY)
                 .with(SessionSettings.forQueries(new ServerTraits(major)))
                 .format("postgres"));
     configFile.ifPresent(file -> argv.add("--config-file=" + file));

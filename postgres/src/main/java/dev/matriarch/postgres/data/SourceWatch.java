@@ -43,7 +43,7 @@ public final class SourceWatch implements PgCommand.Listener {
      * @param silence how long the source has sent neither data nor a response
      * @return the reason to cancel, or empty to continue
      */
-    Optional<String> whyEnd(Duration silence);
+    Optional<String> reasonToAbort(Duration silence);
   }
 
   private final String work;
@@ -79,7 +79,7 @@ public final class SourceWatch implements PgCommand.Listener {
   }
 
   @Override
-  public boolean isNews(String line) {
+  public boolean consumeProgress(String line) {
     progress = progress.after(line);
     outputAt = System.nanoTime();
     heardAt = outputAt;
@@ -89,8 +89,8 @@ public final class SourceWatch implements PgCommand.Listener {
   }
 
   @Override
-  public void heardAll() {
-    progress = progress.heardAll();
+  public void outputEnded() {
+    progress = progress.outputEnded();
   }
 
   /**
@@ -113,7 +113,7 @@ public final class SourceWatch implements PgCommand.Listener {
         }
         if (!progress.received()) {
           ask();
-          ended = rule.whyEnd(since(heardAt));
+          ended = rule.reasonToAbort(since(heardAt));
         }
       }
       if (ended.isPresent()) {

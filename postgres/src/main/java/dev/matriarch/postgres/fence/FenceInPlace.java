@@ -3,7 +3,7 @@ package dev.matriarch.postgres.fence;
 import dev.matriarch.postgres.fence.FenceSessions.State;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.postgres.os.ProcessId;
-import dev.matriarch.postgres.os.Standstill;
+import dev.matriarch.postgres.os.StallDetector;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.protocol.model.Lsn;
@@ -113,7 +113,7 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
   private Attempt awaitFenced(State before, long replayUntil, long slowUntil) throws SQLException {
     var ended = new HashSet<ProcessId>();
     var woken = Optional.<ProcessId>empty();
-    var replay = new Standstill<Optional<Lsn>>(MOVES_WITHIN);
+    var replay = new StallDetector<Optional<Lsn>>(MOVES_WITHIN);
     while (true) {
       var asleep = woken.flatMap(ProcessId::sleep);
       var state = sessions.state();
@@ -135,9 +135,9 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
       if (receivers > 0 && System.nanoTime() >= slowUntil) {
         return needsStop("the WAL receiver did not exit");
       }
-      replay.saw(state.replayed(), System.nanoTime());
+      replay.observe(state.replayed(), System.nanoTime());
       var isLate = System.nanoTime() >= replayUntil;
-      if (receivers == 0 && isLate && !state.replayIsHeld() && replay.moves(System.nanoTime())) {
+      if (receivers == 0 && isLate && !state.replayIsHeld() && replay.isAdvancing(System.nanoTime())) {
         var end = receivedEnd(before);
         if (end.isPresent()) {
           return new Attempt.Fenced(new End(end.get(), false));

@@ -2,7 +2,7 @@ package dev.matriarch.postgres.fence;
 
 import dev.matriarch.postgres.conf.Conninfo;
 import dev.matriarch.postgres.conf.PgConf;
-import dev.matriarch.postgres.os.Standstill;
+import dev.matriarch.postgres.os.StallDetector;
 import dev.matriarch.postgres.process.PgReload;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -71,7 +71,7 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
       return Optional.of(reason);
     }
     var onDisk = true;
-    var progress = new Standstill<Position>(stallTimeout);
+    var progress = new StallDetector<Position>(stallTimeout);
     if (new PgReload(fence.target().dataDir()).run() instanceof Outcome.Failed(var reason)) {
       return Optional.of(reason);
     }
@@ -91,14 +91,14 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
         if (held.compareTo(until) >= 0) {
           return Optional.empty();
         }
-        progress.saw(held, System.nanoTime());
+        progress.observe(held, System.nanoTime());
       } catch (SQLException e) {
         fence.sessions().close();
-        if (progress.isOver(System.nanoTime())) {
+        if (progress.isStalled(System.nanoTime())) {
           return Optional.of(Objects.requireNonNullElse(e.getMessage(), e.toString()));
         }
       }
-      if (progress.isOver(System.nanoTime())) {
+      if (progress.isStalled(System.nanoTime())) {
         return Optional.of(
             "WAL up to %s has not arrived, and nothing was received for %s"
                 .formatted(until, stallTimeout));

@@ -1,6 +1,6 @@
 package dev.matriarch.postgres.guardian;
 
-import dev.matriarch.postgres.file.LogPlace;
+import dev.matriarch.postgres.file.LogOffset;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.os.PosixCalls;
@@ -84,12 +84,12 @@ public final class Guardian implements AutoCloseable {
    * The clock offset and the ends of the logs when a guardian is started or found. Earlier output
    * is ignored.
    */
-  private record Baseline(GuardianClock clock, LogPlace log, LogPlace serverLog) {
+  private record Baseline(GuardianClock clock, LogOffset log, LogOffset serverLog) {
     static Baseline in(Path controlDir) {
       return new Baseline(
           GuardianClock.measure(),
-          LogPlace.endOf(controlDir.resolve(GuardianHome.LOG)),
-          LogPlace.endOf(controlDir.resolve(GuardianHome.SERVER_LOG)));
+          LogOffset.endOf(controlDir.resolve(GuardianHome.LOG)),
+          LogOffset.endOf(controlDir.resolve(GuardianHome.SERVER_LOG)));
     }
 
     /** Failures are shown without a login, and a restore_command may print a secret. */

@@ -42,13 +42,13 @@ public record PgCommand(
     /**
      * The program has exited.
      *
-     * @param said the last lines of stderr. For a failure without any, those of stdout, or {@link
+     * @param outputTail the last lines of stderr. For a failure without any, those of stdout, or {@link
      *     PgCommand#SILENT}
      */
-    record Exited(int code, String stdout, String said) implements Result {}
+    record Exited(int code, String stdout, String outputTail) implements Result {}
 
     /** The program was killed after the timeout; its output is reported as in {@link Exited}. */
-    record TimedOut(Duration after, String said) implements Result {}
+    record TimedOut(Duration after, String outputTail) implements Result {}
 
     /** It could not be started, or the operation was cancelled. */
     record NotRun(String reason) implements Result {}
@@ -61,13 +61,13 @@ public record PgCommand(
     /**
      * Receives a line of stderr. Returns true for a progress line, which is left out of the result.
      */
-    boolean isNews(String line);
+    boolean consumeProgress(String line);
 
     /** A line of its standard output. */
     default void printed(String line) {}
 
     /** Called when stderr has been read to its end. */
-    default void heardAll() {}
+    default void outputEnded() {}
   }
 
   public static PgCommand of(Optional<String> osUser, List<String> argv) {
@@ -168,8 +168,8 @@ public record PgCommand(
 
   private static void listen(Process process, Listener listener, Lines messages) {
     var reader = ShortLines.of(process.getErrorStream());
-    if (readLines(reader, line -> !listener.isNews(line), messages)) {
-      listener.heardAll();
+    if (readLines(reader, line -> !listener.consumeProgress(line), messages)) {
+      listener.outputEnded();
     }
   }
 

@@ -106,7 +106,7 @@ public record ProcessId(int pid, long startTicks) {
    * because SIGKILL cannot be blocked and is handled first. The order of the two checks matters:
    * the sleep must be seen after the kill.
    */
-  public boolean isHeld() {
+  public boolean isStuckInKernel() {
     return isKilled()
         && stat(pid).filter(stat -> stat.startTicks == startTicks && stat.state == 'D').isPresent();
   }

@@ -13,7 +13,7 @@ import java.util.Locale;
 
 /**
  * Stops the server. Killed processes that are stuck on a hung disk count as stopped, because they
- * execute no more code ({@link ProcessId#isHeld}). An interrupt ends the wait, but the shutdown
+ * execute no more code ({@link ProcessId#isStuckInKernel}). An interrupt ends the wait, but the shutdown
  * continues.
  *
  * @param timeout after this an immediate stop kills the remaining processes, and a fast stop fails
@@ -129,7 +129,7 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
 
   /** The result if killed processes remain: success only if all of them are stuck in the kernel. */
   private Outcome held(String otherwise) {
-    var held = ServerProcesses.held(dataDir);
+    var held = ServerProcesses.stuckInKernel(dataDir);
     return held.isEmpty()
         ? new Outcome.Failed(otherwise)
         : new Outcome.Done(

@@ -35,8 +35,8 @@ public record RunningPostmaster(ProcessId process, PidFile file) {
    * Whether all remaining server processes were killed but are stuck in the kernel, as on a hung
    * disk.
    */
-  public static boolean isHeld(Path dataDir) {
-    return !ServerProcesses.held(dataDir).isEmpty();
+  public static boolean isStuckInKernel(Path dataDir) {
+    return !ServerProcesses.stuckInKernel(dataDir).isEmpty();
   }
 
   /**
@@ -106,11 +106,11 @@ public record RunningPostmaster(ProcessId process, PidFile file) {
   }
 
   private static boolean isServer(ProcessId process, Path dataDir) {
-    return hasItsName(process.pid()) && process.worksIn(dataDir);
+    return hasServerName(process.pid()) && process.worksIn(dataDir);
   }
 
   /** Whether the process has the name of a PostgreSQL server process. */
-  static boolean hasItsName(int pid) {
+  static boolean hasServerName(int pid) {
     return ProcessId.nameOf(pid).filter(PROGRAMS::contains).isPresent();
   }
 

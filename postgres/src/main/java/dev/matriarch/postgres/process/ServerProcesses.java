@@ -128,7 +128,7 @@ public final class ServerProcesses {
    * indefinitely. A process without a title has no session yet (postmaster.c, BackendInitialize),
    * and exits at once on SIGTERM.
    */
-  static void turnAway(ProcessId postmaster) {
+  static void terminateRejectingBackends(ProcessId postmaster) {
     // The stream is lazy, so only the first of many exiting backends is inspected.
     if (eachChild(postmaster).noneMatch(ServerProcesses::hasTitle)) {
       eachChild(postmaster)
@@ -193,12 +193,12 @@ public final class ServerProcesses {
 
   /**
    * The remaining server processes, including the postmaster, if all were killed and are stuck in
-   * the kernel ({@link ProcessId#isHeld}). Empty if none remain, or if any could still run.
+   * the kernel ({@link ProcessId#isStuckInKernel}). Empty if none remain, or if any could still run.
    */
-  static List<ProcessId> held(Path dataDir) {
+  static List<ProcessId> stuckInKernel(Path dataDir) {
     var postmaster = RunningPostmaster.find(dataDir).map(RunningPostmaster::process);
     // Only a server that was killed leaves its lock file; without one there is no need to search.
-    if (postmaster.filter(it -> !it.isHeld()).isPresent()
+    if (postmaster.filter(it -> !it.isStuckInKernel()).isPresent()
         || PidFile.read(dataDir).isEmpty()
         || (postmaster.isEmpty() && hasNoAttachedProcess(dataDir))) {
       return List.of();
@@ -212,7 +212,7 @@ public final class ServerProcesses {
                     .filter(it -> it.worksIn(dataDir)))
             .distinct()
             .toList();
-    return left.stream().allMatch(ProcessId::isHeld) ? left : List.of();
+    return left.stream().allMatch(ProcessId::isStuckInKernel) ? left : List.of();
   }
 
   /**
@@ -247,7 +247,7 @@ public final class ServerProcesses {
       var waited = System.nanoTime() - began;
       if (left.isEmpty()
           || waited >= timeout.toNanos()
-          || (waited >= STUCK_AFTER.toNanos() && left.stream().allMatch(ProcessId::isHeld))) {
+          || (waited >= STUCK_AFTER.toNanos() && left.stream().allMatch(ProcessId::isStuckInKernel))) {
         return left;
       }
       LockSupport.parkNanos(POLL_NANOS);
@@ -300,7 +300,7 @@ public final class ServerProcesses {
    * may be waiting.
    */
   private static List<ProcessId> servers() {
-    return pids(RunningPostmaster::hasItsName);
+    return pids(RunningPostmaster::hasServerName);
   }
 
   private static List<ProcessId> pids(IntPredicate wanted) {

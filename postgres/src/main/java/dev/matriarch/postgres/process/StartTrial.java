@@ -141,7 +141,7 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
     private volatile Optional<Long> memory = Optional.empty();
 
     @Override
-    public boolean isNews(String line) {
+    public boolean consumeProgress(String line) {
       var size = MEMORY.matcher(line);
       if (size.find()) {
         memory = Optional.of(Long.parseLong(size.group(1)));

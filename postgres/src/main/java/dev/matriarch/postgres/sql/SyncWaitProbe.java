@@ -32,7 +32,7 @@ public final class SyncWaitProbe implements AutoCloseable {
 
   private final PgConnection server;
   private final Connection control;
-  private final Duration patience;
+  private final Duration timeout;
   private @Nullable Session session;
   private @Nullable CompletableFuture<Void> commit;
 
@@ -42,12 +42,12 @@ public final class SyncWaitProbe implements AutoCloseable {
    * Connects lazily.
    *
    * @param control the connection that observes and terminates the probe; the caller closes it
-   * @param patience the timeout of the probe's own connection
+   * @param timeout the timeout of the probe's own connection
    */
-  public SyncWaitProbe(PgConnection server, Connection control, Duration patience) {
+  public SyncWaitProbe(PgConnection server, Connection control, Duration timeout) {
     this.server = server;
     this.control = control;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /** Ends the probes that an agent left when it died. */
@@ -80,7 +80,7 @@ public final class SyncWaitProbe implements AutoCloseable {
     if (open != null) {
       return open;
     }
-    var connection = server.open(NAME, patience);
+    var connection = server.open(NAME, timeout);
     try {
       Sql.execute(connection, "SET synchronous_commit = on");
       open =

@@ -26,10 +26,10 @@ import org.postgresql.PGConnection;
  * a commit that changes no data and does not wait for standbys. It skips that on an idle server
  * with {@code archive_timeout}, where each commit would cost a whole segment.
  *
- * @param patience the timeout of one attempt. A running attempt may count as failing much earlier;
+ * @param timeout the timeout of one attempt. A running attempt may count as failing much earlier;
  *     aborting it early would only accumulate hung sessions on the server
  */
-public record WriteProbe(PgConnection server, Duration patience) {
+public record WriteProbe(PgConnection server, Duration timeout) {
   static final String NAME = "Matriarch write probe";
 
   private static final String POSITIONS =
@@ -53,7 +53,7 @@ public record WriteProbe(PgConnection server, Duration patience) {
    * @param connected receives the PID of the backend once the connection is open
    */
   public CommitAnswer attempt(Optional<Lsn> last, boolean due, IntConsumer connected) {
-    try (var connection = server.open(NAME, patience)) {
+    try (var connection = server.open(NAME, timeout)) {
       connected.accept(connection.unwrap(PGConnection.class).getBackendPID());
       return committed(connection, last, due);
     } catch (SQLException e) {

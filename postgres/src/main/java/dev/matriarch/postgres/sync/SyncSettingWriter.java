@@ -1,7 +1,7 @@
 package dev.matriarch.postgres.sync;
 
 import dev.matriarch.config.settings.PostgresSettings;
-import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
@@ -37,7 +37,7 @@ public final class SyncSettingWriter {
   private volatile Optional<SyncSettingRollout> rollout = Optional.empty();
   private volatile List<SyncView.Standby> standbys = List.of();
   private @Nullable Connection connection;
-  private @Nullable ConfPlace rolloutFiles;
+  private @Nullable ConfLocation rolloutFiles;
 
   public SyncSettingWriter(
       Supplier<PostgresSettings> settings, PostgresInstallation tools, Path controlDir) {
@@ -144,7 +144,7 @@ public final class SyncSettingWriter {
 
   private synchronized Optional<SyncSettingRollout> currentRollout() {
     // Debian's configuration directory changes with the version of the data.
-    var files = ConfPlace.of(settings.get());
+    var files = ConfLocation.of(settings.get());
     if (!files.equals(rolloutFiles)
         && tools.find() instanceof PostgresInstallation.Search.Found(var found)) {
       rolloutFiles = files;

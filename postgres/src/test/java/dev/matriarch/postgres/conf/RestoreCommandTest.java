@@ -48,7 +48,7 @@ class RestoreCommandTest {
   void theOperatorsOwnCommandIsFoundBehindWhatIsManaged() throws IOException {
     try (var instance = TestInstance.create()) {
       var asked =
-          new AskedSetting(
+          new SettingLookup(
               TestInstance.BINARIES, instance.user, instance.conf(), PgConf.RESTORE_COMMAND);
       assertThat(asked.mayBeOperators()).isFalse();
       assertThat(asked.operators()).isEmpty();

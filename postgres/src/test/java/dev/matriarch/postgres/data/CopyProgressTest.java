@@ -38,8 +38,8 @@ class CopyProgressTest {
             "pg_rewind: rewinding from last common checkpoint at 0/2000060 on timeline 1",
             "pg_rewind: reading source file list");
     assertThat(reading.hasChangedNothing()).isFalse();
-    assertThat(reading.heardAll().hasChangedNothing()).isTrue();
+    assertThat(reading.outputEnded().hasChangedNothing()).isTrue();
     var changing = reading.after("pg_rewind: need to copy 79 MB (total is 98 MB)");
-    assertThat(changing.heardAll().hasChangedNothing()).isFalse();
+    assertThat(changing.outputEnded().hasChangedNothing()).isFalse();
   }
 }

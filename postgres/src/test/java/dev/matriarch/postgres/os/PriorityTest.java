@@ -124,8 +124,8 @@ class PriorityTest {
             System.getProperty("java.class.path"),
             main.getName()));
     var agent = new ProcessBuilder(command).redirectErrorStream(true).start();
-    var said = new String(agent.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(agent.waitFor()).as(said).isZero();
-    return said.lines().toList();
+    var outputTail = new String(agent.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(agent.waitFor()).as(outputTail).isZero();
+    return outputTail.lines().toList();
   }
 }

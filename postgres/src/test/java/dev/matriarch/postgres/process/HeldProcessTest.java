@@ -76,13 +76,13 @@ class HeldProcessTest {
       disk.freeze();
       var commit = CompletableFuture.supplyAsync(() -> commit(instance));
       var backend = waiting(instance);
-      assertThat(backend.isHeld()).isFalse();
-      assertThat(RunningPostmaster.isHeld(instance.dataDir)).isFalse();
+      assertThat(backend.isStuckInKernel()).isFalse();
+      assertThat(RunningPostmaster.isStuckInKernel(instance.dataDir)).isFalse();
       backend.signal(PosixCalls.SIGTERM);
-      assertThat(backend.isHeld()).as("by a signal that it could live through").isFalse();
+      assertThat(backend.isStuckInKernel()).as("by a signal that it could live through").isFalse();
       backend.signal(PosixCalls.SIGKILL);
-      assertThat(backend.isHeld()).isTrue();
-      assertThat(RunningPostmaster.isHeld(instance.dataDir))
+      assertThat(backend.isStuckInKernel()).isTrue();
+      assertThat(RunningPostmaster.isStuckInKernel(instance.dataDir))
           .as("while its postmaster runs")
           .isFalse();
       disk.thaw();
@@ -107,13 +107,13 @@ class HeldProcessTest {
       assertThat(stopped)
           .isInstanceOfSatisfying(
               Outcome.Done.class, it -> assertThat(it.detail()).contains("stuck in the kernel"));
-      assertThat(RunningPostmaster.isHeld(instance.dataDir)).isTrue();
+      assertThat(RunningPostmaster.isStuckInKernel(instance.dataDir)).isTrue();
       assertThat(commit).as("the client of a killed server").isNotDone();
       assertThat(RunningPostmaster.in(instance.dataDir)).isPresent();
       disk.thaw();
       assertThat(commit.get(20, TimeUnit.SECONDS)).as("an acknowledgement").isEqualTo(-1);
       eventually("all has ended", () -> RunningPostmaster.in(instance.dataDir).isEmpty());
-      assertThat(RunningPostmaster.isHeld(instance.dataDir)).isFalse();
+      assertThat(RunningPostmaster.isStuckInKernel(instance.dataDir)).isFalse();
       instance.primary();
     }
   }

@@ -41,10 +41,10 @@ class WriteProbeTest {
     return probe(instance, PATIENCE).attempt(last, due, it -> backend = OptionalInt.of(it));
   }
 
-  private static WriteProbe probe(TestInstance instance, Duration patience) {
+  private static WriteProbe probe(TestInstance instance, Duration timeout) {
     var superuser = new Credentials("postgres", Optional.empty());
     var server = PgConnection.to(new Endpoint("127.0.0.1", instance.port), superuser);
-    return new WriteProbe(server, patience);
+    return new WriteProbe(server, timeout);
   }
 
   private static Lsn written(CommitAnswer answer) {

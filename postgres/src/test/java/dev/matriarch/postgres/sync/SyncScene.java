@@ -104,7 +104,7 @@ public final class SyncScene implements AutoCloseable {
   public void settle() throws Exception {
     thaw();
     awaitStreaming();
-    assertThat(agent(primary).resources().synchrony().bring(StandbyNames.NONE))
+    assertThat(agent(primary).resources().syncSetting().bring(StandbyNames.NONE))
         .isInstanceOf(SyncSettingRollout.Result.InForce.class);
     assertThat(shown()).isEmpty();
   }

@@ -46,7 +46,7 @@ class SyncSettingWriterTest {
   @BeforeEach
   void anew() throws Exception {
     scene.settle();
-    hand = SyncScene.agent(scene.primary).resources().synchrony();
+    hand = SyncScene.agent(scene.primary).resources().syncSetting();
   }
 
   @Test

@@ -2,12 +2,12 @@ package dev.matriarch.postgres;
 
 import dev.matriarch.config.settings.FoundingMethod;
 import dev.matriarch.config.settings.FoundingMethod.Recovery;
-import dev.matriarch.postgres.conf.ConfPlace;
-import dev.matriarch.postgres.conf.LeftRecovery;
+import dev.matriarch.postgres.conf.ConfLocation;
+import dev.matriarch.postgres.conf.RestoredRecoverySettings;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.PgConnection;
-import dev.matriarch.postgres.data.FirstLogin;
-import dev.matriarch.postgres.data.FoundingProgram;
+import dev.matriarch.postgres.data.SuperuserReset;
+import dev.matriarch.postgres.data.BootstrapCommand;
 import dev.matriarch.postgres.data.InitDb;
 import dev.matriarch.postgres.data.TargetRecovery;
 import dev.matriarch.postgres.file.IncarnationFile;
@@ -31,7 +31,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /** Bootstraps a new database cluster on this host, with initdb or from a backup. */
-record Founding(PostgresHost host) {
+record ClusterBootstrap(PostgresHost host) {
   private static final String UNFINISHED = "unfinished";
   private static final String FAILED = "failed";
 
@@ -62,7 +62,7 @@ record Founding(PostgresHost host) {
           .scripts()
           .postBootstrap()
           .ifPresent(it -> new FirstScript(it, host.settings(), tools.user().switchTo()).run());
-      return firstRoles();
+      return createRoles();
     });
   }
 
@@ -92,7 +92,7 @@ record Founding(PostgresHost host) {
   }
 
   /** Creates the replication and rewind roles, which completes the bootstrap. */
-  Outcome firstRoles() {
+  Outcome createRoles() {
     try (var connection =
         host.local().open(PgConnection.SHORT_JOB, host.settings().pgCtlTimeout())) {
       var ensured = Roles.ensure(connection, host.settings());
@@ -132,7 +132,7 @@ record Founding(PostgresHost host) {
       }
       mark().set(RebuildMark.Work.FOUNDING, host.dataDir());
       var filled =
-          new FoundingProgram(method, tools.user(), host.agent().scope(), host.dataDir()).run();
+          new BootstrapCommand(method, tools.user(), host.agent().scope(), host.dataDir()).run();
       var made = filled instanceof Outcome.Done ? recover(tools, dynamic, method) : filled;
       return switch (made) {
         case Outcome.Done done -> {
@@ -212,7 +212,7 @@ record Founding(PostgresHost host) {
     if (written instanceof Outcome.Failed) {
       return written;
     }
-    var conf = new PgConf(ConfPlace.of(host.settings()), tools.binaries().version());
+    var conf = new PgConf(ConfLocation.of(host.settings()), tools.binaries().version());
     if (conf.unsetTargets() instanceof PgConf.Result.NotWritten(var reason)) {
       return new Outcome.Failed(reason);
     }
@@ -221,7 +221,7 @@ record Founding(PostgresHost host) {
         new TargetRecovery(tools.binaries(), tools.user(), host.dataDir(), recovery).run();
     return recovered instanceof Outcome.Failed
         ? recovered
-        : new FirstLogin(
+        : new SuperuserReset(
                 tools.binaries(),
                 tools.user(),
                 host.dataDir(),
@@ -243,7 +243,7 @@ record Founding(PostgresHost host) {
             all.putIfAbsent(PgConf.RESTORE_COMMAND, usual);
             yield all;
           }
-          case Recovery.LeftByCommand() -> LeftRecovery.in(host.dataDir());
+          case Recovery.LeftByCommand() -> RestoredRecoverySettings.in(host.dataDir());
           case Recovery.WithoutArchive() -> new TreeMap<String, String>();
         };
     // PostgreSQL requires a restore_command. With this one, recovery ends with the WAL in the

@@ -9,15 +9,15 @@ import java.nio.file.StandardOpenOption;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class LogPlaceTest {
+class LogOffsetTest {
   @TempDir private Path folder;
 
   @Test
   void onlyWhatFollowsIsReadAlsoByAnOperationThatWasCancelled() throws IOException {
     var log = folder.resolve("log");
-    assertThat(LogPlace.endOf(log).read()).isEmpty();
+    assertThat(LogOffset.endOf(log).read()).isEmpty();
     Files.writeString(log, "of another program\n");
-    var place = LogPlace.endOf(log);
+    var place = LogOffset.endOf(log);
     assertThat(place.read()).isEmpty();
     Files.writeString(log, "its last words\n", StandardOpenOption.APPEND);
     Thread.currentThread().interrupt();

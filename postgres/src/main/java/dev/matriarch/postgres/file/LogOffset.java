@@ -11,14 +11,14 @@ import java.util.Optional;
  * An offset in a log that successive programs append to. It marks where one program's output
  * begins.
  */
-public record LogPlace(Path log, long position) {
+public record LogOffset(Path log, long position) {
   private static final int TAIL_BYTES = 4096;
 
-  public static LogPlace endOf(Path log) {
+  public static LogOffset endOf(Path log) {
     try {
-      return new LogPlace(log, Files.size(log));
+      return new LogOffset(log, Files.size(log));
     } catch (IOException noneYet) {
-      return new LogPlace(log, 0);
+      return new LogOffset(log, 0);
     }
   }
 

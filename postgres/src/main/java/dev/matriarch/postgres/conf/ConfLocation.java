@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * @param directory contains the files; by default the data directory
  * @param custom the operator's own file, in place of {@code postgresql.base.conf}
  */
-public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
+public record ConfLocation(Path dataDir, Path directory, Optional<Path> custom) {
   static final String MAIN = "postgresql.conf";
   static final String BASE = "postgresql.base.conf";
   static final String HBA = "pg_hba.conf";
@@ -49,19 +49,19 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
 
   private static final Pattern VERSIONED = Pattern.compile("(.*/etc/postgresql)/\\d+/([^/]+)");
 
-  public static ConfPlace of(PostgresSettings settings) {
-    return new ConfPlace(settings.dataDir(), settings.configDir(), settings.customConf())
+  public static ConfLocation of(PostgresSettings settings) {
+    return new ConfLocation(settings.dataDir(), settings.configDir(), settings.customConf())
         .forVersionOfData();
   }
 
   /** Debian's directory has the major version in its path, and follows the data in an upgrade. */
-  ConfPlace forVersionOfData() {
+  ConfLocation forVersionOfData() {
     if (!isOutside() || !new GenerationFile(dataDir).exists()) {
       return this;
     }
     return PgVersion.majorOf(dataDir)
         .flatMap(this::directoryOf)
-        .map(it -> new ConfPlace(dataDir, it, custom))
+        .map(it -> new ConfLocation(dataDir, it, custom))
         .orElse(this);
   }
 
@@ -98,7 +98,7 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
     if (target.isEmpty()) {
       return;
     }
-    new ConfPlace(dataDir, target.get(), custom).create();
+    new ConfLocation(dataDir, target.get(), custom).create();
     try (var tree = Files.walk(directory)) {
       for (var each : tree.skip(1).filter(it -> !it.equals(main())).toList()) {
         var copy = target.get().resolve(directory.relativize(each));

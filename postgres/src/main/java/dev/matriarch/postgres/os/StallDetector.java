@@ -8,24 +8,24 @@ import java.util.Optional;
  *
  * @param <T> the progress value, compared with {@code equals}
  */
-public final class Standstill<T> {
+public final class StallDetector<T> {
   private final Duration limit;
   private Optional<T> last = Optional.empty();
   private long since;
   private int steps;
 
   /** Starts the timer now. */
-  public Standstill(Duration limit) {
+  public StallDetector(Duration limit) {
     this(limit, System.nanoTime());
   }
 
-  Standstill(Duration limit, long nanoTime) {
+  StallDetector(Duration limit, long nanoTime) {
     this.limit = limit;
     since = nanoTime;
   }
 
   /** Records the current progress. */
-  public void saw(T state, long nanoTime) {
+  public void observe(T state, long nanoTime) {
     if (!last.equals(Optional.of(state))) {
       steps += last.isPresent() ? 1 : 0;
       last = Optional.of(state);
@@ -34,12 +34,12 @@ public final class Standstill<T> {
   }
 
   /** Whether the work has advanced at least twice, most recently within the limit. */
-  public boolean moves(long nanoTime) {
-    return steps >= 2 && !isOver(nanoTime);
+  public boolean isAdvancing(long nanoTime) {
+    return steps >= 2 && !isStalled(nanoTime);
   }
 
   /** Whether nothing has changed for as long as the limit. */
-  public boolean isOver(long nanoTime) {
+  public boolean isStalled(long nanoTime) {
     return nanoTime - since >= limit.toNanos();
   }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class ConfPlaceTest {
+class ConfLocationTest {
   private static final PgVersion VERSION = new PgVersion(15, 18);
 
   @TempDir private Path folder = Path.of("");
@@ -34,7 +34,7 @@ class ConfPlaceTest {
   }
 
   private PgConf outside(Path dataDir, Path directory) {
-    return new PgConf(new ConfPlace(dataDir, directory, Optional.empty()), VERSION);
+    return new PgConf(new ConfLocation(dataDir, directory, Optional.empty()), VERSION);
   }
 
   private static void write(PgConf conf) {
@@ -65,7 +65,7 @@ class ConfPlaceTest {
   @Test
   void debiansDirectoryFollowsTheVersionOfAcceptedData() throws IOException {
     var old = folder.resolve("etc/postgresql/15/main");
-    var configured = new ConfPlace(data, old, Optional.empty());
+    var configured = new ConfLocation(data, old, Optional.empty());
     write(new PgConf(configured, VERSION));
     Files.writeString(data.resolve("PG_VERSION"), "17\n");
     assertThat(configured.forVersionOfData()).isEqualTo(configured);
@@ -141,7 +141,7 @@ class ConfPlaceTest {
   void dataThatMayBeOfAnotherClusterAreLeftAsTheyAre() throws IOException {
     Files.createDirectories(etc);
     Files.writeString(etc.resolve("postgresql.conf"), "work_mem = 9MB\n");
-    var place = new ConfPlace(data, etc, Optional.empty());
+    var place = new ConfLocation(data, etc, Optional.empty());
     place.find();
     assertThat(data.resolve("postgresql.conf")).hasContent("work_mem = 5MB");
 
@@ -155,7 +155,7 @@ class ConfPlaceTest {
   @Test
   void aFileOfOnesOwnIsIncludedInPlaceOfTheFirstOne() throws IOException {
     var own = Optional.of(folder.resolve("it's mine.conf"));
-    write(new PgConf(new ConfPlace(data, data, own), VERSION));
+    write(new PgConf(new ConfLocation(data, data, own), VERSION));
 
     assertThat(data.resolve("postgresql.conf"))
         .content()

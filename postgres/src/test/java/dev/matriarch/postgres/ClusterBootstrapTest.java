@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Bootstrapping a cluster from another cluster's backup and WAL archive. */
 @Tag("postgres")
-class FoundingTest {
+class ClusterBootstrapTest {
   private final List<TestHost> hosts = new ArrayList<>();
   private Path shared = Path.of("");
   private Path archive = Path.of("");
@@ -40,7 +40,7 @@ class FoundingTest {
             "a",
             ", archive_mode: \"on\", archive_command: \"cp %%p %s/%%f\"".formatted(archive),
             "");
-    done(source.postgres.initialise(source.dynamic(), FoundingTest::deadline, _ -> {}));
+    done(source.postgres.initialise(source.dynamic(), ClusterBootstrapTest::deadline, _ -> {}));
     source.execute("CREATE TABLE t AS SELECT 1 AS n");
     TestInstance.run(
         PgFixture.OS_USER,
@@ -114,7 +114,7 @@ class FoundingTest {
     assertThat(host.dataDir().resolve("recovery.signal")).doesNotExist();
     assertThat(host.postgres.resources().mark().isOf(RebuildMark.Work.RESTORED)).isTrue();
 
-    done(host.postgres.initialise(host.dynamic(), FoundingTest::deadline, _ -> {}));
+    done(host.postgres.initialise(host.dynamic(), ClusterBootstrapTest::deadline, _ -> {}));
 
     assertThat(host.query("SELECT string_agg(n::text, ' ') FROM t")).isEqualTo("1 2");
     assertThat(host.query("SELECT count(*) FROM prepared")).isEqualTo("0");
@@ -124,7 +124,7 @@ class FoundingTest {
     done(host.postgres.stop(false));
     done(
         host.postgres.startPrimary(
-            host.dynamic(), StandbyNames.NONE, FoundingTest::deadline, _ -> {}));
+            host.dynamic(), StandbyNames.NONE, ClusterBootstrapTest::deadline, _ -> {}));
     assertThat(host.query("SELECT count(*) FROM t")).isEqualTo("3");
     assertThat(host.query("SELECT pg_walfile_name(pg_current_wal_lsn())")).startsWith("00000002");
   }

@@ -17,7 +17,7 @@ import java.util.ArrayList;
  *
  * @param scope the cluster name
  */
-public record FoundingProgram(
+public record BootstrapCommand(
     FoundingMethod.Command method, OsUser user, String scope, Path dataDir) {
 
   public Outcome run() {

@@ -14,7 +14,7 @@ import java.util.Optional;
  * Reads a parameter from the configuration files with {@code postgres -C}. The value is also empty
  * if the files cannot be read.
  */
-public record AskedSetting(PgBinaries binaries, OsUser user, PgConf conf, String name) {
+public record SettingLookup(PgBinaries binaries, OsUser user, PgConf conf, String name) {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /** The value that a server would get from all configuration files. */

@@ -19,7 +19,7 @@ import org.postgresql.util.PasswordUtil;
  *
  * @param agentDir the agent's own directory, for the file with the statement
  */
-public record FirstLogin(
+public record SuperuserReset(
     PgBinaries binaries, OsUser user, Path dataDir, Path agentDir, Credentials superuser) {
   /** Ample, because the server was stopped cleanly and needs no recovery. */
   private static final Duration TIMEOUT = Duration.ofMinutes(10);

@@ -11,13 +11,13 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /** Reads the recovery parameters that a restore tool such as pgBackRest has written. */
-public final class LeftRecovery {
+public final class RestoredRecoverySettings {
   private static final Pattern SETTING =
       Pattern.compile(
           "(?im)^[ \\t]*(recovery_end_command|recovery_target\\w*|restore_command)[ \\t]*=?[ \\t]*"
               + "(?:'((?:[^'\\\\\\n]|''|\\\\.)*)'|([^\\s#']+))");
 
-  private LeftRecovery() {}
+  private RestoredRecoverySettings() {}
 
   /** Must be called before the agent writes its own configuration. */
   public static SortedMap<String, String> in(Path dataDir) throws IOException {

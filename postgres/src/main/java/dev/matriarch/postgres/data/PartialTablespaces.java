@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
  *
  * @param agentDir the agent's own directory
  */
-public record HalfCopy(Path agentDir) {
+public record PartialTablespaces(Path agentDir) {
   /** Printed after all directories were found empty, and before any data is received. */
   private static final String BEGINS = "starting background WAL receiver";
 
@@ -35,16 +35,16 @@ public record HalfCopy(Path agentDir) {
   PgCommand.Listener noting(PgCommand.Listener next) {
     return new PgCommand.Listener() {
       @Override
-      public boolean isNews(String line) {
+      public boolean consumeProgress(String line) {
         if (line.contains(BEGINS)) {
           begins();
         }
-        return next.isNews(line);
+        return next.consumeProgress(line);
       }
 
       @Override
-      public void heardAll() {
-        next.heardAll();
+      public void outputEnded() {
+        next.outputEnded();
       }
     };
   }
@@ -58,7 +58,7 @@ public record HalfCopy(Path agentDir) {
   }
 
   /** Removes the marker once the data is complete, by whichever method. */
-  public void over() throws IOException {
+  public void markComplete() throws IOException {
     Files.deleteIfExists(note());
   }
 

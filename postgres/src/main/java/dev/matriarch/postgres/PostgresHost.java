@@ -150,7 +150,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
       Consumer<Guardian> watching) {
     return withTools(tools -> {
       var primary = new PgConf.ServerRole.Primary();
-      if (names.count() > 0 || resources.syncSetting().isOurs()) {
+      if (names.count() > 0 || resources.syncSetting().isManaged()) {
         var set = resources.syncSetting().beforeStart(names);
         if (set instanceof Outcome.Failed) {
           return set;

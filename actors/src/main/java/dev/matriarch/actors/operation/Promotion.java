@@ -61,7 +61,7 @@ record Promotion(PostgresHost host) {
     try {
       var connection = prepared.isPresent() ? prepared.get() : connect();
       try {
-        if ((names.count() > 0 || host.resources().syncSetting().isOurs())
+        if ((names.count() > 0 || host.resources().syncSetting().isManaged())
             && host.resources().syncSetting().prepareStandby(names, connection)
                 instanceof SyncSettingRollout.Result.NotYet(var because)) {
           return new Promote.Result.NotPromoted(

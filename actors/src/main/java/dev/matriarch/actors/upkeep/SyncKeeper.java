@@ -43,7 +43,7 @@ public final class SyncKeeper {
       writer.forget();
       logged = "";
     }
-    var ours = SyncRules.dependsOnOwner(node) && writer.isOurs();
+    var ours = SyncRules.dependsOnOwner(node) && writer.isManaged();
     return new Readings.Sync(writer.state(), writer.isWatching(), ours, writer.standbys());
   }
 
@@ -59,8 +59,8 @@ public final class SyncKeeper {
   }
 
   private Optional<String> apply(StandbyNames names) {
-    var result = writer.bring(names);
-    if (result instanceof SyncSettingRollout.Result.InForce(_, var proofs) && !proofs.isEmpty()) {
+    var result = writer.apply(names);
+    if (result instanceof SyncSettingRollout.Result.InEffect(_, var proofs) && !proofs.isEmpty()) {
       var times =
           proofs.stream()
               .map(it -> "%s: %d ms".formatted(it.what(), it.took().toMillis()))
@@ -82,7 +82,7 @@ public final class SyncKeeper {
         "synchronous-setting",
         () -> {
           var problem = job.get();
-          writer.look(HostClock.now());
+          writer.observe(HostClock.now());
           return problem;
         },
         problem -> reports.accept(new JobReport.SyncWorkEnded(problem)),

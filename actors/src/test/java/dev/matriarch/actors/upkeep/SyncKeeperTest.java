@@ -236,7 +236,7 @@ class SyncKeeperTest {
     assertThat(keeper.node.state().sync().waitsFor()).as("nobody has looked").isEmpty();
     assertThat(keeper.pieces()).isZero();
     assertThat(keeper.asked()).isEmpty();
-    assertThat(keeper.host.resources().syncSetting().isOurs()).isFalse();
+    assertThat(keeper.host.resources().syncSetting().isManaged()).isFalse();
     var theirs = new StandbyNames(false, 1, List.of("their tool"));
     assertThat(StandbyProvisions.atRestart(keeper.node.state()).apply(theirs)).isEqualTo(theirs);
   }
@@ -365,7 +365,7 @@ class SyncKeeperTest {
 
   /** Applies the value as an agent would that exits right afterward. */
   private static void bring(StandbyNames value) {
-    assertThat(SyncScene.agent(scene.primary).resources().syncSetting().bring(value))
-        .isInstanceOf(SyncSettingRollout.Result.InForce.class);
+    assertThat(SyncScene.agent(scene.primary).resources().syncSetting().apply(value))
+        .isInstanceOf(SyncSettingRollout.Result.InEffect.class);
   }
 }

@@ -48,11 +48,11 @@ public final class StandbyWatch {
    *
    * @param now monotonic
    */
-  public List<Standby> look(Connection primary, Duration now) throws SQLException {
-    return look(SyncSender.all(primary), now);
+  public List<Standby> observe(Connection primary, Duration now) throws SQLException {
+    return observe(SyncSender.all(primary), now);
   }
 
-  List<Standby> look(List<SyncSender> senders, Duration now) {
+  List<Standby> observe(List<SyncSender> senders, Duration now) {
     var next = new TreeMap<String, Seen>();
     for (var sender : senders) {
       var incarnation = IncarnationName.parse(sender.name());
@@ -84,7 +84,7 @@ public final class StandbyWatch {
             incarnation,
             sender.state().equals("streaming") && sender.throughSlot(),
             false,
-            sender.done().orElse(Lsn.ZERO),
+            sender.confirmed().orElse(Lsn.ZERO),
             outstandingSince.filter(it -> now.minus(it).compareTo(replyTimeout) >= 0),
             Tags.NONE);
     return new Seen(row, answer, outstandingSince, false);

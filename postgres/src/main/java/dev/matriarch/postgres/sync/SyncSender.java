@@ -17,15 +17,15 @@ import java.util.Optional;
 /**
  * One WAL sender, from {@code pg_stat_replication}.
  *
- * @param since its {@code backend_start}, which identifies the process together with {@code pid}
+ * @param backendStart its {@code backend_start}, which identifies the process together with {@code pid}
  * @param priority its {@code sync_priority}; 0 if its own copy of the setting does not name it
  * @param throughSlot whether it holds a physical slot, which admits no second connection
  * @param replied when the standby sent its last reply, by the standby's clock
- * @param done the position that commits wait for: flush, or replay with {@code remote_apply}
+ * @param confirmed the position that commits wait for: flush, or replay with {@code remote_apply}
  */
 record SyncSender(
     int pid,
-    String since,
+    String backendStart,
     String name,
     String state,
     int priority,
@@ -33,7 +33,7 @@ record SyncSender(
     Optional<Lsn> flushed,
     boolean throughSlot,
     Optional<String> replied,
-    Optional<Lsn> done) {
+    Optional<Lsn> confirmed) {
 
   private static final String SQL =
       """
@@ -76,7 +76,7 @@ record SyncSender(
    * @param before the values that it may have been using
    * @param mark a WAL record that was written after all processes had been signaled
    */
-  Optional<String> doubt(ActiveStandbyNames before, StandbyNames value, Lsn mark) {
+  Optional<String> whyUnproven(ActiveStandbyNames before, StandbyNames value, Lsn mark) {
     if (!value.names(name)) {
       return priority == 0
           ? Optional.empty()
@@ -88,14 +88,14 @@ record SyncSender(
           "%s streams as %s without a physical slot, so it could be counted twice"
               .formatted(this, name));
     }
-    if (has(mark) || (priority > 0 && isNew(before))) {
+    if (hasFlushed(mark) || (priority > 0 && isNew(before))) {
       return Optional.empty();
     }
     return Optional.of("%s has not confirmed %s".formatted(this, mark));
   }
 
   /** Whether the standby has confirmed that it flushed this WAL record. */
-  boolean has(Lsn mark) {
+  boolean hasFlushed(Lsn mark) {
     return sent.filter(it -> it.compareTo(mark) >= 0).isPresent()
         && flushed.filter(it -> it.compareTo(mark) >= 0).isPresent();
   }
@@ -110,27 +110,27 @@ record SyncSender(
   }
 
   /** Identifies a process even if its PID is reused. */
-  record Life(int pid, String since) {}
+  record Identity(int pid, String since) {}
 
-  Life life() {
-    return new Life(pid, since);
+  Identity identity() {
+    return new Identity(pid, backendStart);
   }
 
   /** Terminates exactly this process. The standby reconnects to a WAL sender with the new value. */
-  void end(Connection connection) throws SQLException {
+  void terminate(Connection connection) throws SQLException {
     Sql.execute(
         connection,
         "SELECT pg_terminate_backend(pid) FROM pg_stat_replication"
             + " WHERE pid = ? AND backend_start::text = ?",
         pid,
-        since);
+        backendStart);
   }
 
   /** How many of the named standbys have the record on disk. */
   static int holders(List<SyncSender> all, StandbyNames value, Lsn mark) {
     var names = new HashSet<String>();
     for (var it : all) {
-      if (value.names(it.name) && it.throughSlot && it.has(mark)) {
+      if (value.names(it.name) && it.throughSlot && it.hasFlushed(mark)) {
         names.add(it.name.toLowerCase(Locale.ROOT));
       }
     }

@@ -48,25 +48,25 @@ public final class SyncSettingRollout {
    *
    * @param server connects as the superuser
    */
-  public record Place(Supplier<PgConnection> server, PgConf conf, SyncSettingFile file) {}
+  public record Target(Supplier<PgConnection> server, PgConf conf, SyncSettingFile file) {}
 
   /**
    * The time limits of a rollout.
    *
-   * @param patience for verifying each value
-   * @param endSendersAfter after this time an unverified WAL sender is terminated, so that its
-   *     standby reconnects; less than {@code patience}
-   * @param checkpointPatience for a checkpoint, which is slow on a busy server
+   * @param timeout for verifying each value
+   * @param terminateSendersAfter after this time an unverified WAL sender is terminated, so that its
+   *     standby reconnects; less than {@code timeout}
+   * @param checkpointTimeout for a checkpoint, which is slow on a busy server
    */
-  public record Timing(Duration patience, Duration endSendersAfter, Duration checkpointPatience) {
+  public record Timing(Duration timeout, Duration terminateSendersAfter, Duration checkpointTimeout) {
     public static final Timing DEFAULT =
         new Timing(Duration.ofSeconds(5), Duration.ofSeconds(2), Duration.ofMinutes(30));
 
     public Timing {
-      if (endSendersAfter.compareTo(patience) >= 0) {
+      if (terminateSendersAfter.compareTo(timeout) >= 0) {
         throw new IllegalArgumentException(
             "walsenders would be ended after %s, but the wait is over after %s"
-                .formatted(endSendersAfter, patience));
+                .formatted(terminateSendersAfter, timeout));
       }
     }
   }
@@ -80,7 +80,7 @@ public final class SyncSettingRollout {
      *     value is proven once enough standbys have it
      * @param proofs the completed checks, in order
      */
-    record InForce(Lsn at, List<Proof> proofs) implements Result {}
+    record InEffect(Lsn at, List<Proof> proofs) implements Result {}
 
     /** A process may still be using another value. A retry continues from this state. */
     record NotYet(String because) implements Result {}
@@ -111,13 +111,13 @@ public final class SyncSettingRollout {
     }
   }
 
-  private final Place place;
+  private final Target target;
   private final Timing timing;
   private volatile SyncState state = SyncState.UNKNOWN;
   private volatile @Nullable Applied applied;
 
-  public SyncSettingRollout(Place place, Timing timing) {
-    this.place = place;
+  public SyncSettingRollout(Target target, Timing timing) {
+    this.target = target;
     this.timing = timing;
   }
 
@@ -135,7 +135,7 @@ public final class SyncSettingRollout {
   }
 
   /** Applies the value to a running primary. */
-  public synchronized Result bring(StandbyNames goal) {
+  public synchronized Result apply(StandbyNames goal) {
     applied = null;
     try (var control = open()) {
       var obstacle = obstacle(Server.ask(control), goal, false);
@@ -143,8 +143,8 @@ public final class SyncSettingRollout {
         return new Result.NotYet(obstacle.get());
       }
       SyncWaitProbe.endAll(control);
-      try (var probe = new SyncWaitProbe(place.server().get(), control, timing.patience())) {
-        return bring(goal, control, probe);
+      try (var probe = new SyncWaitProbe(target.server().get(), control, timing.timeout())) {
+        return apply(goal, control, probe);
       }
     } catch (SQLException | IOException e) {
       return new Result.NotYet(Objects.requireNonNullElse(e.getMessage(), e.toString()));
@@ -154,28 +154,28 @@ public final class SyncSettingRollout {
     }
   }
 
-  private Result bring(StandbyNames goal, Connection control, SyncWaitProbe probe)
+  private Result apply(StandbyNames goal, Connection control, SyncWaitProbe probe)
       throws SQLException, IOException, InterruptedException {
     var proofs = new ArrayList<Proof>();
     var inUse = inUse(Server.ask(control));
     while (!inUse.isOnly(goal)) {
       var next = inUse.next(goal);
       inUse = persist(inUse.with(goal, next));
-      var doubt = new SyncSettingStep(place, timing, control, inUse, proofs).onPrimary(probe);
+      var doubt = new SyncSettingStep(target, timing, control, inUse, proofs).onPrimary(probe);
       if (doubt.isPresent()) {
         return new Result.NotYet(doubt.get());
       }
       inUse = persist(ActiveStandbyNames.only(goal, next));
     }
-    if (place.conf().set(SyncSettingFile.PARAMETER, goal.format())
+    if (target.conf().set(SyncSettingFile.PARAMETER, goal.format())
         instanceof PgConf.Result.NotWritten(var why)) {
       return new Result.NotYet(why);
     }
     // Write the marker last: until now, commits may have been acknowledged under an old value.
     var at = mark(control);
-    applied = new Applied(goal, at, run(control));
+    applied = new Applied(goal, at, serverRunId(control));
     persist(inUse.with(goal, goal));
-    return new Result.InForce(at, List.copyOf(proofs));
+    return new Result.InEffect(at, List.copyOf(proofs));
   }
 
   /**
@@ -209,10 +209,10 @@ public final class SyncSettingRollout {
       var before = inUse(server);
       if (before.isOnly(goal) && before.goal().equals(goal) && isConfigured(goal)) {
         state = new SyncState(before.values(), goal, Optional.empty());
-        return new Result.InForce(Lsn.ZERO, List.copyOf(proofs));
+        return new Result.InEffect(Lsn.ZERO, List.copyOf(proofs));
       }
       var inUse = persist(before.with(goal, goal));
-      var doubt = new SyncSettingStep(place, timing, control, inUse, proofs).onStandby();
+      var doubt = new SyncSettingStep(target, timing, control, inUse, proofs).onStandby();
       if (doubt.isEmpty()) {
         doubt = obstacle(Server.ask(control), goal, true);
       }
@@ -220,7 +220,7 @@ public final class SyncSettingRollout {
         return new Result.NotYet(doubt.get());
       }
       persist(ActiveStandbyNames.only(goal, goal));
-      return new Result.InForce(Lsn.ZERO, List.copyOf(proofs));
+      return new Result.InEffect(Lsn.ZERO, List.copyOf(proofs));
     } catch (SQLException | IOException e) {
       return new Result.NotYet(Objects.requireNonNullElse(e.getMessage(), e.toString()));
     } catch (InterruptedException e) {
@@ -236,22 +236,22 @@ public final class SyncSettingRollout {
   public synchronized Outcome beforeStart(StandbyNames goal) {
     applied = null;
     // Check the postmaster first: once it is gone, no new backend can appear.
-    var running = RunningPostmaster.byLockFile(place.conf().dataDir());
+    var running = RunningPostmaster.byLockFile(target.conf().dataDir());
     if (running.isPresent()) {
       return new Outcome.Failed(running.get());
     }
-    var remains = ServerProcesses.end(place.conf().dataDir());
+    var remains = ServerProcesses.end(target.conf().dataDir());
     if (remains.isPresent()) {
       return new Outcome.Failed(remains.get());
     }
     try {
       persist(
-          switch (place.file().read()) {
+          switch (target.file().read()) {
             case SyncSettingFile.Reading.Noted(var noted) -> noted.with(goal, goal);
             case SyncSettingFile.Reading.Nothing _, SyncSettingFile.Reading.Unreadable _ ->
                 ActiveStandbyNames.unknown(goal);
           });
-      if (place.conf().set(SyncSettingFile.PARAMETER, goal.format())
+      if (target.conf().set(SyncSettingFile.PARAMETER, goal.format())
           instanceof PgConf.Result.NotWritten(var why)) {
         return new Outcome.Failed(why);
       }
@@ -266,24 +266,24 @@ public final class SyncSettingRollout {
    * Checks that the setting is still in effect, and whether the standbys have reached the marker.
    * Call it periodically, because an operator may change the value and PostgreSQL may restart.
    */
-  public SyncState look() {
+  public SyncState observe() {
     try (var control = open()) {
-      return look(control);
+      return observe(control);
     } catch (SQLException e) {
       return dropProof();
     }
   }
 
   /**
-   * Like {@link #look()}.
+   * Like {@link #observe()}.
    *
    * @param control a superuser connection, which may be reused between calls
    */
-  public synchronized SyncState look(Connection control) {
+  public synchronized SyncState observe(Connection control) {
     try {
       var inUse = inUse(Server.ask(control));
       var now = applied;
-      if (now != null && !(inUse.isOnly(now.value()) && now.run().equals(run(control)))) {
+      if (now != null && !(inUse.isOnly(now.value()) && now.run().equals(serverRunId(control)))) {
         now = null;
         applied = null;
       }
@@ -310,7 +310,7 @@ public final class SyncSettingRollout {
 
   /** Writes the value to the configuration file, and returns whether it was already there. */
   private boolean isConfigured(StandbyNames goal) {
-    return place.conf().set(SyncSettingFile.PARAMETER, goal.format())
+    return target.conf().set(SyncSettingFile.PARAMETER, goal.format())
             instanceof PgConf.Result.Written(var changed)
         && !changed;
   }
@@ -319,7 +319,7 @@ public final class SyncSettingRollout {
   private ActiveStandbyNames inUse(Server server) {
     // An unparsable value is not the agent's, and guarantees nothing.
     var shown = StandbyNames.parse(server.names()).orElse(StandbyNames.NONE);
-    return switch (place.file().read()) {
+    return switch (target.file().read()) {
       case SyncSettingFile.Reading.Noted(var noted) when noted.newest().sameAs(shown) -> noted;
       case SyncSettingFile.Reading.Noted(var noted) -> {
         var values = new ArrayList<>(noted.values());
@@ -334,7 +334,7 @@ public final class SyncSettingRollout {
   private ActiveStandbyNames persist(ActiveStandbyNames inUse) throws IOException {
     // Publish first: the value must be treated as possible even if the write then fails.
     state = new SyncState(inUse.values(), inUse.goal(), Optional.empty());
-    place.file().note(inUse);
+    target.file().note(inUse);
     return inUse;
   }
 
@@ -347,7 +347,7 @@ public final class SyncSettingRollout {
   }
 
   private Connection open() throws SQLException {
-    var control = place.server().get().open(PgConnection.SHORT_JOB, timing.patience());
+    var control = target.server().get().open(PgConnection.SHORT_JOB, timing.timeout());
     try (var statement = control.createStatement()) {
       // This session's commits must not wait for the standbys that it is checking.
       statement.execute("SET synchronous_commit = local");
@@ -366,7 +366,7 @@ public final class SyncSettingRollout {
   }
 
   /** A value that changes when PostgreSQL restarts or is promoted. */
-  private static String run(Connection control) throws SQLException {
+  private static String serverRunId(Connection control) throws SQLException {
     return Sql.value(control, "SELECT pg_is_in_recovery() || ' ' || pg_postmaster_start_time()")
         .orElse("");
   }

@@ -41,7 +41,7 @@ final class SyncSettingStep {
         FROM pg_settings WHERE name = 'synchronous_standby_names'\
       """;
 
-  private final SyncSettingRollout.Place place;
+  private final SyncSettingRollout.Target target;
   private final SyncSettingRollout.Timing timing;
   private final Connection control;
   private final ActiveStandbyNames inUse;
@@ -50,23 +50,23 @@ final class SyncSettingStep {
   private final long deadline;
 
   SyncSettingStep(
-      SyncSettingRollout.Place place,
+      SyncSettingRollout.Target target,
       SyncSettingRollout.Timing timing,
       Connection control,
       ActiveStandbyNames inUse,
       List<Proof> proofs) {
-    this.place = place;
+    this.target = target;
     this.timing = timing;
     this.control = control;
     this.inUse = inUse;
     this.value = inUse.newest();
     this.proofs = proofs;
-    this.deadline = System.nanoTime() + timing.patience().toNanos();
+    this.deadline = System.nanoTime() + timing.timeout().toNanos();
   }
 
   private interface Check {
     /** Why the check has not succeeded yet; empty if it has. */
-    Optional<String> doubt() throws SQLException, InterruptedException;
+    Optional<String> whyUnproven() throws SQLException, InterruptedException;
   }
 
   /** Applies the value to a primary; empty once every process uses it. */
@@ -107,11 +107,11 @@ final class SyncSettingStep {
    * signaled all older processes.
    */
   private Optional<String> writeAndReload() throws SQLException, InterruptedException {
-    if (place.conf().set(SyncSettingFile.PARAMETER, value.format())
+    if (target.conf().set(SyncSettingFile.PARAMETER, value.format())
         instanceof PgConf.Result.NotWritten(var reason)) {
       return Optional.of(reason);
     }
-    if (new PgReload(place.conf().dataDir()).run() instanceof Outcome.Failed(var reason)) {
+    if (new PgReload(target.conf().dataDir()).run() instanceof Outcome.Failed(var reason)) {
       return Optional.of(reason);
     }
     var pending =
@@ -120,7 +120,7 @@ final class SyncSettingStep {
             () ->
                 await(() -> {
                   try (var fresh =
-                      place.server().get().open(PgConnection.SHORT_JOB, timing.patience())) {
+                      target.server().get().open(PgConnection.SHORT_JOB, timing.timeout())) {
                     var shown = Sql.value(fresh, SHOWN).orElse("");
                     return shown.equals(value.format())
                         ? Optional.empty()
@@ -171,9 +171,9 @@ final class SyncSettingStep {
    */
   private Optional<String> checkpointer() throws SQLException {
     try (var connection =
-        place.server().get().open(PgConnection.SHORT_JOB, timing.checkpointPatience())) {
+        target.server().get().open(PgConnection.SHORT_JOB, timing.checkpointTimeout())) {
       for (var i = 0; i < 2; i++) {
-        if (Checkpoint.run(connection, timing.checkpointPatience())
+        if (Checkpoint.run(connection, timing.checkpointTimeout())
             instanceof Outcome.Failed(var reason)) {
           return Optional.of("the checkpointer has not read the setting: " + reason);
         }
@@ -185,16 +185,16 @@ final class SyncSettingStep {
   /** Verifies every WAL sender, since each releases commits by its own copy of the setting. */
   private Optional<String> verifySenders() throws SQLException, InterruptedException {
     var mark = SyncSettingRollout.mark(control);
-    var endAfter = System.nanoTime() + timing.endSendersAfter().toNanos();
-    var ended = new HashSet<SyncSender.Life>();
+    var endAfter = System.nanoTime() + timing.terminateSendersAfter().toNanos();
+    var ended = new HashSet<SyncSender.Identity>();
     return await(() -> {
       var pendingSenders = new ArrayList<String>();
       for (var sender : SyncSender.all(control)) {
-        var pending = sender.doubt(inUse, value, mark);
+        var pending = sender.whyUnproven(inUse, value, mark);
         if (pending.isPresent()) {
           pendingSenders.add(pending.get());
-          if (System.nanoTime() >= endAfter && ended.add(sender.life())) {
-            sender.end(control);
+          if (System.nanoTime() >= endAfter && ended.add(sender.identity())) {
+            sender.terminate(control);
           }
         }
       }
@@ -207,17 +207,17 @@ final class SyncSettingStep {
    * value.
    */
   private Optional<String> terminateSenders() throws SQLException, InterruptedException {
-    var old = new HashSet<SyncSender.Life>();
+    var old = new HashSet<SyncSender.Identity>();
     for (var sender : SyncSender.all(control)) {
       if (!inUse.settled() || inUse.values().stream().anyMatch(it -> it.names(sender.name()))) {
-        sender.end(control);
-        old.add(sender.life());
+        sender.terminate(control);
+        old.add(sender.identity());
       }
     }
     return await(() ->
         joined(
             SyncSender.all(control).stream()
-                .filter(it -> old.contains(it.life()))
+                .filter(it -> old.contains(it.identity()))
                 .map(it -> it + " did not exit")
                 .toList()));
   }
@@ -230,7 +230,7 @@ final class SyncSettingStep {
 
   private Optional<String> await(Check check) throws SQLException, InterruptedException {
     while (true) {
-      var pending = check.doubt();
+      var pending = check.whyUnproven();
       if (pending.isEmpty() || System.nanoTime() >= deadline) {
         return pending;
       }
@@ -241,7 +241,7 @@ final class SyncSettingStep {
   private Optional<String> timed(String what, Check check)
       throws SQLException, InterruptedException {
     var begun = System.nanoTime();
-    var pending = check.doubt();
+    var pending = check.whyUnproven();
     if (pending.isEmpty()) {
       proofs.add(new Proof(what, Duration.ofNanos(System.nanoTime() - begun)));
     }

@@ -57,7 +57,7 @@ public final class SyncSettingWriter {
   }
 
   /** Whether the agent has ever managed the setting. If not, it belongs to the operator. */
-  public boolean isOurs() {
+  public boolean isManaged() {
     return !(file.read() instanceof SyncSettingFile.Reading.Nothing);
   }
 
@@ -72,11 +72,11 @@ public final class SyncSettingWriter {
   }
 
   /** Observes the setting and the standbys. */
-  public synchronized void look(Duration now) {
+  public synchronized void observe(Duration now) {
     try {
       var open = connection(); // reused: a login costs more than the queries
-      currentRollout().ifPresent(it -> it.look(open));
-      standbys = watch.look(open, now);
+      currentRollout().ifPresent(it -> it.observe(open));
+      standbys = watch.observe(open, now);
     } catch (SQLException e) {
       close(); // the last observation remains, so no new standby is added
     }
@@ -115,8 +115,8 @@ public final class SyncSettingWriter {
     }
   }
 
-  public SyncSettingRollout.Result bring(StandbyNames goal) {
-    return currentRollout().map(it -> it.bring(goal)).orElseGet(SyncSettingWriter::noTools);
+  public SyncSettingRollout.Result apply(StandbyNames goal) {
+    return currentRollout().map(it -> it.apply(goal)).orElseGet(SyncSettingWriter::noTools);
   }
 
   public SyncSettingRollout.Result prepareStandby(StandbyNames goal) {
@@ -149,9 +149,9 @@ public final class SyncSettingWriter {
         && tools.find() instanceof PostgresInstallation.Search.Found(var found)) {
       rolloutFiles = files;
       var conf = new PgConf(files, found.binaries().version());
-      var place =
-          new SyncSettingRollout.Place(() -> PgConnection.local(settings.get()), conf, file);
-      rollout = Optional.of(new SyncSettingRollout(place, SyncSettingRollout.Timing.DEFAULT));
+      var target =
+          new SyncSettingRollout.Target(() -> PgConnection.local(settings.get()), conf, file);
+      rollout = Optional.of(new SyncSettingRollout(target, SyncSettingRollout.Timing.DEFAULT));
     }
     return rollout;
   }

@@ -32,14 +32,14 @@ class StandbyWatchTest {
   @Test
   void standbyThatIsGoneIsKnownForAWhileAndSuspected() {
     look(0, sender(100, 100, "t0"));
-    var gone = watch.look(List.of(), ms(1_000));
+    var gone = watch.observe(List.of(), ms(1_000));
     assertThat(gone)
         .containsExactly(
             new Standby(B, false, false, new Lsn(100), Optional.of(ms(1_000)), Tags.NONE));
-    assertThat(watch.look(List.of(), ms(2_000)).getFirst().suspectedSince()).contains(ms(1_000));
+    assertThat(watch.observe(List.of(), ms(2_000)).getFirst().suspectedSince()).contains(ms(1_000));
     assertThat(look(2_100, sender(100, 100, "t9")).suspectedSince()).isEmpty();
-    watch.look(List.of(), ms(3_000));
-    assertThat(watch.look(List.of(), ms(63_000))).isEmpty();
+    watch.observe(List.of(), ms(3_000));
+    assertThat(watch.observe(List.of(), ms(63_000))).isEmpty();
   }
 
   @Test
@@ -58,7 +58,7 @@ class StandbyWatchTest {
   void aNameWithoutANumberStandsForAllDataOfAMember() {
     var other =
         new SyncSender(3, "s", "node2", "streaming", 0, lsn(9), lsn(9), true, at("t"), lsn(9));
-    assertThat(new StandbyWatch(ms(1)).look(List.of(other), ms(0)))
+    assertThat(new StandbyWatch(ms(1)).observe(List.of(other), ms(0)))
         .extracting(Standby::incarnation)
         .containsExactly(Incarnation.ofMember(new NodeId("node2")));
   }
@@ -71,7 +71,7 @@ class StandbyWatchTest {
   }
 
   private Standby look(long nowMs, SyncSender... senders) {
-    var rows = watch.look(List.of(senders), ms(nowMs));
+    var rows = watch.observe(List.of(senders), ms(nowMs));
     assertThat(rows).hasSize(1);
     return rows.getFirst();
   }

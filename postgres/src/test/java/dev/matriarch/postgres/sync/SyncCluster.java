@@ -90,16 +90,16 @@ final class SyncCluster implements AutoCloseable {
 
   static SyncSettingRollout agent(Node node, SyncSettingRollout.Timing timing) {
     return new SyncSettingRollout(
-        new SyncSettingRollout.Place(
+        new SyncSettingRollout.Target(
             () -> PgConnection.to(node.endpoint(), PgFixture.SUPERUSER),
             conf(node),
             new SyncSettingFile(node.controlDir())),
         timing);
   }
 
-  static SyncSettingRollout.Result.InForce inForce(SyncSettingRollout.Result result) {
-    assertThat(result).isInstanceOf(SyncSettingRollout.Result.InForce.class);
-    return (SyncSettingRollout.Result.InForce) result;
+  static SyncSettingRollout.Result.InEffect inForce(SyncSettingRollout.Result result) {
+    assertThat(result).isInstanceOf(SyncSettingRollout.Result.InEffect.class);
+    return (SyncSettingRollout.Result.InEffect) result;
   }
 
   static String notYet(SyncSettingRollout.Result result) {

@@ -90,7 +90,7 @@ class SyncHazardTest {
               Duration.ofSeconds(4), Duration.ofMillis(3_900), Duration.ofSeconds(5));
       var result =
           CompletableFuture.supplyAsync(
-              () -> cluster.agent(patient).bring(any(1, B)), Thread::startVirtualThread);
+              () -> cluster.agent(patient).apply(any(1, B)), Thread::startVirtualThread);
       PgFixture.eventually(
           () -> primary.query("SHOW synchronous_standby_names").equals(any(2, B).format()));
       for (var i = 0; i < 50; i++) {
@@ -131,12 +131,12 @@ class SyncHazardTest {
     var writer = write(acknowledged, stopped);
     PgFixture.eventually(() -> acknowledged.size() > 20);
     cluster.freeze(cluster.checkpointer());
-    assertThat(notYet(cluster.agent(HASTY).bring(any(1, B, C))))
+    assertThat(notYet(cluster.agent(HASTY).apply(any(1, B, C))))
         .as("commits may still wait for nobody")
         .contains("checkpointer has not read");
     cluster.thaw();
 
-    inForce(cluster.agent(TIMING).bring(any(1, B, C)));
+    inForce(cluster.agent(TIMING).apply(any(1, B, C)));
     var unreplicated = new TreeSet<>(acknowledged);
     PgFixture.eventually(() -> acknowledged.size() > unreplicated.size() + 50);
     cluster.freeze(SyncCluster.receiver(b));
@@ -162,7 +162,7 @@ class SyncHazardTest {
   void standbyIsPreparedBeforeItsPromotion() throws Exception {
     var b = cluster.standby("b", B);
     var agent = SyncCluster.agent(b, TIMING);
-    assertThat(notYet(agent.bring(StandbyNames.HOLD))).contains("not a primary");
+    assertThat(notYet(agent.apply(StandbyNames.HOLD))).contains("not a primary");
     assertThat(notYet(cluster.agent(TIMING).prepareStandby(StandbyNames.HOLD)))
         .contains("not a standby");
 
@@ -170,7 +170,7 @@ class SyncHazardTest {
     assertThat(prepared.proofs())
         .extracting(SyncSettingRollout.Proof::what)
         .contains("the checkpointer", "a new connection");
-    assertThat(agent.look().possible()).containsExactly(StandbyNames.HOLD);
+    assertThat(agent.observe().possible()).containsExactly(StandbyNames.HOLD);
     assertThat(inForce(agent.prepareStandby(StandbyNames.HOLD)).proofs())
         .as("there is nothing left to do")
         .isEmpty();
@@ -183,7 +183,7 @@ class SyncHazardTest {
     var commit = SyncSettingRolloutTest.write(b);
     awaitWaiting(b);
     assertThat(commit).isNotDone();
-    inForce(agent.bring(StandbyNames.NONE));
+    inForce(agent.apply(StandbyNames.NONE));
     commit.get(10, TimeUnit.SECONDS);
     assertThat(b.query("SELECT count(*) FROM t")).isEqualTo("1");
   }
@@ -231,7 +231,7 @@ class SyncHazardTest {
     inForce(agent.prepareStandby(StandbyNames.NONE));
     assertThat(agent.state().observed()).isTrue();
     b.kill();
-    assertThat(agent.look().proven()).isEmpty();
+    assertThat(agent.observe().proven()).isEmpty();
     assertThat(agent.state().observed()).as("it was").isTrue();
   }
 
@@ -243,7 +243,7 @@ class SyncHazardTest {
             b.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")));
     var agent = SyncCluster.agent(b, HASTY);
     assertThat(notYet(agent.prepareStandby(StandbyNames.HOLD))).contains("checkpointer");
-    assertThat(agent.look().possible()).contains(StandbyNames.NONE);
+    assertThat(agent.observe().possible()).contains(StandbyNames.NONE);
     cluster.thaw();
     inForce(SyncCluster.agent(b, TIMING).prepareStandby(StandbyNames.HOLD));
   }
@@ -255,7 +255,7 @@ class SyncHazardTest {
     try (var connection = primary.connect()) {
       var begun = System.nanoTime();
       PgFixture.eventually(() -> {
-        var rows = watch.look(connection, since(begun));
+        var rows = watch.observe(connection, since(begun));
         return rows.size() == 1
             && rows.getFirst().incarnation().equals(B)
             && rows.getFirst().streaming()
@@ -264,12 +264,12 @@ class SyncHazardTest {
       cluster.freeze(SyncCluster.receiver(b));
       primary.execute("INSERT INTO t (note) VALUES ('x')");
       PgFixture.eventually(
-          () -> watch.look(connection, since(begun)).getFirst().suspectedSince().isPresent());
+          () -> watch.observe(connection, since(begun)).getFirst().suspectedSince().isPresent());
       cluster.thaw();
       PgFixture.eventually(
-          () -> watch.look(connection, since(begun)).getFirst().suspectedSince().isEmpty());
+          () -> watch.observe(connection, since(begun)).getFirst().suspectedSince().isEmpty());
       b.kill();
-      PgFixture.eventually(() -> !watch.look(connection, since(begun)).getFirst().streaming());
+      PgFixture.eventually(() -> !watch.observe(connection, since(begun)).getFirst().streaming());
     }
   }
 
@@ -288,7 +288,7 @@ class SyncHazardTest {
     PgFixture.eventually(() -> flushedOf(B).compareTo(end) >= 0);
     try (var connection = primary.connect()) {
       var watch = new StandbyWatch(Duration.ofSeconds(10));
-      var seen = watch.look(connection, Duration.ZERO).getFirst();
+      var seen = watch.observe(connection, Duration.ZERO).getFirst();
       assertThat(seen.confirmed()).isLessThan(end);
     }
   }
@@ -312,16 +312,16 @@ class SyncHazardTest {
       var times = new TreeSet<Long>();
       var proofs = new TreeMap<String, TreeSet<Duration>>();
       for (var i = 0; i < 3; i++) {
-        inForce(agent.bring(change[0]));
+        inForce(agent.apply(change[0]));
         var begun = System.nanoTime();
-        var result = inForce(agent.bring(change[1]));
+        var result = inForce(agent.apply(change[1]));
         times.add(System.nanoTime() - begun);
         for (var proof : result.proofs()) {
           proofs.computeIfAbsent(proof.what(), _ -> new TreeSet<>()).add(proof.took());
         }
         var caughtUp = since(begun);
-        PgFixture.eventually(() -> agent.look().proven().isPresent());
-        assertThat(caughtUp).isLessThan(TIMING.patience());
+        PgFixture.eventually(() -> agent.observe().proven().isPresent());
+        assertThat(caughtUp).isLessThan(TIMING.timeout());
       }
       var sorted = times.stream().toList();
       System.out.printf(
@@ -353,7 +353,7 @@ class SyncHazardTest {
   private void bringAnswering(SyncSettingRollout agent, StandbyNames value, LoudStandby... standbys)
       throws Exception {
     var result =
-        CompletableFuture.supplyAsync(() -> agent.bring(value), Thread::startVirtualThread);
+        CompletableFuture.supplyAsync(() -> agent.apply(value), Thread::startVirtualThread);
     PgFixture.eventually(() -> {
       confirmAll(standbys);
       return result.isDone();

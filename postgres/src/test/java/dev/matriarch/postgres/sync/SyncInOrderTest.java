@@ -61,13 +61,13 @@ class SyncInOrderTest {
     for (var standby : List.of(B, C, D)) {
       cluster.awaitStreaming(standby);
     }
-    inForce(cluster.agent(TIMING).bring(StandbyNames.NONE));
+    inForce(cluster.agent(TIMING).apply(StandbyNames.NONE));
   }
 
   @Test
   void commitsWaitForBothThatAreNamedAndNotForTheThird() throws Exception {
     var agent = cluster.agent(TIMING);
-    inForce(agent.bring(first(B, C)));
+    inForce(agent.apply(first(B, C)));
     assertThat(primary.query("SHOW synchronous_standby_names"))
         .isEqualTo("FIRST 2 (\"Bob's \"\"other\"\", b_000000000000000b\", \"c_ffffffffffffffff\")");
     assertThat(states()).isEqualTo("Bob's sync 1, c_fff sync 2, d_000 async 0");
@@ -96,7 +96,7 @@ class SyncInOrderTest {
             first(C),
             any(1, B, C, D),
             first(C, D))) {
-      inForce(agent.bring(value));
+      inForce(agent.apply(value));
       assertThat(primary.query("SHOW synchronous_standby_names")).isEqualTo(value.format());
       assertThat(agent.state().possible()).containsExactly(value);
       untilProven(agent, value);
@@ -112,11 +112,11 @@ class SyncInOrderTest {
   @Test
   void whoLeavesIsNotWaitedForAnyMoreAndWhoComesIs() throws Exception {
     var agent = cluster.agent(TIMING);
-    inForce(agent.bring(first(B, C)));
+    inForce(agent.apply(first(B, C)));
     cluster.freeze(SyncCluster.receiver(c));
     var waiting = SyncSettingRolloutTest.write(primary);
     awaitWaiting();
-    inForce(agent.bring(first(B, D)));
+    inForce(agent.apply(first(B, D)));
     waiting.get(10, TimeUnit.SECONDS);
     untilProven(agent, first(B, D));
     assertThatCommitsWaitFor(d);
@@ -126,7 +126,7 @@ class SyncInOrderTest {
   void namesInAnotherCaseAreTheSameStandbys() throws Exception {
     var agent = cluster.agent(TIMING);
     var value = inAnotherCase(first(B, C));
-    inForce(agent.bring(value));
+    inForce(agent.apply(value));
     assertThat(primary.query("SHOW synchronous_standby_names"))
         .isEqualTo("FIRST 2 (\"bOB'S \"\"OTHER\"\", B_000000000000000B\", \"C_FFFFFFFFFFFFFFFF\")");
     assertThat(states()).isEqualTo("Bob's sync 1, c_fff sync 2, d_000 async 0");
@@ -140,17 +140,17 @@ class SyncInOrderTest {
     primary.execute("SELECT pg_reload_conf()");
     PgFixture.eventually(
         () -> primary.query("SHOW synchronous_standby_names").equals(first(B, C).format()));
-    assertThat(agent.look().possible()).containsExactly(value);
-    assertThat(agent.look().proven()).contains(value);
-    assertThat(inForce(agent.bring(first(B, C))).proofs()).isEmpty();
-    assertThat(agent.look().requested()).isEqualTo(first(B, C));
+    assertThat(agent.observe().possible()).containsExactly(value);
+    assertThat(agent.observe().proven()).contains(value);
+    assertThat(inForce(agent.apply(first(B, C))).proofs()).isEmpty();
+    assertThat(agent.observe().requested()).isEqualTo(first(B, C));
   }
 
   /** With more names than required standbys, the synchronous ones can change at any time. */
   @Test
   void twoOfThreeInOrderIsNoneOfOurValuesAndPromisesNothing() throws Exception {
     var agent = cluster.agent(TIMING);
-    inForce(agent.bring(first(B, C)));
+    inForce(agent.apply(first(B, C)));
     untilProven(agent, first(B, C));
     var three = new StandbyNames(true, 2, first(B, C, D).names());
     primary.execute(
@@ -158,14 +158,14 @@ class SyncInOrderTest {
             .formatted(three.format().replace("'", "''")));
     primary.execute("SELECT pg_reload_conf()");
     PgFixture.eventually(() -> states().equals("Bob's sync 1, c_fff sync 2, d_000 potential 3"));
-    assertThat(agent.look().possible()).containsExactly(first(B, C), three);
-    assertThat(SyncCluster.waitedFor(agent.look(), LEADER))
+    assertThat(agent.observe().possible()).containsExactly(first(B, C), three);
+    assertThat(SyncCluster.waitedFor(agent.observe(), LEADER))
         .containsExactlyInAnyOrder(
             Optional.empty(), Optional.of(new SyncSet(Set.of(LEADER, B, C), 3)));
-    assertThat(agent.look().proven()).isEmpty();
-    inForce(agent.bring(first(B, C)));
+    assertThat(agent.observe().proven()).isEmpty();
+    inForce(agent.apply(first(B, C)));
     untilProven(agent, first(B, C));
-    assertThat(SyncCluster.waitedFor(agent.look(), LEADER)).doesNotContain(Optional.empty());
+    assertThat(SyncCluster.waitedFor(agent.observe(), LEADER)).doesNotContain(Optional.empty());
   }
 
   private static StandbyNames first(Incarnation... members) {
@@ -194,7 +194,7 @@ class SyncInOrderTest {
   }
 
   private static void untilProven(SyncSettingRollout agent, StandbyNames value) throws Exception {
-    PgFixture.eventually(() -> agent.look().proven().equals(Optional.of(value)));
+    PgFixture.eventually(() -> agent.observe().proven().equals(Optional.of(value)));
   }
 
   private static void write() throws Exception {

@@ -104,8 +104,8 @@ public final class SyncScene implements AutoCloseable {
   public void settle() throws Exception {
     thaw();
     awaitStreaming();
-    assertThat(agent(primary).resources().syncSetting().bring(StandbyNames.NONE))
-        .isInstanceOf(SyncSettingRollout.Result.InForce.class);
+    assertThat(agent(primary).resources().syncSetting().apply(StandbyNames.NONE))
+        .isInstanceOf(SyncSettingRollout.Result.InEffect.class);
     assertThat(shown()).isEmpty();
   }
 

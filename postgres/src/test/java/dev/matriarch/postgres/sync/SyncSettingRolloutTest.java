@@ -63,7 +63,7 @@ class SyncSettingRolloutTest {
     cluster.thaw();
     cluster.awaitStreaming(B);
     cluster.awaitStreaming(C);
-    inForce(cluster.agent(TIMING).bring(StandbyNames.NONE));
+    inForce(cluster.agent(TIMING).apply(StandbyNames.NONE));
     assertThat(probes()).isEqualTo("0");
   }
 
@@ -71,11 +71,11 @@ class SyncSettingRolloutTest {
   @Test
   void fromNobodyToAQuorumAndBackEachStepIsProven() throws Exception {
     var agent = cluster.agent(TIMING);
-    var quorum = inForce(agent.bring(any(1, B, C)));
+    var quorum = inForce(agent.apply(any(1, B, C)));
     assertThat(quorum.proofs())
         .extracting(SyncSettingRollout.Proof::what)
         .contains("commits wait", "a new connection");
-    PgFixture.eventually(() -> agent.look().proven().isPresent());
+    PgFixture.eventually(() -> agent.observe().proven().isPresent());
     var set = new SyncSet(Set.of(LEADER, B, C), 2);
     assertThat(SyncCluster.waitedFor(agent.state(), LEADER)).containsExactly(Optional.of(set));
     assertThat(agent.state().provenSet(LEADER)).contains(set);
@@ -88,8 +88,8 @@ class SyncSettingRolloutTest {
     cluster.thaw();
     waiting.get(10, TimeUnit.SECONDS);
 
-    inForce(agent.bring(StandbyNames.NONE));
-    assertThat(SyncCluster.waitedFor(agent.look(), LEADER)).containsExactly(Optional.empty());
+    inForce(agent.apply(StandbyNames.NONE));
+    assertThat(SyncCluster.waitedFor(agent.observe(), LEADER)).containsExactly(Optional.empty());
     cluster.freeze(SyncCluster.receiver(b));
     cluster.freeze(SyncCluster.receiver(c));
     write(primary).get(10, TimeUnit.SECONDS);
@@ -102,43 +102,43 @@ class SyncSettingRolloutTest {
     cluster.freeze(SyncCluster.receiver(c));
     var agent = cluster.agent(HASTY);
 
-    assertThat(notYet(agent.bring(any(1, B, C)))).contains("checkpointer has not read");
+    assertThat(notYet(agent.apply(any(1, B, C)))).contains("checkpointer has not read");
 
     // Sessions show a value that no standby satisfies, yet commits do not wait.
     assertThat(primary.query("SHOW synchronous_standby_names"))
         .isEqualTo(StandbyNames.HOLD.format());
     write(primary).get(10, TimeUnit.SECONDS);
-    assertThat(SyncCluster.waitedFor(agent.look(), LEADER)).contains(Optional.empty());
-    assertThat(agent.look().provenSet(LEADER)).isEmpty();
+    assertThat(SyncCluster.waitedFor(agent.observe(), LEADER)).contains(Optional.empty());
+    assertThat(agent.observe().provenSet(LEADER)).isEmpty();
     assertThat(probes()).isEqualTo("0");
 
     cluster.thaw();
-    inForce(cluster.agent(TIMING).bring(any(1, B, C)));
+    inForce(cluster.agent(TIMING).apply(any(1, B, C)));
   }
 
   @Test
   void agentAndServerThatRestartHalfWayGoOn() throws Exception {
     cluster.freeze(cluster.checkpointer());
-    notYet(cluster.agent(HASTY).bring(any(2, B, C)));
+    notYet(cluster.agent(HASTY).apply(any(2, B, C)));
     primary.kill();
     cluster.thaw();
     primary.start();
 
     var after = cluster.agent(TIMING);
-    assertThat(after.look().possible()).containsExactly(StandbyNames.NONE, StandbyNames.HOLD);
-    assertThat(after.look().requested()).isEqualTo(any(2, B, C));
+    assertThat(after.observe().possible()).containsExactly(StandbyNames.NONE, StandbyNames.HOLD);
+    assertThat(after.observe().requested()).isEqualTo(any(2, B, C));
     var waiting = write(primary);
     awaitWaiting();
-    inForce(after.bring(any(2, B, C)));
+    inForce(after.apply(any(2, B, C)));
     waiting.get(10, TimeUnit.SECONDS);
-    PgFixture.eventually(() -> after.look().proven().isPresent());
+    PgFixture.eventually(() -> after.observe().proven().isPresent());
 
     primary.stop();
     primary.start();
-    assertThat(after.look().proven()).as("until it is proven again").isEmpty();
-    assertThat(after.look().possible()).containsExactly(any(2, B, C));
-    inForce(after.bring(any(2, B, C)));
-    PgFixture.eventually(() -> after.look().proven().isPresent());
+    assertThat(after.observe().proven()).as("until it is proven again").isEmpty();
+    assertThat(after.observe().possible()).containsExactly(any(2, B, C));
+    inForce(after.apply(any(2, B, C)));
+    PgFixture.eventually(() -> after.observe().proven().isPresent());
   }
 
   @Test
@@ -147,7 +147,7 @@ class SyncSettingRolloutTest {
       old.setAutoCommit(false);
       try (var statement = old.createStatement()) {
         statement.execute("INSERT INTO t (note) VALUES ('old')");
-        inForce(cluster.agent(TIMING).bring(any(1, B)));
+        inForce(cluster.agent(TIMING).apply(any(1, B)));
         cluster.freeze(SyncCluster.receiver(b));
         var commit =
             CompletableFuture.runAsync(
@@ -174,34 +174,34 @@ class SyncSettingRolloutTest {
     // An attempt that timed out may have terminated the walsender.
     cluster.awaitStreaming(B);
     cluster.freeze(cluster.sender(B));
-    assertThat(notYet(agent.bring(any(1, C)))).contains("still treats");
-    assertThat(SyncCluster.waitedFor(agent.look(), LEADER))
+    assertThat(notYet(agent.apply(any(1, C)))).contains("still treats");
+    assertThat(SyncCluster.waitedFor(agent.observe(), LEADER))
         .containsExactlyInAnyOrder(
             Optional.of(new SyncSet(Set.of(LEADER, B, C), 2)),
             Optional.of(new SyncSet(Set.of(LEADER, C), 2)));
-    assertThat(agent.look().proven()).isEmpty();
+    assertThat(agent.observe().proven()).isEmpty();
 
     cluster.thaw();
     cluster.awaitStreaming(B); // its walsender was terminated, and it reconnects
     awaitInForce(agent, any(1, C));
-    PgFixture.eventually(() -> agent.look().provenSet(LEADER).isPresent());
-    assertThat(agent.look().provenSet(LEADER)).contains(new SyncSet(Set.of(LEADER, C), 2));
+    PgFixture.eventually(() -> agent.observe().provenSet(LEADER).isPresent());
+    assertThat(agent.observe().provenSet(LEADER)).contains(new SyncSet(Set.of(LEADER, C), 2));
   }
 
   @Test
   void standbyThatDoesNotAnswerIsConnectedAnewAndCountsOnceItHasCaughtUp() throws Exception {
     var agent = cluster.agent(TIMING);
-    inForce(agent.bring(any(1, B, C)));
+    inForce(agent.apply(any(1, B, C)));
     cluster.freeze(SyncCluster.receiver(b));
     var sender = cluster.sender(B);
-    inForce(agent.bring(any(2, B, C)));
+    inForce(agent.apply(any(2, B, C)));
     // The process may still be exiting.
     assertThat(primary.query("SELECT count(*) FROM pg_stat_replication WHERE pid = " + sender))
         .as("it could not be proven that it has read")
         .isEqualTo("0");
-    assertThat(agent.look().proven()).isEmpty();
+    assertThat(agent.observe().proven()).isEmpty();
     cluster.thaw();
-    PgFixture.eventually(() -> agent.look().proven().isPresent());
+    PgFixture.eventually(() -> agent.observe().proven().isPresent());
   }
 
   /** Changes the names and the number of copies back and forth; no commit is lost. */
@@ -212,9 +212,9 @@ class SyncSettingRolloutTest {
         new StandbyNames[] {
           any(1, B), any(1, B, C), any(2, B, C), any(1, C), any(1, B), any(2, C, B), any(1, B, C)
         }) {
-      inForce(agent.bring(value));
+      inForce(agent.apply(value));
       assertThat(primary.query("SHOW synchronous_standby_names")).isEqualTo(value.format());
-      PgFixture.eventually(() -> agent.look().proven().equals(Optional.of(value)));
+      PgFixture.eventually(() -> agent.observe().proven().equals(Optional.of(value)));
       write(primary).get(10, TimeUnit.SECONDS);
     }
   }
@@ -228,8 +228,8 @@ class SyncSettingRolloutTest {
       assertThat(second.isClosed()).isFalse();
       var pid = strayOf(B);
       cluster.freeze(pid);
-      assertThat(notYet(agent.bring(any(1, B, C)))).contains("without a physical slot");
-      assertThat(agent.look().proven()).isEmpty();
+      assertThat(notYet(agent.apply(any(1, B, C)))).contains("without a physical slot");
+      assertThat(agent.observe().proven()).isEmpty();
       cluster.thaw();
       awaitInForce(agent, any(1, B, C));
       PgFixture.eventually(() -> ProcessId.of(pid).isEmpty());
@@ -239,13 +239,13 @@ class SyncSettingRolloutTest {
   @Test
   void errorInTheConfigurationIsNamed() throws Exception {
     primary.execute("ALTER SYSTEM SET synchronous_standby_names = 'by_hand'");
-    inForce(cluster.agent(TIMING).bring(any(1, B)));
+    inForce(cluster.agent(TIMING).apply(any(1, B)));
     assertThat(primary.query("SHOW synchronous_standby_names")).isEqualTo(any(1, B).format());
     var base = primary.dataDir().resolve("postgresql.base.conf");
     var good = Files.readString(base);
     Files.writeString(base, good + "no setting at all\n");
     try {
-      assertThat(notYet(cluster.agent(HASTY).bring(any(1, C))))
+      assertThat(notYet(cluster.agent(HASTY).apply(any(1, C))))
           .contains("postgresql.base.conf")
           .contains("syntax error");
     } finally {
@@ -256,19 +256,19 @@ class SyncSettingRolloutTest {
   @Test
   void valueSetByHandIsReportedUntilItIsReplaced() throws Exception {
     var agent = cluster.agent(TIMING);
-    inForce(agent.bring(any(1, B, C)));
-    PgFixture.eventually(() -> agent.look().proven().isPresent());
+    inForce(agent.apply(any(1, B, C)));
+    PgFixture.eventually(() -> agent.observe().proven().isPresent());
     primary.execute("ALTER SYSTEM SET synchronous_standby_names = ''");
     primary.execute("SELECT pg_reload_conf()");
     PgFixture.eventually(
-        () -> SyncCluster.waitedFor(agent.look(), LEADER).contains(Optional.empty()));
-    assertThat(agent.look().proven()).isEmpty();
-    inForce(agent.bring(any(1, B, C)));
-    assertThat(SyncCluster.waitedFor(agent.look(), LEADER)).doesNotContain(Optional.empty());
+        () -> SyncCluster.waitedFor(agent.observe(), LEADER).contains(Optional.empty()));
+    assertThat(agent.observe().proven()).isEmpty();
+    inForce(agent.apply(any(1, B, C)));
+    assertThat(SyncCluster.waitedFor(agent.observe(), LEADER)).doesNotContain(Optional.empty());
   }
 
   private static void awaitInForce(SyncSettingRollout agent, StandbyNames value) throws Exception {
-    PgFixture.eventually(() -> agent.bring(value) instanceof SyncSettingRollout.Result.InForce);
+    PgFixture.eventually(() -> agent.apply(value) instanceof SyncSettingRollout.Result.InEffect);
   }
 
   private static int strayOf(Incarnation standby) throws SQLException {

@@ -61,10 +61,10 @@ class SyncSettingWriterTest {
   @Test
   void theSettingIsOursFromTheFirstChangeOn() throws Exception {
     scene.forgetSetting();
-    assertThat(hand.isOurs()).isFalse();
+    assertThat(hand.isManaged()).isFalse();
     assertThat(hand.forConfiguration()).isEmpty();
-    inForce(hand.bring(StandbyNames.NONE));
-    assertThat(hand.isOurs()).isTrue();
+    inForce(hand.apply(StandbyNames.NONE));
+    assertThat(hand.isManaged()).isTrue();
     assertThat(hand.forConfiguration()).contains(StandbyNames.NONE);
   }
 
@@ -73,7 +73,7 @@ class SyncSettingWriterTest {
     look();
     assertThat(hand.isWatching()).as("nothing was brought by this hand").isFalse();
     scene.freezeReceiver();
-    inForce(hand.bring(FOR_B));
+    inForce(hand.apply(FOR_B));
     look();
     assertThat(hand.isWatching()).isTrue();
     assertThat(hand.state().proven()).as("the standby is silent").isEmpty();
@@ -85,7 +85,7 @@ class SyncSettingWriterTest {
   /** The connection stays open between observations, and can be terminated at any time. */
   @Test
   void aConnectionThatWasCutIsReplacedAndProvesNothing() throws Exception {
-    inForce(hand.bring(FOR_B));
+    inForce(hand.apply(FOR_B));
     untilProven();
     var sessions = " FROM pg_stat_activity WHERE application_name = 'Patroni'";
     scene.primary.execute("SELECT pg_terminate_backend(pid)" + sessions);
@@ -98,7 +98,7 @@ class SyncSettingWriterTest {
     assertThat(hand.isWatching()).isFalse();
     look();
     assertThat(hand.standbys()).hasSize(1);
-    inForce(hand.bring(FOR_B));
+    inForce(hand.apply(FOR_B));
     untilProven();
   }
 
@@ -129,7 +129,7 @@ class SyncSettingWriterTest {
   void whatIsPossibleIsToldWhileAChangeIsUnderWay() throws Exception {
     look();
     scene.freezeCheckpointer();
-    var change = CompletableFuture.supplyAsync(() -> hand.bring(FOR_B), Thread::startVirtualThread);
+    var change = CompletableFuture.supplyAsync(() -> hand.apply(FOR_B), Thread::startVirtualThread);
     TestHost.eventually("it has begun", () -> hand.state().possible().size() > 1);
     assertThat(hand.state().possible()).containsExactly(StandbyNames.NONE, StandbyNames.HOLD);
     assertThat(hand.state().requested()).isEqualTo(FOR_B);
@@ -149,12 +149,12 @@ class SyncSettingWriterTest {
     var without =
         new SyncSettingWriter(() -> settings, new PostgresInstallation(settings), control);
     var reason = "could not find the PostgreSQL binaries";
-    assertThat(without.bring(FOR_B)).isEqualTo(new SyncSettingRollout.Result.NotYet(reason));
+    assertThat(without.apply(FOR_B)).isEqualTo(new SyncSettingRollout.Result.NotYet(reason));
     assertThat(without.prepareStandby(FOR_B))
         .isEqualTo(new SyncSettingRollout.Result.NotYet(reason));
     assertThat(without.beforeStart(FOR_B)).isEqualTo(new Outcome.Failed(reason));
     assertThat(without.state()).isEqualTo(SyncState.UNKNOWN);
-    assertThat(without.isOurs()).isFalse();
+    assertThat(without.isManaged()).isFalse();
     assertThat(scene.shown()).isEmpty();
   }
 
@@ -182,7 +182,7 @@ class SyncSettingWriterTest {
   }
 
   private void look() {
-    hand.look(Duration.ofNanos(HostClock.bootNanos()));
+    hand.observe(Duration.ofNanos(HostClock.bootNanos()));
   }
 
   private void untilProven() throws Exception {
@@ -195,6 +195,6 @@ class SyncSettingWriterTest {
   }
 
   private static void inForce(SyncSettingRollout.Result result) {
-    assertThat(result).isInstanceOf(SyncSettingRollout.Result.InForce.class);
+    assertThat(result).isInstanceOf(SyncSettingRollout.Result.InEffect.class);
   }
 }

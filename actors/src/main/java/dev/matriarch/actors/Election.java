@@ -56,7 +56,7 @@ public final class Election {
   public record Deliver(ElectionMessage message) implements Command, WireMessage {}
 
   /** Sets the content of the first cluster record, in case there is none yet. */
-  record BootstrapWith(BootstrapConfig founding) implements Command {}
+  record BootstrapWith(BootstrapConfig bootstrap) implements Command {}
 
   /** The cluster has left etcd, so messages are no longer filtered by attempt. */
   record LeftEtcd() implements Command {}

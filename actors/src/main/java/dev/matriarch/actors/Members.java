@@ -51,7 +51,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
   public record Publish(MemberStatus status) implements Command {}
 
   /** Sets how long the last status of an unreachable member is kept. */
-  public record Remember(Duration silence) implements Command {}
+  public record ForgetAfter(Duration silence) implements Command {}
 
   private record Resend() implements Command {}
 
@@ -71,7 +71,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
 
     @Override
     public void forgetAfter(Duration silence) {
-      actor.tell(new Remember(silence));
+      actor.tell(new ForgetAfter(silence));
     }
   }
 
@@ -175,7 +175,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
           sendOwn();
         }
       }
-      case Remember(var longest) -> silence = longest;
+      case ForgetAfter(var longest) -> silence = longest;
       case Resend() -> {
         sendOwn();
         markOverdue();

@@ -67,21 +67,21 @@ public final class Node {
   /** Asks whether PostgreSQL can be left alone right now, while the agent restarts. */
   public record IsIdle(ActorRef<Boolean> replyTo) implements Command {}
 
-  record Renew(String because) implements Command {}
+  record RestartActors(String because) implements Command {}
 
-  record Leads(ElectionView outlook) implements Command {}
+  record LeadershipChanged(ElectionView view) implements Command {}
 
   record Won(Failover failover) implements Command {}
 
-  record Hears(Members.Heard heard) implements Command {}
+  record MembersChanged(Members.Heard heard) implements Command {}
 
   record PostgresLeft(boolean runsOn) implements Command {}
 
-  record Rehearse() implements Command {}
+  record WarmUpElection() implements Command {}
 
-  record TookTooLong() implements Command {}
+  record StopTimedOut() implements Command {}
 
-  record NobodyLeads() implements Command {}
+  record NoLeaderElected() implements Command {}
 
   /** Why an actor system has ended. */
   public enum Ending {
@@ -130,16 +130,16 @@ public final class Node {
     var actor = context.getSelf();
     var listeners =
         new LeadershipListeners(
-            it -> actor.tell(new Leads(it)),
+            it -> actor.tell(new LeadershipChanged(it)),
             it -> actor.tell(new Won(it)),
-            it -> actor.tell(new Hears(new Members.Heard(it))),
+            it -> actor.tell(new MembersChanged(new Members.Heard(it))),
             silent);
     var access =
         new LeadershipSource.NodeAccess(
             (request, replyTo) -> actor.tell(new Ask(request, replyTo)),
             parts.view(),
             new Latest<>(Optional.empty()));
-    Consumer<String> renew = because -> actor.tell(new Renew(because));
+    Consumer<String> renew = because -> actor.tell(new RestartActors(because));
     var leadership =
         parts
             .store()
@@ -161,7 +161,7 @@ public final class Node {
         new StatusPublisher(
             parts.source(),
             parts.version(),
-            () -> Joiner.life(cluster),
+            () -> Joiner.instance(cluster),
             leadership.members(),
             silent,
             access.report(),
@@ -197,7 +197,7 @@ public final class Node {
                     leadership.store())),
             OPERATOR);
     List.of(joiner, supervisor, operator).forEach(context::watch);
-    context.scheduleOnce(WARM_UP_AFTER, context.getSelf(), new Rehearse());
+    context.scheduleOnce(WARM_UP_AFTER, context.getSelf(), new WarmUpElection());
   }
 
   public static Behavior<Command> create(Parts parts) {
@@ -233,24 +233,24 @@ public final class Node {
 
   private Behavior<Command> whileRunning(Command command) {
     return switch (command) {
-      case Leads(var outlook) -> leads(outlook);
+      case LeadershipChanged(var view) -> leads(view);
       case Won(var failover) -> pass(new Supervisor.Won(failover));
-      case Hears(var heard) -> {
-        joiner.tell(new Joiner.Saw(heard.members()));
-        probe.ifPresent(it -> it.tell(new LeaderProbe.Saw(heard.members())));
-        yield pass(new Supervisor.Saw(heard));
+      case MembersChanged(var heard) -> {
+        joiner.tell(new Joiner.MembersChanged(heard.members()));
+        probe.ifPresent(it -> it.tell(new LeaderProbe.MembersChanged(heard.members())));
+        yield pass(new Supervisor.MembersChanged(heard));
       }
       case Shutdown() -> stopping();
       case Ask(var request, var replyTo) -> {
         operator.tell(new Operator.Ask(request, replyTo));
         yield Behaviors.same();
       }
-      case Renew(var because) -> {
+      case RestartActors(var because) -> {
         context.getLog().warn("restarting the agent's components: {}", because);
         parts.ending().set(Ending.RENEWED);
         yield Behaviors.stopped();
       }
-      case Rehearse() -> {
+      case WarmUpElection() -> {
         ElectionWarmUp.begin(
             context.getSystem(),
             Election.Deliver.class,
@@ -263,14 +263,14 @@ public final class Node {
         yield pass(new Supervisor.Task(NodeTask.CONFIGURE));
       }
       case IsIdle(var replyTo) -> pass(new Supervisor.IsIdle(replyTo));
-      case PostgresLeft _, TookTooLong(), NobodyLeads() -> Behaviors.same();
+      case PostgresLeft _, StopTimedOut(), NoLeaderElected() -> Behaviors.same();
     };
   }
 
-  private Behavior<Command> leads(ElectionView outlook) {
-    anotherLeads = outlook.lease() instanceof LeaseView.Theirs;
-    probe.ifPresent(it -> it.tell(new LeaderProbe.Leadership(outlook)));
-    return pass(new Supervisor.Leadership(outlook));
+  private Behavior<Command> leads(ElectionView view) {
+    anotherLeads = view.lease() instanceof LeaseView.Theirs;
+    probe.ifPresent(it -> it.tell(new LeaderProbe.Leadership(view)));
+    return pass(new Supervisor.Leadership(view));
   }
 
   private Behavior<Command> pass(Supervisor.Command command) {
@@ -287,7 +287,7 @@ public final class Node {
         context.messageAdapter(Supervisor.Stopped.class, it -> new PostgresLeft(it.runsOn()));
     supervisor.tell(new Supervisor.Stop(down));
     return new NodeShutdown(
-            context, this::leads, heard -> pass(new Supervisor.Saw(heard)), () -> anotherLeads)
+            context, this::leads, heard -> pass(new Supervisor.MembersChanged(heard)), () -> anotherLeads)
         .begin(parts.source().get());
   }
 }

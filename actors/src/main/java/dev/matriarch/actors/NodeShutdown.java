@@ -33,7 +33,7 @@ record NodeShutdown(
             .map(it -> it.pgCtlTimeout().plusSeconds(30))
             .filter(it -> it.compareTo(STOP_TIMEOUT_AT_LEAST) > 0)
             .orElse(STOP_TIMEOUT_AT_LEAST);
-    context.scheduleOnce(timeout, context.getSelf(), new Node.TookTooLong());
+    context.scheduleOnce(timeout, context.getSelf(), new Node.StopTimedOut());
     return Node.receive(
         this::whileStopping,
         failed -> {
@@ -48,25 +48,25 @@ record NodeShutdown(
 
   private Behavior<Node.Command> whileStopping(Node.Command command) {
     return switch (command) {
-      case Node.Leads(var view) -> onLeadership.apply(view);
-      case Node.Hears(var heard) -> onMembers.apply(heard);
+      case Node.LeadershipChanged(var view) -> onLeadership.apply(view);
+      case Node.MembersChanged(var heard) -> onMembers.apply(heard);
       case Node.PostgresLeft(var runsOn) when runsOn ->
           exit("the cluster is paused: PostgreSQL keeps running without the agent");
       case Node.PostgresLeft _ -> {
         context.getLog().info("PostgreSQL is stopped");
         yield anotherLeads.getAsBoolean() ? Behaviors.stopped() : awaitNewLeader();
       }
-      case Node.TookTooLong() -> {
+      case Node.StopTimedOut() -> {
         context.getLog().error("could not stop PostgreSQL in time; the agent exits anyway");
         yield Behaviors.stopped();
       }
       case Node.Won _,
           Node.Shutdown(),
-          Node.Renew _,
-          Node.NobodyLeads(),
+          Node.RestartActors _,
+          Node.NoLeaderElected(),
           Node.Ask _,
           Node.IsIdle _,
-          Node.Rehearse(),
+          Node.WarmUpElection(),
           Node.Reloaded() ->
           Behaviors.same();
     };
@@ -77,16 +77,16 @@ record NodeShutdown(
    * may need this node's vote. Otherwise there is no leader until the lease expires.
    */
   private Behavior<Node.Command> awaitNewLeader() {
-    context.scheduleOnce(NEW_LEADER_TIMEOUT, context.getSelf(), new Node.NobodyLeads());
+    context.scheduleOnce(NEW_LEADER_TIMEOUT, context.getSelf(), new Node.NoLeaderElected());
     return Node.receive(this::whileAwaitingLeader, _ -> Behaviors.stopped());
   }
 
   private Behavior<Node.Command> whileAwaitingLeader(Node.Command command) {
-    if (command instanceof Node.Leads(var view)
+    if (command instanceof Node.LeadershipChanged(var view)
         && view.lease() instanceof LeaseView.Theirs theirs) {
       return exit(theirs.leader() + " is the new leader; the agent exits");
     }
-    return command instanceof Node.NobodyLeads
+    return command instanceof Node.NoLeaderElected
         ? exit("no new leader has been elected yet; the agent exits")
         : Behaviors.same();
   }

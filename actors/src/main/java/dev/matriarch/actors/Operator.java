@@ -114,7 +114,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   /**
    * The rest of the agent.
    *
-   * @param founding the initial settings of a new cluster
+   * @param bootstrap the initial settings of a new cluster
    * @param scheduled is set to the scheduled restart of PostgreSQL
    * @param store present if the agent was started with etcd
    */
@@ -125,7 +125,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       ActorRef<Supervisor.Command> supervisor,
       LeadershipRef<?> election,
       Optional<PostgresHost> host,
-      DynamicSettings founding,
+      DynamicSettings bootstrap,
       Latest<Optional<ScheduledRestart>> scheduled,
       Optional<ActorRef<StoreExit.Command>> store) {}
 
@@ -448,6 +448,6 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private Duration patience() {
     return OperatorAnswer.timeout(
-        view().map(NodeView::settings).orElse(with.founding()).loopWait());
+        view().map(NodeView::settings).orElse(with.bootstrap()).loopWait());
   }
 }

@@ -68,7 +68,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   /** This node has won a failover; the lease is reported next. */
   record Won(Failover failover) implements Command {}
 
-  record Saw(Members.Heard heard) implements Command {}
+  record MembersChanged(Members.Heard heard) implements Command {}
 
   /** Stop PostgreSQL, release the lease, and answer. */
   public record Stop(ActorRef<Stopped> replyTo) implements Command {}
@@ -198,7 +198,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       case Input(var made) -> take(made.apply(now));
       case Reported(var report) -> take(server.orElseThrow().onReport(report, now));
       case Leadership(var view) -> take(new NodeInput.Leadership(now, view));
-      case Saw(var heard) -> take(new NodeInput.MembersHeard(now, heard.members()));
+      case MembersChanged(var heard) -> take(new NodeInput.MembersHeard(now, heard.members()));
       case Task(var task) -> take(new NodeInput.TaskAsked(now, task));
       case Restart(var timeout, var replyTo) ->
           take(new NodeInput.RestartAsked(now, expect(replyTo), timeout));
@@ -212,7 +212,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         take(new NodeInput.StopAsked(now));
       }
       case Poll() -> {
-        next.turned();
+        next.fired();
         take(new NodeInput.Poll(now));
       }
       case Backup(var request, var replyTo) ->
@@ -331,7 +331,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   }
 
   private void publish(Decision decision, Duration pollIn, Duration now) {
-    failovers.untold(node, now).ifPresent(this::propose);
+    failovers.unrecordedSummary(node, now).ifPresent(this::propose);
     server.flatMap(it -> it.createdSlots(node, now)).ifPresent(this::propose);
     var upkeep = server.map(it -> it.keepUp(node, now)).orElse(LocalServer.Upkeep.NONE);
     journal.look(node, publisher.show(node, upkeep, failovers.log(), decision, now), now);

@@ -121,7 +121,7 @@ class MembersTest {
   @Test
   void whoFallsSilentIsSaidToBeIsForgottenAndComesBack() {
     assertThat(silent.get().get(B)).extracting(Silence::last).isEqualTo(Optional.empty());
-    members.tell(new Members.Remember(SECOND.multipliedBy(3)));
+    members.tell(new Members.ForgetAfter(SECOND.multipliedBy(3)));
     tell(Statuses.at(A, "0/1"), Statuses.at(B, "0/1"));
     assertThat(silent.get()).isEmpty();
     passAndTell(2);

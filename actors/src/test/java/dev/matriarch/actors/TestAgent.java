@@ -105,7 +105,7 @@ public final class TestAgent {
         states.add(status.state());
         var all = new TreeMap<>(known);
         all.put(status.node(), status);
-        supervisors.forEach(it -> it.tell(new Supervisor.Saw(new Members.Heard(all))));
+        supervisors.forEach(it -> it.tell(new Supervisor.MembersChanged(new Members.Heard(all))));
         return passOn(all);
       });
     }

@@ -93,7 +93,7 @@ public final class PeerCalls implements MemberCalls {
   }
 
   @Override
-  public Set<NodeId> letGoOn(Map<NodeId, String> apis, LeaderNote leader) {
+  public Set<NodeId> requestFailsafe(Map<NodeId, String> apis, LeaderNote leader) {
     var note = Json.write(note(leader));
     var replies = new HashMap<NodeId, CompletableFuture<ApiClient.Reply>>();
     apis.forEach((node, api) ->

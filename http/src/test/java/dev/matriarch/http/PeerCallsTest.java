@@ -143,8 +143,8 @@ class PeerCallsTest {
     try (var client = new ApiClient()) {
       var calls = new PeerCalls(client, () -> Optional.of(new Login("u", "p")));
 
-      assertThat(calls.letGoOn(Map.of(new NodeId("b"), api), note)).containsOnly(new NodeId("b"));
-      assertThat(calls.letGoOn(Map.of(new NodeId("b"), api), note)).isEmpty();
+      assertThat(calls.requestFailsafe(Map.of(new NodeId("b"), api), note)).containsOnly(new NodeId("b"));
+      assertThat(calls.requestFailsafe(Map.of(new NodeId("b"), api), note)).isEmpty();
       assertThat(seen.getFirst())
           .isEqualTo(
               "POSTBasic dTpw{\"name\": \"a\", \"conn_url\": \"postgres://10.0.0.1:5432/postgres\","

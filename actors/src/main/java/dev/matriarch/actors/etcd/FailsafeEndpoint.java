@@ -31,7 +31,7 @@ public final class FailsafeEndpoint {
   }
 
   /** A leader asks this node to wait for another lease. */
-  public CompletionStage<FailsafeAnswer> letGoOn() {
+  public CompletionStage<FailsafeAnswer> request() {
     var answer = new CompletableFuture<FailsafeAnswer>();
     handler.accept(answer);
     return answer;

@@ -106,9 +106,9 @@ public final class LeavingFile {
 
   /**
    * Marks the attempt as canceled. The election may still write its state, which {@link
-   * #forgetVoid} deletes later.
+   * #discardFailedAttempt} deletes later.
    */
-  public void callOff() throws IOException {
+  public void cancel() throws IOException {
     var note = read();
     if (note.isPresent()) {
       write(note.get(), true);
@@ -121,7 +121,7 @@ public final class LeavingFile {
    *
    * @param byStore whether the configuration file selects etcd
    */
-  public void forgetVoid(boolean byStore) throws IOException {
+  public void discardFailedAttempt(boolean byStore) throws IOException {
     var json = json();
     if (json.isPresent() && (isCalledOff(json.get()) || (!byStore && !parse(json.get()).left()))) {
       disk.deleteIfExists(voter);

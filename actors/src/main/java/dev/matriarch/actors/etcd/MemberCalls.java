@@ -23,5 +23,5 @@ public interface MemberCalls {
    * @param apis their REST API URLs
    * @return the members that have agreed
    */
-  Set<NodeId> letGoOn(Map<NodeId, String> apis, LeaderNote leader);
+  Set<NodeId> requestFailsafe(Map<NodeId, String> apis, LeaderNote leader);
 }

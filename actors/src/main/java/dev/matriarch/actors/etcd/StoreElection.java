@@ -364,7 +364,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
         StoreCall.FAILSAFE,
         () -> {
           var sentAt = now();
-          var agreed = calls.letGoOn(apis, note);
+          var agreed = calls.requestFailsafe(apis, note);
           LOG.info(
               "etcd is unreachable (failsafe mode): asked {}; these confirm this leader: {}",
               apis,

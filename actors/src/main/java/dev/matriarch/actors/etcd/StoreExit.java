@@ -276,7 +276,7 @@ public final class StoreExit extends AbstractBehavior<StoreExit.Command> {
                 if (note.isPresent()) {
                   file.begin(note.get());
                 } else {
-                  file.callOff();
+                  file.cancel();
                 }
                 return because;
               },

@@ -63,10 +63,10 @@ public final class FailoverTracker {
   }
 
   /** Called with each new view of the election. */
-  public void heard(ElectionView outlook, DetectionSettings settings, Duration now) {
-    saveTime = outlook.saveTime();
+  public void heard(ElectionView view, DetectionSettings settings, Duration now) {
+    saveTime = view.saveTime();
     var before = heartbeats.replacedAlive();
-    heartbeats = heartbeats.seen(outlook, settings, now);
+    heartbeats = heartbeats.seen(view, settings, now);
     heartbeats
         .replacedAlive()
         .filter(_ -> before.isEmpty())
@@ -117,7 +117,7 @@ public final class FailoverTracker {
   }
 
   /** The summary of the last failover, if the leader still has to add it to the history. */
-  public Optional<RecordChange> untold(NodeState node, Duration now) {
+  public Optional<RecordChange> unrecordedSummary(NodeState node, Duration now) {
     if (!(node.lease() instanceof LeaseView.Mine(_, _, var record))
         || now.compareTo(proposeAfter) < 0
         || node.postgres().primary().filter(it -> it.timeline() == record.timeline()).isEmpty()) {

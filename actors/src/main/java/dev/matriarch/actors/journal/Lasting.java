@@ -21,7 +21,7 @@ final class Lasting {
     return news;
   }
 
-  boolean wasTold() {
+  boolean wasLogged() {
     return logged;
   }
 }

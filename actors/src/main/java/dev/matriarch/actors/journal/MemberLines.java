@@ -32,7 +32,7 @@ final class MemberLines {
     for (var node : List.copyOf(unreachable.keySet())) {
       if (view.statusIfReachable(node).isPresent()) {
         Optional.ofNullable(unreachable.remove(node))
-            .filter(Lasting::wasTold)
+            .filter(Lasting::wasLogged)
             .ifPresent(_ -> lines.add(Line.info("member %s is reachable again".formatted(node))));
       }
     }

@@ -35,7 +35,7 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   public sealed interface Command {}
 
   /** The reachable members. */
-  public record Saw(SortedMap<NodeId, MemberStatus> members) implements Command {}
+  public record MembersChanged(SortedMap<NodeId, MemberStatus> members) implements Command {}
 
   private record Look() implements Command {}
 
@@ -58,7 +58,7 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
     this.configured = configured;
     this.restart = restart;
     cluster = Cluster.get(context.getSystem());
-    own = life(cluster);
+    own = instance(cluster);
   }
 
   /**
@@ -81,7 +81,7 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
 
   private Behavior<Command> on(Command command) {
     switch (command) {
-      case Saw(var members) -> saw(members);
+      case MembersChanged(var members) -> saw(members);
       case Look() -> look();
     }
     return this;
@@ -101,7 +101,7 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   }
 
   private void look() {
-    var actorSystemInstance = life(cluster);
+    var actorSystemInstance = instance(cluster);
     if (!actorSystemInstance.equals(own)) {
       own = actorSystemInstance;
       steadySince = now();
@@ -135,7 +135,7 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   /**
    * The unique address of this actor system and, once it has joined, those in its Pekko cluster.
    */
-  public static FormationView.ActorSystemInstance life(Cluster cluster) {
+  public static FormationView.ActorSystemInstance instance(Cluster cluster) {
     var lives = new TreeSet<String>();
     cluster.state().getMembers().forEach(it -> lives.add(text(it.uniqueAddress())));
     return new FormationView.ActorSystemInstance(text(cluster.selfMember().uniqueAddress()), lives);

@@ -48,10 +48,10 @@ public final class LeaderProbe {
   public sealed interface Command {}
 
   /** The current leader, and whether its heartbeat is overdue. */
-  public record Leadership(ElectionView outlook) implements Command {}
+  public record Leadership(ElectionView view) implements Command {}
 
   /** Where the members' PostgreSQL servers listen. */
-  public record Saw(Map<NodeId, MemberStatus> members) implements Command {}
+  public record MembersChanged(Map<NodeId, MemberStatus> members) implements Command {}
 
   private record Doubt(Duration lasting) implements Command {}
 
@@ -116,14 +116,14 @@ public final class LeaderProbe {
 
   private Behavior<Command> on(Command command) {
     switch (command) {
-      case Leadership(var outlook) -> {
+      case Leadership(var view) -> {
         leader =
-            outlook.lease() instanceof LeaseView.Theirs(var node, _)
+            view.lease() instanceof LeaseView.Theirs(var node, _)
                 ? Optional.of(node)
                 : Optional.empty();
-        overdue = outlook.overdueSince().isPresent();
+        overdue = view.overdueSince().isPresent();
       }
-      case Saw(var members) ->
+      case MembersChanged(var members) ->
           members.forEach(
               (node, status) -> status.postgres().ifPresent(it -> servers.put(node, it)));
       case Doubt(var lasting) -> {

@@ -178,7 +178,7 @@ public final class LocalServer {
 
   /** An operation may follow, which a wake-up of the WAL receiver would disturb. */
   public void beforeOperation(NodeState node) {
-    streamRetry.tell(WalReceiverRetry.CareFor.of(node));
+    streamRetry.tell(WalReceiverRetry.WatchStandby.of(node));
     arriving.await(node.isNamedSuccessor(), node.election().view().successorAwaitsWal());
   }
 

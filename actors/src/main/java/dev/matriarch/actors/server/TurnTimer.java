@@ -11,7 +11,7 @@ public final class TurnTimer {
   private Optional<Duration> at = Optional.empty();
 
   /** The timer has fired. */
-  public void turned() {
+  public void fired() {
     at = Optional.empty();
   }
 

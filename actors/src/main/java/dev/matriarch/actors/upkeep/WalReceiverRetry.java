@@ -30,10 +30,10 @@ public final class WalReceiverRetry {
    *
    * @param standby its postmaster; empty to stop watching
    */
-  public record CareFor(Optional<ProcessId> standby) implements Command {
+  public record WatchStandby(Optional<ProcessId> standby) implements Command {
     /** The local standby, if it is to stream from a leader whose server runs. */
-    public static CareFor of(NodeState node) {
-      return new CareFor(
+    public static WatchStandby of(NodeState node) {
+      return new WatchStandby(
           node.leaderStatus()
               .filter(it -> !it.node().equals(node.self()) && it.state() == PgState.RUNNING)
               // A fenced standby has no upstream, or briefly one that must not be reloaded.
@@ -59,14 +59,14 @@ public final class WalReceiverRetry {
   public static Behavior<Command> create() {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers ->
-            new WalReceiverRetry(context, timers).caringFor(new CareFor(Optional.empty()))));
+            new WalReceiverRetry(context, timers).caringFor(new WatchStandby(Optional.empty()))));
   }
 
-  private Behavior<Command> caringFor(CareFor care) {
+  private Behavior<Command> caringFor(WatchStandby care) {
     return Behaviors.receive(Command.class)
         .onMessageEquals(care, Behaviors::same)
         .onMessage(
-            CareFor.class,
+            WatchStandby.class,
             next -> {
               timers.cancelAll();
               next.standby().ifPresent(this::look);

@@ -30,7 +30,7 @@ class LeavingFileTest {
     assertThat(file.read()).isEmpty();
     file.write(NOTE);
     assertThat(new LeavingFile(directory).read()).contains(NOTE);
-    file.callOff();
+    file.cancel();
     assertThat(file.read()).isEmpty();
   }
 
@@ -41,10 +41,10 @@ class LeavingFileTest {
     var file = new LeavingFile(directory);
     file.begin(NOTE);
     Files.writeString(voter, "{}");
-    file.forgetVoid(true);
+    file.discardFailedAttempt(true);
     assertThat(voter).exists();
-    file.callOff();
-    file.forgetVoid(true);
+    file.cancel();
+    file.discardFailedAttempt(true);
     assertThat(directory).isEmptyDirectory();
   }
 
@@ -53,12 +53,12 @@ class LeavingFileTest {
       throws IOException {
     var voter = Files.writeString(directory.resolve("voter.json"), "{}");
     var file = new LeavingFile(directory);
-    file.forgetVoid(false);
+    file.discardFailedAttempt(false);
     file.write(new LeavingNote(NOTE.attempt(), NOTE.members(), true));
-    file.forgetVoid(false);
+    file.discardFailedAttempt(false);
     assertThat(voter).exists();
     file.write(NOTE);
-    file.forgetVoid(false);
+    file.discardFailedAttempt(false);
     assertThat(voter).doesNotExist();
   }
 

@@ -13,7 +13,7 @@ class TurnTimerTest {
     assertThat(next.timer(ms(1_000), ms(0))).contains(ms(1_000));
     assertThat(next.timer(ms(1_000), ms(10))).isEmpty();
     assertThat(next.timer(ms(990), ms(10))).isEmpty();
-    next.turned();
+    next.fired();
     assertThat(next.timer(ms(1_000), ms(1_001))).contains(ms(1_000));
   }
 

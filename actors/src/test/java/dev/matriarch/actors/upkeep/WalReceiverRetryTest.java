@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.DrivenNode;
 import dev.matriarch.actors.Samples;
-import dev.matriarch.actors.upkeep.WalReceiverRetry.CareFor;
+import dev.matriarch.actors.upkeep.WalReceiverRetry.WatchStandby;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.Statuses;
@@ -37,18 +37,18 @@ class WalReceiverRetryTest {
   void theOneWhoseLeaderRuns() {
     follows();
     leaderRuns(true);
-    assertThat(CareFor.of(node.state()).standby()).contains(POSTMASTER);
+    assertThat(WatchStandby.of(node.state()).standby()).contains(POSTMASTER);
   }
 
   @Test
   void nobodyWhileTheLeaderIsDownOrThereIsNone() {
     follows();
-    assertThat(CareFor.of(node.state()).standby()).as("nothing was heard of it").isEmpty();
+    assertThat(WatchStandby.of(node.state()).standby()).as("nothing was heard of it").isEmpty();
     leaderRuns(false);
-    assertThat(CareFor.of(node.state()).standby()).isEmpty();
+    assertThat(WatchStandby.of(node.state()).standby()).isEmpty();
     leaderRuns(true);
     node.lease(new LeaseView.Vacant(Optional.of(Samples.record(1))));
-    assertThat(CareFor.of(node.state()).standby()).isEmpty();
+    assertThat(WatchStandby.of(node.state()).standby()).isEmpty();
   }
 
   @Test
@@ -60,7 +60,7 @@ class WalReceiverRetryTest {
         new NodeInput.OperationEnded(
             now, new OperationResult(Operation.FENCE, new Outcome.Done(""), fenced), true));
     see(Samples.standby());
-    assertThat(CareFor.of(node.state()).standby()).isEmpty();
+    assertThat(WatchStandby.of(node.state()).standby()).isEmpty();
   }
 
   private void follows() {

@@ -117,7 +117,7 @@ public record ControlApi(AgentAccess sources) {
       case FAILSAFE ->
           sources
               .store()
-              .map(FailsafeEndpoint::letGoOn)
+              .map(FailsafeEndpoint::request)
               .map(it -> it.thenApply(this::toLeader))
               .orElseThrow();
       case BACKUP -> BackupApi.answer(json, sources, this::ask);

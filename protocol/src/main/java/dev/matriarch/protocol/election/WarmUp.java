@@ -174,9 +174,9 @@ public final class WarmUp {
   }
 
   private LocalPostgres local(Member member) {
-    var outlook = member.machine.view(member.state, now);
-    var fence = outlook.orders().fenceFor();
-    return switch (fence.isPresent() ? new LeaseView.Vacant(Optional.empty()) : outlook.lease()) {
+    var view = member.machine.view(member.state, now);
+    var fence = view.orders().fenceFor();
+    return switch (fence.isPresent() ? new LeaseView.Vacant(Optional.empty()) : view.lease()) {
       case LeaseView.Mine(_, _, var record) -> {
         member.position =
             new Position(record.timeline(), new Lsn(member.position.lsn().bytes() + 100));

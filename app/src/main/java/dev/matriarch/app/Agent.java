@@ -147,12 +147,12 @@ final class Agent {
         if (missingFiles.isPresent()) {
           yield cannotStart(missingFiles.get());
         }
-        var exit = LeftStore.of(settings);
+        var exit = EtcdExitStatus.of(settings);
         exit.warning().ifPresent(it -> LOG.warn("{}: {}", source, it));
         var obstacle =
             settings
                 .store()
-                .filter(_ -> !exit.isOver())
+                .filter(_ -> !exit.hasLeft())
                 .flatMap(it -> EtcdLease.obstacle(it, settings));
         if (obstacle.isPresent()) {
           yield cannotStart(obstacle.get());
@@ -226,7 +226,7 @@ final class Agent {
   /** Runs one actor system until it terminates. Returns false if it failed. */
   private boolean runActorSystem() {
     ending.set(Node.Ending.FAILED);
-    file.beginLife();
+    file.refreshEtcdExit();
     var store = file.get().store().<LeadershipSource>map(it -> new EtcdLease(it, failsafe, file));
     var parts = new Node.Parts(file, guardian(), Version.current(), view, ending, store);
     ActorSystem<Node.Command> system;
@@ -265,7 +265,7 @@ final class Agent {
     try {
       raisePriority(file.get().postgresql().map(it -> it.dataDir()));
     } finally {
-      ServiceNotice.tell(ServiceNotice.READY);
+      ServiceNotice.notifySystemd(ServiceNotice.READY);
       MemberMarker.of(file.get()).ifPresent(MemberMarker::write);
       restart.resumeAfterStart();
     }

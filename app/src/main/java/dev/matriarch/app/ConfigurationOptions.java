@@ -72,7 +72,7 @@ final class ConfigurationOptions {
     if (shows || ignoresPorts) {
       return Optional.empty(); // they belong to --validate-config
     }
-    var host = ThisHost.look();
+    var host = ThisHost.detect();
     var secret = new Prompt(command.getErr());
     return sample
         .map(file -> generated(SampleConfiguration.text(host), file, command))

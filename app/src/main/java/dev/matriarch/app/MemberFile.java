@@ -73,14 +73,14 @@ final class MemberFile implements Supplier<AgentSettings> {
 
   /** The stored progress of {@code leave-etcd}; empty if the file does not use etcd. */
   private static Optional<LeavingNote> exit(AgentSettings file) {
-    return LeftStore.of(file).note();
+    return EtcdExitStatus.of(file).note();
   }
 
   /**
    * Rereads the progress of {@code leave-etcd}, and cleans up after an abandoned attempt. Call it
    * before each start of the actor system.
    */
-  void beginLife() {
+  void refreshEtcdExit() {
     var now = inForce.get();
     try {
       new LeavingFile(now.file().cluster().dataDir()).discardFailedAttempt(now.file().store().isPresent());
@@ -120,7 +120,7 @@ final class MemberFile implements Supplier<AgentSettings> {
    *
    * @return false if it is invalid; the previous configuration then stays in effect
    */
-  boolean readAgain() {
+  boolean reload() {
     return switch (AgentFile.read(source)) {
       case AgentFile.Refused(var problems, var warnings) -> {
         warn(warnings);

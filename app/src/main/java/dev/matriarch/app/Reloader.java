@@ -33,14 +33,14 @@ final class Reloader {
   private synchronized void reload() {
     awaitStart.run(); // systemd would mistake the end of a reload for the end of the start
     isDue.set(false);
-    ServiceNotice.tell(ServiceNotice.reloading());
+    ServiceNotice.notifySystemd(ServiceNotice.reloading());
     try {
-      if (file.readAgain()) {
+      if (file.reload()) {
         apply.run();
       }
-      tls.ifPresent(AgentTls::look);
+      tls.ifPresent(AgentTls::reload);
     } finally {
-      ServiceNotice.tell(ServiceNotice.READY);
+      ServiceNotice.notifySystemd(ServiceNotice.READY);
     }
   }
 }

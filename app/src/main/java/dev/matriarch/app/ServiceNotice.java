@@ -52,7 +52,7 @@ final class ServiceNotice {
   private ServiceNotice() {}
 
   /** Sends a notice if systemd has started the agent, and logs a failure. */
-  static void tell(String notice) {
+  static void notifySystemd(String notice) {
     var socket = System.getProperty("matriarch.notify", "");
     if (socket.isEmpty()) {
       return;

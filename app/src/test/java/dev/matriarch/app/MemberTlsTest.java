@@ -138,7 +138,7 @@ final class MemberTlsTest {
       assertThat(logged("PKIX")).singleElement().asString().contains("member db2", "ctl.cacert");
 
       write("", "cacert: DIR/ca.crt, certfile: DIR/member.crt, keyfile: DIR/member.key");
-      assertThat(file.readAgain()).isTrue();
+      assertThat(file.reload()).isTrue();
 
       assertThat(isAnswered(calls)).isTrue();
       assertThat(logged("is working again")).hasSize(1);

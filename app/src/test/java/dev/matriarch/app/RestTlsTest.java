@@ -148,14 +148,14 @@ final class RestTlsTest {
     assertThat(command("-k", "list", "--url", address)).contains("HTTP status 503");
 
     write(port, "two.crt\n  keyfile: " + folder.resolve("one.key"));
-    assertThat(file.readAgain()).isFalse();
+    assertThat(file.reload()).isFalse();
     assertThat(ask(port, Optional.empty(), probe).by()).as("not its key").isEqualTo("CN=one");
     assertThat(file.restExpiries())
         .extracting(Expiry::key)
         .containsExactly("restapi.certfile", "restapi.cafile");
     var expiry = file.restExpiries().getFirst().at();
     write(port, "two.crt\n  keyfile: " + folder.resolve("two.key"));
-    assertThat(file.readAgain()).isTrue();
+    assertThat(file.reload()).isTrue();
     assertThat(file.restExpiries().getFirst().at()).isAfter(expiry.plus(Duration.ofDays(80)));
     assertThat(ask(port, Optional.empty(), probe).by()).isEqualTo("CN=two");
     assertThat(ask(port, Optional.empty(), order).text()).contains(" 202 ");

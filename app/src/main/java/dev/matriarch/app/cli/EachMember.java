@@ -18,9 +18,9 @@ final class EachMember {
   private EachMember() {}
 
   /** Prints each answer, and continues after a failure; returns the members that succeeded. */
-  static List<Member> order(
+  static List<Member> request(
       String action, List<Member> members, Function<Member, Reply> order, CommandLine command) {
-    return order(
+    return request(
         action,
         members,
         order,
@@ -35,7 +35,7 @@ final class EachMember {
    *
    * @throws CliFailure in {@code patronictl}, when an agent does not answer
    */
-  static List<Member> order(
+  static List<Member> request(
       String action,
       List<Member> members,
       Function<Member, Reply> order,

@@ -101,7 +101,7 @@ public final class FlushCommand extends ClusterCommand {
   }
 
   private List<Member> flush(AgentClient agents, List<Member> members) {
-    return EachMember.order(
+    return EachMember.request(
         "flush scheduled restart",
         members,
         it -> agents.delete(Optional.of(it.agent()), "/restart"),

@@ -41,7 +41,7 @@ public final class HistoryCommand extends ClusterCommand {
         TargetCluster.cluster(agents, clusterName.scopes());
       }
       var rows = rows(agents.history());
-      var shown = extended ? FailoverColumns.beside(rows, agents.failovers()) : rows;
+      var shown = extended ? FailoverColumns.addTo(rows, agents.failovers()) : rows;
       if (dialect().isPatroni()) {
         shown = shown.withEveryCell(it -> it.orElse(TextNode.valueOf("")));
       }

@@ -67,7 +67,7 @@ public final class ReinitCommand extends ChangeCommand {
       new Consent(force).requireFor(ACTION, chosen, out());
       var before = new ArrayList<ServerStart>();
       var done =
-          EachMember.order(
+          EachMember.request(
               ACTION,
               chosen,
               it -> {

@@ -36,7 +36,7 @@ public final class ReloadCommand extends ChangeCommand {
         return 0;
       }
       consent.requireFor("reload", chosen, out());
-      var done = EachMember.order("reload", chosen, it -> reload(agents, it), spec.commandLine());
+      var done = EachMember.request("reload", chosen, it -> reload(agents, it), spec.commandLine());
       if (!done.isEmpty()) {
         out()
             .println(
@@ -52,7 +52,7 @@ public final class ReloadCommand extends ChangeCommand {
     var chosen = ChosenMembers.asPatroni(cluster, names.get(), role.get(), _ -> true, err());
     consent.requireFor("reload", chosen, out());
     var seconds = agents.config().map(it -> it.path("loop_wait").asInt(10)).orElse(10);
-    EachMember.order(
+    EachMember.request(
         "reload",
         chosen,
         it -> reload(agents, it),

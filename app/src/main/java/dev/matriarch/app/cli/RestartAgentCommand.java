@@ -64,7 +64,7 @@ public final class RestartAgentCommand extends ChangeCommand {
     var othersMustWait = !cluster.paused() && chosen.stream().anyMatch(Member::leads);
     var old =
         cluster.members().stream()
-            .filter(it -> chosen.contains(it) || (othersMustWait && !it.isSilent()))
+            .filter(it -> chosen.contains(it) || (othersMustWait && !it.isUnreachable()))
             .filter(it -> !status(agents, it).has(STARTED))
             .toList();
     if (!old.isEmpty()) {

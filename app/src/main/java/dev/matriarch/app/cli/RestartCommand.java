@@ -6,11 +6,11 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterReport;
 import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.client.Later;
+import dev.matriarch.app.cli.client.ScheduleOption;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.cli.restart.MemberNames;
-import dev.matriarch.app.cli.restart.RestartOrder;
+import dev.matriarch.app.cli.restart.MemberRestart;
 import dev.matriarch.app.cli.restart.RoleOption;
 import dev.matriarch.app.cli.restart.RollingRestart;
 import dev.matriarch.app.cli.restart.Waiting;
@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
 @Command(name = "restart", description = "Restart PostgreSQL on members, one at a time.")
 public final class RestartCommand extends ChangeCommand {
 
-  @Mixin private final Later schedule = new Later();
+  @Mixin private final ScheduleOption schedule = new ScheduleOption();
   @Mixin private final RoleOption role = new RoleOption();
   @Mixin private final Consent consent = new Consent();
   @Mixin private final MemberNames names = new MemberNames();
@@ -81,7 +81,7 @@ public final class RestartCommand extends ChangeCommand {
     }
     var waiting =
         new Waiting(
-            out(), Optional.of(timeout.map(RestartCommand::duration).orElse(RestartOrder.USUAL)));
+            out(), Optional.of(timeout.map(RestartCommand::duration).orElse(MemberRestart.DEFAULT_TIMEOUT)));
     try (var agents = agents()) {
       var cluster = agents.cluster();
       MemberListing.print(cluster, dialect(), out());
@@ -94,7 +94,7 @@ public final class RestartCommand extends ChangeCommand {
         return 0;
       }
       consent.requireFor("restart", chosen, out());
-      var order = new RestartOrder(agents, conditions(), waiting);
+      var order = new MemberRestart(agents, conditions(), waiting);
       if (later.isPresent()) {
         EachMember.requireAll("scheduled", chosen, schedule(agents, chosen, later.get()));
       } else if (rolling) {
@@ -123,7 +123,7 @@ public final class RestartCommand extends ChangeCommand {
     }
     version.ifPresent(RestartCommand::number);
     if (later.isEmpty()) {
-      restart(chosen, new RestartOrder(agents, conditions(), waiting));
+      restart(chosen, new MemberRestart(agents, conditions(), waiting));
       return;
     }
     for (var member : chosen) {
@@ -151,10 +151,10 @@ public final class RestartCommand extends ChangeCommand {
    *
    * @throws CliFailure when it stops before the last member
    */
-  private List<Member> restart(List<Member> chosen, RestartOrder order) {
+  private List<Member> restart(List<Member> chosen, MemberRestart order) {
     var done = new ArrayList<Member>();
     for (var member : chosen) {
-      var passedOver = new AtomicBoolean(member.isSilent() || member.isWitness());
+      var passedOver = new AtomicBoolean(member.isUnreachable() || member.isWitness());
       done.addAll(
           send(
               List.of(member),
@@ -178,7 +178,7 @@ public final class RestartCommand extends ChangeCommand {
 
   private List<Member> send(List<Member> members, Function<Member, AgentClient.Reply> request) {
     var preposition = dialect().isPatroni() ? "on" : "for";
-    return EachMember.order(
+    return EachMember.request(
         "restart",
         members,
         request,
@@ -229,7 +229,7 @@ public final class RestartCommand extends ChangeCommand {
   }
 
   private static boolean isOlder(AgentClient agents, Member member, int version) {
-    return !member.isSilent()
+    return !member.isUnreachable()
         && agents
             .status(member.agent())
             .map(it -> it.path("server_version").asInt(Integer.MAX_VALUE))

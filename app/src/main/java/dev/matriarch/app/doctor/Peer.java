@@ -53,7 +53,7 @@ record Peer(String name, Service service, Endpoint address, State state) {
         .forEach((node, agent) -> {
           if (!node.equals(settings.name())) {
             var member = others.stream().filter(it -> it.name().equals(node.value())).findFirst();
-            var runs = member.filter(it -> !it.isSilent()).isPresent();
+            var runs = member.filter(it -> !it.isUnreachable()).isPresent();
             peers.add(new Peer(node.value(), Service.AGENT, agent, state(runs)));
             if (member.filter(it -> it.json().has("api_url")).isEmpty()) {
               peers.addAll(assumed(settings, node.value(), agent.host()));
@@ -70,7 +70,7 @@ record Peer(String name, Service service, Endpoint address, State state) {
     var peers = new ArrayList<Peer>();
     if (!member.text("api_url").isEmpty()) {
       var address = endpoint(Connection.address(member.text("api_url")));
-      peers.add(new Peer(member.name(), Service.REST, address, state(!member.isSilent())));
+      peers.add(new Peer(member.name(), Service.REST, address, state(!member.isUnreachable())));
     }
     if (member.json().has("host")) {
       var address = new Endpoint(member.text("host"), member.json().path("port").asInt());

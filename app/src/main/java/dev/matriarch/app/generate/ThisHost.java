@@ -18,7 +18,7 @@ import java.util.Optional;
  */
 public record ThisHost(String name, String address, String network) {
 
-  public static ThisHost look() {
+  public static ThisHost detect() {
     var found = interfaceAddress();
     return new ThisHost(
         ownName(),

@@ -140,8 +140,8 @@ public final class SimulateCommand implements Callable<Integer> {
       return status(explore(out, clusters, Duration.ofMinutes(minutes.get())));
     }
     var many = seeds.orElse(rule.isPresent() ? SEEDS_WITHOUT_A_RULE : SEEDS);
-    var plan = new Journey.Plan(seed.orElse(0L), many, Optional.empty(), cluster, jobs);
-    var result = new Journey(plan, clockNs, this::progress).walk();
+    var plan = new SeedBatch.Plan(seed.orElse(0L), many, Optional.empty(), cluster, jobs);
+    var result = new SeedBatch(plan, clockNs, this::progress).run();
     out.println(result.render());
     result.failure().ifPresent(it -> explain(out, cluster, it));
     var missed =
@@ -163,13 +163,13 @@ public final class SimulateCommand implements Callable<Integer> {
     for (var cluster : clusters) {
       var name =
           switch (cluster) {
-            case Simulated.Electing _ -> "built-in election";
-            case Simulated.Stored _ -> "etcd";
+            case Simulated.WithElection _ -> "built-in election";
+            case Simulated.WithEtcd _ -> "etcd";
           };
       progress("%s: starting at seed %d".formatted(name, first));
-      var plan = new Journey.Plan(first, Integer.MAX_VALUE, limit, cluster, jobs);
-      var result = new Journey(plan, clockNs, this::progress).walk();
-      out.println("%s: seeds %d to %d".formatted(name, first, first + result.walks() - 1));
+      var plan = new SeedBatch.Plan(first, Integer.MAX_VALUE, limit, cluster, jobs);
+      var result = new SeedBatch(plan, clockNs, this::progress).run();
+      out.println("%s: seeds %d to %d".formatted(name, first, first + result.runs() - 1));
       out.println(result.render());
       if (result.failure().isPresent()) {
         explain(out, cluster, result.failure().get());
@@ -237,7 +237,7 @@ public final class SimulateCommand implements Callable<Integer> {
   private boolean traceSeed(PrintWriter out, Simulated cluster) {
     var report = cluster.walk(seed.orElse(0L), Optional.of(out::println));
     out.println();
-    out.println("reached: " + Journey.text(cluster, report.marks()));
+    out.println("reached: " + SeedBatch.text(cluster, report.marks()));
     report.failure().ifPresent(it -> out.println(what(report, it)));
     return counts(cluster, report);
   }
@@ -273,7 +273,7 @@ public final class SimulateCommand implements Callable<Integer> {
   private String command(Simulated cluster, long failed) {
     return "matriarch simulate%s --seed %d --trace%s"
         .formatted(
-            cluster instanceof Simulated.Stored ? " --store" : "",
+            cluster instanceof Simulated.WithEtcd ? " --store" : "",
             failed,
             without.map(it -> " --without " + it).orElse(""));
   }

@@ -39,21 +39,21 @@ sealed interface Simulated {
   record Rule(String name, String sentence, boolean isRare, Simulated without) {}
 
   static Simulated of(boolean store) {
-    return store ? new Stored(Optional.empty()) : new Electing(Mutation.NONE);
+    return store ? new WithEtcd(Optional.empty()) : new WithElection(Mutation.NONE);
   }
 
   static List<Rule> rules(boolean store) {
     return store
         ? Arrays.stream(StoreRule.values())
-            .map(it -> new Rule(it.text(), it.sentence(), it.isRare(), new Stored(Optional.of(it))))
+            .map(it -> new Rule(it.text(), it.sentence(), it.isRare(), new WithEtcd(Optional.of(it))))
             .toList()
         : Rulebook.all().stream()
-            .map(it -> new Rule(it.name(), it.sentence(), it.isRare(), new Electing(it.off())))
+            .map(it -> new Rule(it.name(), it.sentence(), it.isRare(), new WithElection(it.off())))
             .toList();
   }
 
   /** A cluster with the built-in election. */
-  record Electing(Mutation off) implements Simulated {
+  record WithElection(Mutation off) implements Simulated {
     @Override
     public WalkReport walk(long seed, Optional<Consumer<String>> story) {
       return Walk.report(seed, off, story);
@@ -76,7 +76,7 @@ sealed interface Simulated {
   }
 
   /** A cluster whose leader lease is in etcd. */
-  record Stored(Optional<StoreRule> off) implements Simulated {
+  record WithEtcd(Optional<StoreRule> off) implements Simulated {
     @Override
     public WalkReport walk(long seed, Optional<Consumer<String>> story) {
       return Walk.withEtcd(seed, off, story);

@@ -52,14 +52,14 @@ public final class AgentTls implements SSLEngineProvider {
               .scheduleWithFixedDelay(
                   POLL_INTERVAL,
                   POLL_INTERVAL,
-                  () -> Thread.ofVirtual().name("tls-files").start(this::look),
+                  () -> Thread.ofVirtual().name("tls-files").start(this::reload),
                   system.dispatcher());
       return this;
     });
   }
 
   /** Reloads changed files. It can block on a hung disk, so do not call it on a shared thread. */
-  public void look() {
+  public void reload() {
     if (!reloading.tryLock()) {
       return;
     }

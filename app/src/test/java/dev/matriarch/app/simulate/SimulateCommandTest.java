@@ -148,8 +148,8 @@ final class SimulateCommandTest {
   void manyWalksThatMissASituationAreAFailure() {
     var reached = new Marks();
     var few =
-        new Journey.Result(
-            Simulated.of(false), 1, 0, 1, 1, reached, new Journey.Share(0, 0), Optional.empty());
+        new SeedBatch.Result(
+            Simulated.of(false), 1, 0, 1, 1, reached, new SeedBatch.Share(0, 0), Optional.empty());
 
     assertThat(few.missed()).hasSize(Mark.values().length).contains("elected", "data set back");
   }

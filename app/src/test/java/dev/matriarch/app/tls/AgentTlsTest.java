@@ -74,11 +74,11 @@ final class AgentTlsTest {
     assertThat(Handshake.failure(peer, agent)).isPresent();
 
     root.member("db1");
-    agent.look();
+    agent.reload();
     assertTalk(peer, agent);
 
     Files.writeString(files.certFile(), "half a fi");
-    agent.look();
+    agent.reload();
     assertTalk(peer, agent);
   }
 

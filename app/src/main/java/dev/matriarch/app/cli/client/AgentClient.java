@@ -87,9 +87,9 @@ public final class AgentClient implements AutoCloseable {
 
   /** One agent's response to a GET request, or the reason why it failed. */
   private sealed interface Answer {
-    record Said(JsonNode body) implements Answer {}
+    record Received(JsonNode body) implements Answer {}
 
-    record Silent(String why, boolean timedOut) implements Answer {}
+    record Failed(String why, boolean timedOut) implements Answer {}
   }
 
   /**
@@ -107,7 +107,7 @@ public final class AgentClient implements AutoCloseable {
     var cluster = first("/cluster");
     for (var member : cluster.path("members")) {
       var url = member.path("api_url").asText("");
-      if (!url.isEmpty() && !member.path("state").asText().equals(ClusterReport.SILENT)) {
+      if (!url.isEmpty() && !member.path("state").asText().equals(ClusterReport.UNREACHABLE)) {
         known.add(Connection.address(url));
       }
     }
@@ -296,7 +296,7 @@ public final class AgentClient implements AutoCloseable {
   }
 
   private JsonNode first(String path) {
-    var silent = new LinkedHashMap<URI, Answer.Silent>();
+    var silent = new LinkedHashMap<URI, Answer.Failed>();
     return firstOf(List.copyOf(known), path, READ_TIMEOUT, silent)
         .or(() ->
             firstOf(
@@ -312,7 +312,7 @@ public final class AgentClient implements AutoCloseable {
                     .toList()));
   }
 
-  private static List<URI> timedOut(Map<URI, Answer.Silent> silent) {
+  private static List<URI> timedOut(Map<URI, Answer.Failed> silent) {
     return silent.entrySet().stream()
         .filter(it -> it.getValue().timedOut())
         .map(Map.Entry::getKey)
@@ -323,14 +323,14 @@ public final class AgentClient implements AutoCloseable {
    * Returns the first successful response, and records the failures before it in {@code silent}.
    */
   private Optional<JsonNode> firstOf(
-      List<URI> agents, String path, Duration timeout, Map<URI, Answer.Silent> silent) {
+      List<URI> agents, String path, Duration timeout, Map<URI, Answer.Failed> silent) {
     for (var agent : agents) {
       switch (ask(agent, path, timeout)) {
-        case Answer.Said(var body) -> {
+        case Answer.Received(var body) -> {
           known.addFirst(agent);
           return Optional.of(body);
         }
-        case Answer.Silent why -> silent.put(agent, why);
+        case Answer.Failed why -> silent.put(agent, why);
       }
     }
     return Optional.empty();
@@ -338,8 +338,8 @@ public final class AgentClient implements AutoCloseable {
 
   private Optional<JsonNode> getJson(URI agent, String path) {
     return switch (ask(agent, path, READ_TIMEOUT)) {
-      case Answer.Said(var body) -> Optional.of(body);
-      case Answer.Silent _ -> Optional.empty();
+      case Answer.Received(var body) -> Optional.of(body);
+      case Answer.Failed _ -> Optional.empty();
     };
   }
 
@@ -348,13 +348,13 @@ public final class AgentClient implements AutoCloseable {
     try {
       var response = http.send(request, BodyHandlers.ofString());
       return response.statusCode() == 200
-          ? new Answer.Said(json.readTree(response.body()))
-          : new Answer.Silent("HTTP status " + response.statusCode(), false);
+          ? new Answer.Received(json.readTree(response.body()))
+          : new Answer.Failed("HTTP status " + response.statusCode(), false);
     } catch (JsonProcessingException noJson) {
-      return new Answer.Silent(
+      return new Answer.Failed(
           "the response is not valid JSON. Check that this is the address of an agent.", false);
     } catch (IOException failure) {
-      return new Answer.Silent(reason(failure, timeout), failure instanceof HttpTimeoutException);
+      return new Answer.Failed(reason(failure, timeout), failure instanceof HttpTimeoutException);
     } catch (InterruptedException stop) {
       throw CliFailure.interrupted();
     }

@@ -3,6 +3,6 @@ package dev.matriarch.app.cli.client;
 /** A command that changes the cluster, and therefore takes {@code --reason}. */
 public abstract class ChangeCommand extends ClusterCommand {
   protected ChangeCommand() {
-    super(new OrderConnection());
+    super(new ChangeConnection());
   }
 }

@@ -51,13 +51,13 @@ public record ClusterReport(
       return role().equals("sync_standby") || role().equals("quorum_standby");
     }
 
-    public boolean isSilent() {
-      return state().equals(SILENT);
+    public boolean isUnreachable() {
+      return state().equals(UNREACHABLE);
     }
 
     /** Whether the member votes but has no PostgreSQL. */
     public boolean isWitness() {
-      return !isSilent() && !json.has("host");
+      return !isUnreachable() && !json.has("host");
     }
 
     /**
@@ -66,7 +66,7 @@ public record ClusterReport(
      * @throws CliFailure if the member is reported as unreachable
      */
     public URI agent() {
-      if (isSilent()) {
+      if (isUnreachable()) {
         throw new CliFailure(name() + " is unreachable. Check that its agent is running.");
       }
       return Connection.address(text("api_url"));
@@ -129,7 +129,7 @@ public record ClusterReport(
   }
 
   /** The REST API's state for an unreachable member. */
-  static final String SILENT = "not heard";
+  static final String UNREACHABLE = "not heard";
 
   /** A scheduled switchover. */
   public record PlannedSwitchover(String at, Optional<String> from, Optional<String> to) {}

@@ -118,7 +118,7 @@ public final class AcceptDataCommand extends ChangeCommand {
     problems.addAll(AcceptDataPolicy.differences(fingerprints));
     if (first.has("new")) {
       var major = first.at("/new/major").asInt();
-      for (var member : others(cluster, holders).filter(it -> !it.isSilent()).toList()) {
+      for (var member : others(cluster, holders).filter(it -> !it.isUnreachable()).toList()) {
         var reply = post(agents, member, Map.of("step", "binaries", "major", major));
         if (reply.status() != DONE) {
           problems.add(refusal(member, reply));
@@ -208,7 +208,7 @@ public final class AcceptDataCommand extends ChangeCommand {
   }
 
   private static Optional<String> promotion(AgentClient agents) {
-    var leader = agents.cluster().leader().filter(it -> !it.isSilent());
+    var leader = agents.cluster().leader().filter(it -> !it.isUnreachable());
     if (leader.isEmpty()) {
       return Optional.of("waiting for the election of a leader");
     }

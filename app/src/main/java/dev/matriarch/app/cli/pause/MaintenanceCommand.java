@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
 public final class MaintenanceCommand extends ChangeCommand {
   private static final String KEY = "maintenance";
 
-  enum Wish {
+  enum Mode {
     on,
     off
   }
@@ -46,22 +46,22 @@ public final class MaintenanceCommand extends ChangeCommand {
       description =
           "on: the agent stops managing PostgreSQL on this member. off: the agent manages it"
               + " again.")
-  private Wish wish = Wish.on;
+  private Mode mode = Mode.on;
 
   @Override
   public Integer call() {
     try (var agents = agents()) {
       var member = member(agents);
-      if (wish == Wish.on && member.leads()) {
+      if (mode == Mode.on && member.leads()) {
         throw new CliFailure("%s is the leader. Run `matriarch switchover` first.".formatted(name));
       }
       change(agents);
-      if (wish == Wish.on && !atOnce) {
+      if (mode == Mode.on && !atOnce) {
         new Waiting(out(), Optional.empty()).until(() -> stillUsed(agents));
       }
       out()
           .println(
-              wish == Wish.on
+              mode == Mode.on
                   ? ("Success: %s is in maintenance mode, and is neither a failover candidate nor a"
                           + " synchronous standby. To end it, run `matriarch maintenance %s off`.")
                       .formatted(name, name)
@@ -87,7 +87,7 @@ public final class MaintenanceCommand extends ChangeCommand {
     if (current.get(KEY) instanceof List<?> before) {
       before.forEach(it -> members.add(String.valueOf(it)));
     }
-    if (wish == Wish.on ? !members.add(name) : !members.remove(name)) {
+    if (mode == Mode.on ? !members.add(name) : !members.remove(name)) {
       return;
     }
     var wanted = new LinkedHashMap<>(current);
@@ -103,7 +103,7 @@ public final class MaintenanceCommand extends ChangeCommand {
 
   private Optional<String> stillUsed(AgentClient agents) {
     var now = member(agents);
-    if (now.isSilent()) {
+    if (now.isUnreachable()) {
       return Optional.empty();
     }
     if (!now.json().path("tags").path(KEY).asBoolean()) {

@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
         "Pause the cluster: disable automatic failover, and stop managing PostgreSQL until"
             + " 'resume'.",
     mixinStandardHelpOptions = true)
-public final class PauseCommand extends PauseOrder {
+public final class PauseCommand extends PauseOrResumeCommand {
   public PauseCommand() {
     super(true);
   }

@@ -42,7 +42,7 @@ record PauseSwitch(AgentClient agents, Dialect dialect, PrintWriter out, boolean
     if (waits) {
       var waiting = new Waiting(out, Optional.empty());
       for (var member : agents.cluster().members()) {
-        if (member.isSilent()) {
+        if (member.isUnreachable()) {
           out.println(
               "  %s is unreachable, and will apply the change when it reconnects"
                   .formatted(member.name()));

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
     description =
         "Resume a paused cluster: enable automatic failover, and manage PostgreSQL again.",
     mixinStandardHelpOptions = true)
-public final class ResumeCommand extends PauseOrder {
+public final class ResumeCommand extends PauseOrResumeCommand {
   public ResumeCommand() {
     super(false);
   }

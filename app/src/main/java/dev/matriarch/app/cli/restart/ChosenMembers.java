@@ -114,7 +114,7 @@ public final class ChosenMembers {
             : withoutScope(cluster, words);
     var chosen =
         cluster.members().stream()
-            .filter(it -> !it.isSilent() && eligible.test(it) && role.has(it))
+            .filter(it -> !it.isUnreachable() && eligible.test(it) && role.has(it))
             .filter(it -> names.isEmpty() || names.contains(it.name()))
             .sorted(Comparator.comparing(Member::leads))
             .toList();

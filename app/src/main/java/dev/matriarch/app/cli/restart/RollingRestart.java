@@ -19,13 +19,13 @@ import java.util.function.Supplier;
 public final class RollingRestart {
   private final AgentClient agents;
   private final PrintWriter out;
-  private final RestartOrder order;
+  private final MemberRestart order;
 
   /** The number of synchronous or quorum standbys before the first restart. */
   private final long synchronous;
 
   private RollingRestart(
-      AgentClient agents, PrintWriter out, RestartOrder order, ClusterReport cluster) {
+      AgentClient agents, PrintWriter out, MemberRestart order, ClusterReport cluster) {
     this.agents = agents;
     this.out = out;
     this.order = order;
@@ -41,7 +41,7 @@ public final class RollingRestart {
   public static void run(
       AgentClient agents,
       PrintWriter out,
-      RestartOrder order,
+      MemberRestart order,
       ClusterReport cluster,
       List<Member> chosen) {
     obstacle(cluster, chosen)
@@ -102,7 +102,7 @@ public final class RollingRestart {
         .until(() ->
             agents.cluster().members().stream()
                 .filter(it -> !it.leads() && !it.isWitness())
-                .filter(it -> it.isSilent() || position(it, "replayed_location").orElse(0L) < end)
+                .filter(it -> it.isUnreachable() || position(it, "replayed_location").orElse(0L) < end)
                 .map(it -> "%s has not replayed the restart yet".formatted(it.name()))
                 .findFirst());
   }
@@ -113,7 +113,7 @@ public final class RollingRestart {
 
   /** Why the rolling restart cannot begin; empty if it can. */
   static Optional<String> obstacle(ClusterReport cluster, List<Member> chosen) {
-    return unwell(cluster)
+    return healthProblem(cluster)
         .or(() ->
             chosen.stream()
                 .filter(it -> it.leads() && !lowersLimits(it))
@@ -131,7 +131,7 @@ public final class RollingRestart {
   }
 
   /** The first health problem of the cluster; empty if it is healthy. */
-  static Optional<String> unwell(ClusterReport cluster) {
+  static Optional<String> healthProblem(ClusterReport cluster) {
     if (cluster.members().stream().noneMatch(Member::leads)) {
       return Optional.of("the cluster has no leader");
     }
@@ -140,7 +140,7 @@ public final class RollingRestart {
         .filter(
             it -> it.leads() ? !it.state().equals("running") && !it.replicates() : !it.replicates())
         .map(it ->
-            it.isSilent()
+            it.isUnreachable()
                 ? "%s is unreachable".formatted(it.name())
                 : "%s is not healthy (state: %s)".formatted(it.name(), it.state()))
         .findFirst();
@@ -197,7 +197,7 @@ public final class RollingRestart {
                 .get()
                 .or(() -> {
                   var cluster = agents.cluster();
-                  return unwell(cluster)
+                  return healthProblem(cluster)
                       .or(() ->
                           synchronous(cluster) < synchronous
                               ? Optional.of(

@@ -103,7 +103,7 @@ public record SettingsDialog(
   /** Only an agent whose lease is in etcd has this field. */
   private boolean usesEtcd() {
     return agents.cluster().members().stream()
-        .filter(it -> !it.isSilent())
+        .filter(it -> !it.isUnreachable())
         .flatMap(it -> agents.status(it.agent()).stream())
         .anyMatch(it -> it.has("matriarch"));
   }

@@ -117,7 +117,7 @@ public final class DsnCommand extends ClusterCommand {
   private void warn(ClusterReport cluster) {
     // An unreachable member with an api_url but no host is known to be a witness.
     cluster.members().stream()
-        .filter(it -> it.isSilent() && !it.json().has("api_url"))
+        .filter(it -> it.isUnreachable() && !it.json().has("api_url"))
         .forEach(it ->
             err()
                 .printf(

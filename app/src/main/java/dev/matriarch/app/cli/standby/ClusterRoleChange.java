@@ -68,7 +68,7 @@ record ClusterRoleChange(AgentClient agents, List<String> scopes, PrintWriter ou
   }
 
   private Optional<String> obstacle(boolean demotes) {
-    var leader = agents.cluster().leader().filter(it -> !it.isSilent());
+    var leader = agents.cluster().leader().filter(it -> !it.isUnreachable());
     if (leader.isEmpty()) {
       return Optional.of("waiting for the election of a leader");
     }

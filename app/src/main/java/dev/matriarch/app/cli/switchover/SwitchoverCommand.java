@@ -4,7 +4,7 @@ import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.ClusterName;
 import dev.matriarch.app.cli.client.ClusterReport;
 import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.client.Later;
+import dev.matriarch.app.cli.client.ScheduleOption;
 import java.util.Optional;
 import java.util.function.Function;
 import picocli.CommandLine.Command;
@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 @Command(name = "switchover", description = "Switch over to another member without data loss.")
 public final class SwitchoverCommand extends ChangeCommand {
 
-  @Mixin private final Later schedule = new Later();
+  @Mixin private final ScheduleOption schedule = new ScheduleOption();
   @Mixin private final Consent consent = new Consent();
   @Mixin private final ClusterName clusterName = new ClusterName();
 

@@ -37,7 +37,7 @@ public final class FailoverColumns {
    * @param told each member's response to {@code /failovers}; a cell stays empty if no member has
    *     its value
    */
-  public static Table beside(Table history, List<JsonNode> told) {
+  public static Table addTo(Table history, List<JsonNode> told) {
     var courses = new HashMap<Integer, JsonNode>();
     for (var failovers : told) {
       for (var it : failovers) {

@@ -251,7 +251,7 @@ public final class MemberListing {
     if (!members.isEmpty() && members.stream().noneMatch(Member::leads)) {
       return List.of(" The cluster has no leader. Run `matriarch explain` for the reason.");
     }
-    var heard = members.stream().filter(it -> !it.isSilent()).count();
+    var heard = members.stream().filter(it -> !it.isUnreachable()).count();
     return heard < members.size() && heard == members.size() / 2 + 1
         ? List.of(
             " %d of %d members are reachable: if one more agent stops, quorum is lost and the primary stops"

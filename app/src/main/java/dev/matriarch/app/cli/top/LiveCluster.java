@@ -28,7 +28,7 @@ final class LiveCluster implements AutoCloseable {
    *
    * @param trouble why it is out of date, if it is
    */
-  record Seen(Optional<JsonNode> picture, Optional<String> trouble) {}
+  record Seen(Optional<JsonNode> overview, Optional<String> trouble) {}
 
   private final AgentClient agents;
   private final Thread reader = Thread.ofVirtual().name("events").unstarted(this::follow);
@@ -59,7 +59,7 @@ final class LiveCluster implements AutoCloseable {
       try {
         read(agents.events(), () -> {});
       } catch (CliFailure nobody) {
-        seen = new Seen(seen.picture(), Optional.of("no member is reachable"));
+        seen = new Seen(seen.overview(), Optional.of("no member is reachable"));
         LockSupport.parkNanos(BETWEEN_TRIES.toNanos());
       }
     }
@@ -73,7 +73,7 @@ final class LiveCluster implements AutoCloseable {
     try (events) {
       events.forEach(this::take);
     } catch (UncheckedIOException lost) {
-      seen = new Seen(seen.picture(), Optional.of("connecting to another member"));
+      seen = new Seen(seen.overview(), Optional.of("connecting to another member"));
     } finally {
       over.set(true);
       then.run();
@@ -106,7 +106,7 @@ final class LiveCluster implements AutoCloseable {
     } catch (JsonProcessingException e) {
       seen =
           new Seen(
-              seen.picture(),
+              seen.overview(),
               Optional.of("the response is not valid JSON; check the agent's address"));
     }
   }

@@ -23,12 +23,12 @@ public final class TopCommand extends ChangeCommand {
         var cluster = new LiveCluster(agents);
         var terminal = Terminal.open(out())) {
       cluster.start();
-      var orders = new TopOrders(forOrders);
+      var orders = new TopActions(forOrders);
       var keys = new Keys(System.in);
       var last = List.<String>of();
       while (true) {
         var seen = cluster.seen();
-        var picture = seen.picture().orElse(MissingNode.getInstance());
+        var picture = seen.overview().orElse(MissingNode.getInstance());
         var members = names(picture);
         if (!members.contains(chosen) && !members.isEmpty()) {
           chosen = members.getFirst();
@@ -49,7 +49,7 @@ public final class TopCommand extends ChangeCommand {
     }
   }
 
-  private void take(char key, TopOrders orders, JsonNode picture, List<String> members) {
+  private void take(char key, TopActions orders, JsonNode picture, List<String> members) {
     var step = key == Keys.UP ? -1 : key == Keys.DOWN ? 1 : 0;
     if (step != 0 && !members.isEmpty()) {
       var next = members.indexOf(chosen) + step;

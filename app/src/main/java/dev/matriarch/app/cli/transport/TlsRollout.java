@@ -61,7 +61,7 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
 
   private Optional<String> unreachable() {
     return agents.client().cluster().members().stream()
-        .filter(Member::isSilent)
+        .filter(Member::isUnreachable)
         .findFirst()
         .map(it -> "waiting for the other agents to reach " + it.name());
   }

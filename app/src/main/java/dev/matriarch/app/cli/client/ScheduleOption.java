@@ -13,7 +13,7 @@ import java.util.Optional;
 import picocli.CommandLine.Option;
 
 /** The option {@code --scheduled}. */
-public final class Later {
+public final class ScheduleOption {
   @Option(
       names = "--scheduled",
       paramLabel = "TIME",

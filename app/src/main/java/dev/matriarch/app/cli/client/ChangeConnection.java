@@ -4,7 +4,7 @@ import java.util.Optional;
 import picocli.CommandLine.Option;
 
 /** The connection options plus {@code --reason}, for commands that change the cluster. */
-public final class OrderConnection extends Connection {
+public final class ChangeConnection extends Connection {
   @Option(
       names = "--reason",
       paramLabel = "TEXT",

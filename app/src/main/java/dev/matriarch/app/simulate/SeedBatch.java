@@ -16,30 +16,30 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Simulates consecutive seeds, optionally on several threads, until one fails. */
-final class Journey {
+final class SeedBatch {
   private static final long PROGRESS_EVERY_NS = 10_000_000_000L;
 
   /**
    * The seeds to simulate.
    *
    * @param first the first seed
-   * @param many the maximum number of seeds
+   * @param maxSeeds the maximum number of seeds
    * @param limit no further run begins after this time
    */
-  record Plan(long first, int many, Optional<Duration> limit, Simulated cluster, int jobs) {}
+  record Plan(long first, int maxSeeds, Optional<Duration> limit, Simulated cluster, int jobs) {}
 
   /**
    * The totals of all runs.
    *
-   * @param walks the number of runs
-   * @param notWell the runs that failed in a way that does not count as detecting the disabled rule
+   * @param runs the number of runs
+   * @param notRecovered the runs that failed in a way that does not count as detecting the disabled rule
    * @param small the times of the three-member clusters alone
    * @param failure the report of the lowest seed that failed
    */
   record Result(
       Simulated cluster,
-      int walks,
-      int notWell,
+      int runs,
+      int notRecovered,
       long virtualMs,
       long wallNs,
       Marks marks,
@@ -51,8 +51,8 @@ final class Journey {
       var seconds = wallNs / 1e9;
       var speed =
           "%d seeds, %.1f cluster-minutes in %.1f s: %.0f cluster-minutes per second%s"
-              .formatted(walks, minutes, seconds, minutes / seconds, small.render());
-      var unwell = notWell == 0 ? "" : "\n%d runs did not recover".formatted(notWell);
+              .formatted(runs, minutes, seconds, minutes / seconds, small.render());
+      var unwell = notRecovered == 0 ? "" : "\n%d runs did not recover".formatted(notRecovered);
       var features =
           cluster.features().stream()
               .map(it -> it.text() + " " + marks.runsWith(it))
@@ -69,7 +69,7 @@ final class Journey {
     List<String> missed() {
       return cluster.situations().stream()
           .filter(it -> !it.isRare() && marks.count(it) == 0)
-          .map(Journey::words)
+          .map(SeedBatch::words)
           .toList();
     }
   }
@@ -95,7 +95,7 @@ final class Journey {
   private final Marks marks = new Marks();
   private int started;
   private int completed;
-  private int notWell;
+  private int notRecovered;
   private long virtualMs;
   private Share small = new Share(0, 0);
   private long progressNs;
@@ -104,7 +104,7 @@ final class Journey {
   /**
    * @param progress gets a line each ten seconds
    */
-  Journey(Plan plan, LongSupplier clockNs, Consumer<String> progress) {
+  SeedBatch(Plan plan, LongSupplier clockNs, Consumer<String> progress) {
     this.plan = plan;
     this.progress = progress;
     this.clockNs = clockNs;
@@ -112,7 +112,7 @@ final class Journey {
     progressNs = beganNs;
   }
 
-  Result walk() throws InterruptedException {
+  Result run() throws InterruptedException {
     try (var threads = Executors.newFixedThreadPool(plan.jobs())) {
       var running =
           IntStream.range(0, plan.jobs()).mapToObj(_ -> threads.submit(this::runSeeds)).toList();
@@ -123,7 +123,7 @@ final class Journey {
     synchronized (this) {
       var wallNs = Math.max(1, clockNs.getAsLong() - beganNs);
       return new Result(
-          plan.cluster(), completed, notWell, virtualMs, wallNs, marks, small, failure);
+          plan.cluster(), completed, notRecovered, virtualMs, wallNs, marks, small, failure);
     }
   }
 
@@ -149,7 +149,7 @@ final class Journey {
   private synchronized Optional<Long> next() {
     var elapsed = Duration.ofNanos(clockNs.getAsLong() - beganNs);
     var isOver = started > 0 && plan.limit().filter(it -> elapsed.compareTo(it) >= 0).isPresent();
-    return isOver || started == plan.many() || failure.isPresent()
+    return isOver || started == plan.maxSeeds() || failure.isPresent()
         ? Optional.empty()
         : Optional.of(plan.first() + started++);
   }
@@ -164,7 +164,7 @@ final class Journey {
         failure = Optional.of(report);
       }
     } else if (report.failure().isPresent()) {
-      notWell++;
+      notRecovered++;
     }
     var now = clockNs.getAsLong();
     if (now - progressNs >= PROGRESS_EVERY_NS) {
@@ -176,7 +176,7 @@ final class Journey {
                   "%d seeds in %d of %d s"
                       .formatted(
                           completed, Duration.ofNanos(now - beganNs).toSeconds(), it.toSeconds()))
-              .orElseGet(() -> "%d of %d seeds".formatted(completed, plan.many()));
+              .orElseGet(() -> "%d of %d seeds".formatted(completed, plan.maxSeeds()));
       progress.accept("%s, %.0f cluster-minutes per second".formatted(done, perSecond));
     }
   }

@@ -6,7 +6,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** What {@code pause} and {@code resume} have in common. */
-abstract sealed class PauseOrder extends ChangeCommand permits PauseCommand, ResumeCommand {
+abstract sealed class PauseOrResumeCommand extends ChangeCommand permits PauseCommand, ResumeCommand {
   private final boolean on;
 
   @Mixin private final ClusterName clusterName = new ClusterName();
@@ -16,7 +16,7 @@ abstract sealed class PauseOrder extends ChangeCommand permits PauseCommand, Res
       description = "Wait until all reachable members have applied the change.")
   private boolean waits;
 
-  PauseOrder(boolean on) {
+  PauseOrResumeCommand(boolean on) {
     this.on = on;
   }
 

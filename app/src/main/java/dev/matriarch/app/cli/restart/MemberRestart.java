@@ -14,17 +14,17 @@ import java.util.Map;
  * @param conditions the request's fields, which the agent checks again before it restarts
  * @param waiting has the time limit for one restart
  */
-public record RestartOrder(AgentClient agents, Map<String, String> conditions, Waiting waiting) {
+public record MemberRestart(AgentClient agents, Map<String, String> conditions, Waiting waiting) {
   /** Added to the time limit, because the agent responds a little after the server is up. */
   private static final Duration RESPONSE_MARGIN = Duration.ofSeconds(30);
 
-  public static final Duration USUAL = Duration.ofMinutes(5);
+  public static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(5);
 
   /** Adds a role condition, so that a member whose role has changed meanwhile is not restarted. */
-  RestartOrder onlyFor(String role) {
+  MemberRestart onlyFor(String role) {
     var more = new LinkedHashMap<>(conditions);
     more.put("role", role);
-    return new RestartOrder(agents, more, waiting);
+    return new MemberRestart(agents, more, waiting);
   }
 
   /**
@@ -34,7 +34,7 @@ public record RestartOrder(AgentClient agents, Map<String, String> conditions, W
    */
   public Reply carryOut(Member member) {
     var start = ServerStart.of(agents, member);
-    var patience = waiting.limit().orElse(USUAL).plus(RESPONSE_MARGIN);
+    var patience = waiting.limit().orElse(DEFAULT_TIMEOUT).plus(RESPONSE_MARGIN);
     try {
       return agents.post(member.agent(), "/restart", conditions, patience);
     } catch (CliFailure lost) {

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** The actions bound to keys. Each needs a confirmation before its request is sent. */
-final class TopOrders {
+final class TopActions {
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   private record Order(String question, Supplier<Reply> send) {}
@@ -29,7 +29,7 @@ final class TopOrders {
    *
    * @param agents a client for the exclusive use of this object, on one thread at a time
    */
-  TopOrders(AgentClient agents) {
+  TopActions(AgentClient agents) {
     this.agents = agents;
   }
 

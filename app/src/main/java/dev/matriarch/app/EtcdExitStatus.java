@@ -9,14 +9,14 @@ import java.util.Optional;
  * Whether the cluster has switched to the built-in election although the configuration still names
  * etcd.
  */
-record LeftStore(Optional<LeavingNote> note) {
+record EtcdExitStatus(Optional<LeavingNote> note) {
 
-  static LeftStore of(AgentSettings file) {
-    return new LeftStore(
+  static EtcdExitStatus of(AgentSettings file) {
+    return new EtcdExitStatus(
         file.store().flatMap(_ -> new LeavingFile(file.cluster().dataDir()).atStart()));
   }
 
-  boolean isOver() {
+  boolean hasLeft() {
     return note.filter(LeavingNote::left).isPresent();
   }
 

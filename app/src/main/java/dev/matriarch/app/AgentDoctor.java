@@ -117,7 +117,7 @@ final class AgentDoctor {
     var findings = new ArrayList<Finding>();
     var reloaded = ReloadedSettings.of(file.asLoaded(), next.settings());
     var switchesTls = next.tls().isPresent() != tls.isPresent();
-    for (var key : reloaded.forNextStart()) {
+    for (var key : reloaded.needRestart()) {
       findings.add(
           Check.CONFIGURATION.warning(
               key + " has changed in the file, and takes effect when the agent restarts",
@@ -131,7 +131,7 @@ final class AgentDoctor {
               "Run `matriarch reload`."));
     }
     var hasNewAgentFiles =
-        !reloaded.forNextStart().contains("cluster.tls")
+        !reloaded.needRestart().contains("cluster.tls")
             && !next.tls().map(AgentTls::credentials).equals(tls.map(AgentTls::credentials));
     if (hasNewAgentFiles || !Expiry.of(next.settings().restApi()).equals(file.restExpiries())) {
       findings.add(

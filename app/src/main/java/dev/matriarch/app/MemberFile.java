@@ -43,7 +43,7 @@ final class MemberFile implements Supplier<AgentSettings> {
   private record InForce(
       AgentSettings file, Optional<LeavingNote> exit, Optional<SSLContext> rest) {
     AgentSettings settings() {
-      return exit.map(it -> file.leavingStore(it.members(), it.left())).orElse(file);
+      return exit.map(it -> file.leavingEtcd(it.members(), it.left())).orElse(file);
     }
   }
 
@@ -138,7 +138,7 @@ final class MemberFile implements Supplier<AgentSettings> {
         var before = now.file();
         var reloaded = ReloadedSettings.of(before, settings);
         reloaded
-            .forNextStart()
+            .needRestart()
             .forEach(key ->
                 LOG.warn(
                     "{}: {} has changed, and takes effect when the agent restarts", source, key));

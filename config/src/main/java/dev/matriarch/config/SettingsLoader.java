@@ -103,7 +103,7 @@ public final class SettingsLoader {
   }
 
   static Optional<AgentSettings> settings(Section root, Findings findings) {
-    var byEtcd = EtcdSection.rules(root);
+    var byEtcd = EtcdSection.isInUse(root);
     var name = name(root);
     var scope =
         root.required("scope", "Specify the cluster name. It must be the same on all members.");

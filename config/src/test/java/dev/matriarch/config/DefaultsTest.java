@@ -9,7 +9,7 @@ import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.BootstrapSettings;
 import dev.matriarch.config.settings.ClusterSettings;
-import dev.matriarch.config.settings.FoundingMethod;
+import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.config.settings.LogSettings;
 import dev.matriarch.config.settings.PgBouncerSettings;
 import dev.matriarch.config.settings.PostgresSettings;
@@ -81,7 +81,7 @@ class DefaultsTest {
                     Optional.empty(),
                     new TreeMap<>(),
                     Duration.ofSeconds(60))),
-            new BootstrapSettings(Map.of(), List.of(), List.of(), new FoundingMethod.InitDb()),
+            new BootstrapSettings(Map.of(), List.of(), List.of(), new BootstrapMethod.InitDb()),
             ScriptSettings.NONE,
             Tags.NONE,
             new WatchdogSettings(

@@ -193,6 +193,6 @@ class EtcdTest {
   private static boolean rules(String more) {
     var findings = new Findings();
     var document = YamlDocument.parse(FILE + more, findings).orElseThrow();
-    return EtcdSection.rules(new Section("", document, findings));
+    return EtcdSection.isInUse(new Section("", document, findings));
   }
 }

@@ -2,8 +2,8 @@ package dev.matriarch.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.config.settings.FoundingMethod;
-import dev.matriarch.config.settings.FoundingMethod.Recovery;
+import dev.matriarch.config.settings.BootstrapMethod;
+import dev.matriarch.config.settings.BootstrapMethod.Recovery;
 import dev.matriarch.config.yaml.Problem;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +26,7 @@ class FoundingMethodTest {
         + bootstrap.indent(2);
   }
 
-  private static FoundingMethod method(String bootstrap) {
+  private static BootstrapMethod method(String bootstrap) {
     var loaded = Loading.loaded(SettingsLoader.parse(file(bootstrap)));
     return loaded.settings().bootstrap().method();
   }
@@ -47,7 +47,7 @@ class FoundingMethodTest {
                     standby_mode: on
                 """))
         .isEqualTo(
-            new FoundingMethod.Command(
+            new BootstrapMethod.Command(
                 "clone",
                 List.of("/usr/bin/clone", "of it"),
                 true,
@@ -65,17 +65,17 @@ class FoundingMethodTest {
         "method: own\nown: {command: /own, no_params: true, keep_existing_recovery_conf: %s}";
     assertThat(method(text.formatted("true")))
         .isEqualTo(
-            new FoundingMethod.Command(
+            new BootstrapMethod.Command(
                 "own", List.of("/own"), false, List.of(), new Recovery.LeftByCommand()));
-    assertThat(((FoundingMethod.Command) method(text.formatted("false"))).recovery())
+    assertThat(((BootstrapMethod.Command) method(text.formatted("false"))).recovery())
         .isEqualTo(new Recovery.WithoutArchive());
   }
 
   @Test
   void aSectionThatIsNotNamedMakesNothing() {
-    assertThat(method("own: {command: /own}")).isEqualTo(new FoundingMethod.InitDb());
+    assertThat(method("own: {command: /own}")).isEqualTo(new BootstrapMethod.InitDb());
     assertThat(method("method: initdb\nown: {command: /own}"))
-        .isEqualTo(new FoundingMethod.InitDb());
+        .isEqualTo(new BootstrapMethod.InitDb());
   }
 
   @Test

@@ -8,7 +8,7 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.DynamicValues;
 import dev.matriarch.config.section.TagsSection;
 import dev.matriarch.config.yaml.Findings;
-import dev.matriarch.config.yaml.RightPlace;
+import dev.matriarch.config.yaml.MisplacedKey;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlDocument;
 import java.io.IOException;
@@ -94,13 +94,13 @@ class KeyTablesTest {
   void aKeyInTheWrongPlaceIsSentToOneThatIsRead() {
     var keys = new ArrayList<>(ofFile().keySet());
     ofCluster().keySet().forEach(key -> keys.add("bootstrap.dcs." + key));
-    assertThat(keys).containsAll(RightPlace.KEYS);
+    assertThat(keys).containsAll(MisplacedKey.KEYS);
   }
 
   private static SortedMap<String, String> ofFile() {
     var findings = new Findings();
     var tags =
-        Stream.concat(TagsSection.FLAGS.stream(), TagsSection.TWINS.values().stream())
+        Stream.concat(TagsSection.FLAGS.stream(), TagsSection.PRIORITY_TAGS.values().stream())
             .collect(Collectors.joining(": 1, ", "tags: {", ": 1}"));
     var root = YamlDocument.parse(FILE + tags, findings).orElseThrow();
     SettingsLoader.settings(new Section("", root, findings), findings);

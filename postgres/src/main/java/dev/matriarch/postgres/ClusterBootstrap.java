@@ -1,7 +1,7 @@
 package dev.matriarch.postgres;
 
-import dev.matriarch.config.settings.FoundingMethod;
-import dev.matriarch.config.settings.FoundingMethod.Recovery;
+import dev.matriarch.config.settings.BootstrapMethod;
+import dev.matriarch.config.settings.BootstrapMethod.Recovery;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.RestoredRecoverySettings;
 import dev.matriarch.postgres.conf.PgConf;
@@ -114,13 +114,13 @@ record ClusterBootstrap(PostgresHost host) {
   Outcome restore(DynamicSettings dynamic) {
     return host.withTools(tools ->
         switch (host.agent().bootstrap().method()) {
-          case FoundingMethod.InitDb() ->
+          case BootstrapMethod.InitDb() ->
               new Outcome.Failed("bootstrap.method has changed to initdb");
-          case FoundingMethod.Command method -> restore(tools, dynamic, method);
+          case BootstrapMethod.Command method -> restore(tools, dynamic, method);
         });
   }
 
-  private Outcome restore(Tools tools, DynamicSettings dynamic, FoundingMethod.Command method) {
+  private Outcome restore(Tools tools, DynamicSettings dynamic, BootstrapMethod.Command method) {
     try {
       var obstacle = obstacle(tools, method);
       if (obstacle.isPresent()) {
@@ -149,7 +149,7 @@ record ClusterBootstrap(PostgresHost host) {
   }
 
   /** Finds predictable failures before a restore that may take hours. */
-  private Optional<String> obstacle(Tools tools, FoundingMethod.Command method) throws IOException {
+  private Optional<String> obstacle(Tools tools, BootstrapMethod.Command method) throws IOException {
     var where = "bootstrap." + method.name();
     if (method.words().isEmpty()) {
       return Optional.of(where + ".command is not set, so the cluster cannot be bootstrapped");
@@ -188,7 +188,7 @@ record ClusterBootstrap(PostgresHost host) {
     }
   }
 
-  private Outcome failed(FoundingMethod.Command method, String reason) throws IOException {
+  private Outcome failed(BootstrapMethod.Command method, String reason) throws IOException {
     var moved = new Remains(host.dataDir()).moveAside(FAILED);
     if (moved instanceof Outcome.Done) {
       mark().clear();
@@ -205,7 +205,7 @@ record ClusterBootstrap(PostgresHost host) {
     };
   }
 
-  private Outcome recover(Tools tools, DynamicSettings dynamic, FoundingMethod.Command method)
+  private Outcome recover(Tools tools, DynamicSettings dynamic, BootstrapMethod.Command method)
       throws IOException {
     var recovery = recovery(tools, dynamic, method.recovery());
     var written = host.files().write(tools, dynamic, new PgConf.ServerRole.Primary(), true);

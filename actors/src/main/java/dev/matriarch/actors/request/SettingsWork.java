@@ -76,7 +76,7 @@ public record SettingsWork(
 
   private OperatorAnswer attempt(ClusterRecord record, SettingsRequest request, int left) {
     return switch (SettingsChange.of(record.config(), request)) {
-      case SettingsChange.Wrong(var why) -> new OperatorAnswer(Result.WRONG, why);
+      case SettingsChange.Invalid(var why) -> new OperatorAnswer(Result.WRONG, why);
       case SettingsChange.Outdated(var why) -> new OperatorAnswer(Result.BUSY, why);
       case SettingsChange.Proposed proposed -> {
         var members = view.get().map(it -> it.members().values()).orElse(List.of());
@@ -86,7 +86,7 @@ public record SettingsWork(
             .ifPresent(refused::add);
         host.ifPresent(it -> refused.addAll(refused(it, record.config(), proposed)));
         if (!refused.isEmpty()) {
-          yield new OperatorAnswer(Result.WRONG, SettingsChange.Wrong.of(refused).why());
+          yield new OperatorAnswer(Result.WRONG, SettingsChange.Invalid.of(refused).why());
         }
         yield switch (propose(record, proposed)) {
           case Verdict.Chosen _ -> done(record, proposed);

@@ -1,6 +1,6 @@
 package dev.matriarch.actors.server;
 
-import dev.matriarch.config.settings.FoundingMethod;
+import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.PidFile;
@@ -292,7 +292,7 @@ public final class Probe {
 
   private Seen noData(boolean remains) {
     var toRestore =
-        host.agent().bootstrap().method() instanceof FoundingMethod.Command
+        host.agent().bootstrap().method() instanceof BootstrapMethod.Command
             && !host.resources().mark().isOf(RebuildMark.Work.RESTORED);
     return new Seen.NoData(remains, toRestore, !host.agent().scripts().withoutLeader().isEmpty());
   }

@@ -37,7 +37,7 @@ final class PatchTarget implements Target {
   public void check(String input) throws IOException {
     var request = new SettingsRequest(false, input, Optional.empty());
     switch (SettingsChange.of(CURRENT, request)) {
-      case SettingsChange.Wrong(var why) -> assertThat(why).isNotBlank().hasSizeLessThan(50_000);
+      case SettingsChange.Invalid(var why) -> assertThat(why).isNotBlank().hasSizeLessThan(50_000);
       case SettingsChange.Outdated outdated -> throw new AssertionError(outdated);
       case SettingsChange.Proposed proposed -> {
         var config = proposed.config();

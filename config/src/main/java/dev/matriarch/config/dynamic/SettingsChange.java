@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 /** The result of validating a request to change the dynamic configuration. */
 public sealed interface SettingsChange {
   /** The change is invalid; {@code why} has one sentence for each error. */
-  record Wrong(String why) implements SettingsChange {
+  record Invalid(String why) implements SettingsChange {
     private static final int SHOWN_MAX = 20;
     private static final int LENGTH_MAX = 1000;
 
     /** Shortened, because the answer may have to travel to another agent in one message. */
-    public static Wrong of(List<String> mistakes) {
+    public static Invalid of(List<String> mistakes) {
       var text = new StringBuilder();
       for (var mistake : mistakes.subList(0, Math.min(SHOWN_MAX, mistakes.size()))) {
         mistake.codePoints().limit(LENGTH_MAX).forEach(text::appendCodePoint);
@@ -34,7 +34,7 @@ public sealed interface SettingsChange {
       if (mistakes.size() > SHOWN_MAX) {
         text.append("and %d more\n".formatted(mistakes.size() - SHOWN_MAX));
       }
-      return new Wrong(text + "nothing was changed");
+      return new Invalid(text + "nothing was changed");
     }
   }
 
@@ -69,7 +69,7 @@ public sealed interface SettingsChange {
           "the dynamic configuration was changed concurrently. Read it again and retry.");
     }
     return switch (RequestJson.read(request.json())) {
-      case RequestJson.Refused(var why) -> Wrong.of(List.of(why));
+      case RequestJson.Refused(var why) -> Invalid.of(List.of(why));
       case RequestJson.Read(var json) ->
           of(record, request.replaces(), JSON.convertValue(json, new TypeReference<>() {}));
     };
@@ -78,7 +78,7 @@ public sealed interface SettingsChange {
   private static SettingsChange of(
       Map<String, Object> record, boolean replaces, Map<String, @Nullable Object> wanted) {
     if (wanted.containsKey(ScheduledSwitchover.KEY)) {
-      return new Wrong(
+      return new Invalid(
           ("%s is not a configuration key. Use POST /switchover with scheduled_at to schedule a"
                   + " switchover, and DELETE /switchover to cancel it.")
               .formatted(ScheduledSwitchover.KEY));
@@ -91,7 +91,7 @@ public sealed interface SettingsChange {
         ? new Proposed(
             ScheduledSwitchover.put(ScheduledSwitchover.in(record), config),
             DynamicSettingsReader.read(config).settings())
-        : Wrong.of(mistakes);
+        : Invalid.of(mistakes);
   }
 
   /** A configuration that is written as a whole must not make the leader recreate a lost slot. */

@@ -75,14 +75,14 @@ public final class BootstrapSection {
     JsonSize.of(written)
         .beyond(JsonSize.SETTINGS)
         .ifPresent(
-            it -> findings.doubt(section.pathOf("dcs"), "", "The section has " + it + ".", 0));
+            it -> findings.suspicious(section.pathOf("dcs"), "", "The section has " + it + ".", 0));
 
     settings =
         new BootstrapSettings(
             DynamicSettingsReader.withoutLocal(written),
             initdb(section, findings),
             section.lines("pg_hba"),
-            new FoundingMethodKeys(
+            new BootstrapMethodKeys(
                     section,
                     dataDir.filter(dir -> Files.exists(dir.resolve("PG_VERSION"))).isPresent(),
                     hasArchive(root),

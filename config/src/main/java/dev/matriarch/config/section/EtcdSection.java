@@ -44,7 +44,7 @@ public final class EtcdSection {
    * Whether the configuration uses etcd for leader election: it has {@code etcd3} and no {@code
    * cluster.members}.
    */
-  public static boolean rules(Section root) {
+  public static boolean isInUse(Section root) {
     return root.at("etcd3").filter(Mapping.class::isInstance).isPresent()
         && root.at("cluster.members")
             .filter(it -> !(it instanceof Mapping(var members, _)) || !members.isEmpty())

@@ -22,7 +22,7 @@ public final class TagsSection {
       Set.of("nofailover", "noloadbalance", "clonefrom", "nosync", "nostream");
 
   /** Maps each flag to the priority tag whose value 0 means the same. */
-  public static final SortedMap<String, String> TWINS =
+  public static final SortedMap<String, String> PRIORITY_TAGS =
       new TreeMap<>(Map.of("nofailover", "failover_priority", "nosync", "sync_priority"));
 
   private static final Pattern SITE = Pattern.compile("[\\p{L}\\p{N}._-]{1,63}");
@@ -36,7 +36,7 @@ public final class TagsSection {
     for (var key : section.keys()) {
       if (FLAGS.contains(key)) {
         section.flag(key).ifPresent(flag -> values.put(key, flag));
-      } else if (TWINS.containsValue(key)) {
+      } else if (PRIORITY_TAGS.containsValue(key)) {
         priority(section, key, findings).ifPresent(number -> values.put(key, number));
       } else if (section.value(key).isPresent()) {
         switch (section.value(key).get()) {
@@ -47,13 +47,13 @@ public final class TagsSection {
         }
       }
     }
-    TWINS.forEach((flag, number) -> warnOfConflict(values, flag, number, findings));
+    PRIORITY_TAGS.forEach((flag, number) -> warnOfConflict(values, flag, number, findings));
     values
         .entrySet()
         .removeIf(tag ->
             tag.getValue().equals(false)
                 && FLAGS.contains(tag.getKey())
-                && !(TWINS.containsKey(tag.getKey()) && section.mentions(TWINS.get(tag.getKey()))));
+                && !(PRIORITY_TAGS.containsKey(tag.getKey()) && section.mentions(PRIORITY_TAGS.get(tag.getKey()))));
 
     checkSize(JsonSize.of(values), findings);
     return new Tags(values, site(root));
@@ -87,7 +87,7 @@ public final class TagsSection {
     if (size.bytes() > Limits.TAGS_BYTES_SENDABLE) {
       excess.ifPresent(it -> findings.problem("tags", "", it, 0));
     } else {
-      excess.ifPresent(it -> findings.doubt("tags", "", it, 0));
+      excess.ifPresent(it -> findings.suspicious("tags", "", it, 0));
     }
   }
 

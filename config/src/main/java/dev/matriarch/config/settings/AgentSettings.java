@@ -41,7 +41,7 @@ public record AgentSettings(
    * @param members replaces the file's member list
    * @param left whether the switch is complete, so that etcd is no longer used
    */
-  public AgentSettings leavingStore(Map<NodeId, Endpoint> members, boolean left) {
+  public AgentSettings leavingEtcd(Map<NodeId, Endpoint> members, boolean left) {
     return new AgentSettings(
         name,
         scope,

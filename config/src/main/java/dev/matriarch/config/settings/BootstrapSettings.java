@@ -11,4 +11,4 @@ import java.util.Map;
  * @param pgHba lines of {@code pg_hba.conf}, used when {@code postgresql.pg_hba} has none
  */
 public record BootstrapSettings(
-    Map<String, Object> dcs, List<String> initdb, List<String> pgHba, FoundingMethod method) {}
+    Map<String, Object> dcs, List<String> initdb, List<String> pgHba, BootstrapMethod method) {}

@@ -9,9 +9,9 @@ import java.util.function.Function;
  * directories change only when the agent restarts, because others depend on them.
  *
  * @param inForce the settings now in effect
- * @param forNextStart the changed keys that require a restart
+ * @param needRestart the changed keys that require a restart
  */
-public record ReloadedSettings(AgentSettings inForce, List<String> forNextStart) {
+public record ReloadedSettings(AgentSettings inForce, List<String> needRestart) {
 
   private record Fixed(String key, Function<AgentSettings, Object> value) {}
 

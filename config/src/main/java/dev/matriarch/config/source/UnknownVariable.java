@@ -1,7 +1,7 @@
 package dev.matriarch.config.source;
 
 import dev.matriarch.config.yaml.NearestKey;
-import dev.matriarch.config.yaml.RightPlace;
+import dev.matriarch.config.yaml.MisplacedKey;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -61,9 +61,9 @@ final class UnknownVariable {
     var bare = name.substring(KnownVariables.PREFIX.length()).replaceAll("_+", "_");
     var wholes =
         Stream.concat(
-            RightPlace.KEYS.stream(),
+            MisplacedKey.KEYS.stream(),
             KnownVariables.byName().values().stream().map(Variable::path));
-    var ends = RightPlace.KEYS.stream().filter(it -> upper(it).endsWith("_" + bare)).toList();
+    var ends = MisplacedKey.KEYS.stream().filter(it -> upper(it).endsWith("_" + bare)).toList();
     return wholes
         .filter(it -> upper(it).equals(bare))
         .findFirst()

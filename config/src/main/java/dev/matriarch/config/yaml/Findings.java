@@ -49,7 +49,7 @@ public final class Findings {
    * for a new member, but only a warning for an existing one, which must still start after an
    * upgrade.
    */
-  public void doubt(String path, String value, String allowed, int line) {
+  public void suspicious(String path, String value, String allowed, int line) {
     doubts.add(problemOf(path, value, allowed, line));
   }
 
@@ -64,7 +64,7 @@ public final class Findings {
         origin.map(Origin::name).orElse(""));
   }
 
-  /** This member is part of a cluster already: see {@link #doubt}. */
+  /** This member is part of a cluster already: see {@link #suspicious}. */
   public void hasRunBefore() {
     hasRunBefore = true;
   }
@@ -100,7 +100,7 @@ public final class Findings {
 
   /**
    * The errors in line order, with those that have no line last. If a value also has a {@link
-   * #doubt}, only that is reported, because it names the cause.
+   * #suspicious}, only that is reported, because it names the cause.
    */
   public List<Problem> problems() {
     var told = new HashSet<List<String>>();

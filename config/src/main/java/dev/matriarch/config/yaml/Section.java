@@ -289,9 +289,9 @@ public final class Section {
         value.map(YamlValue::line).orElse(line()));
   }
 
-  /** See {@link Findings#doubt}. */
+  /** See {@link Findings#suspicious}. */
   private void doubt(String key, String allowed) {
-    value(key).ifPresent(it -> findings.doubt(pathOf(key), it.shown(), allowed, it.line()));
+    value(key).ifPresent(it -> findings.suspicious(pathOf(key), it.shown(), allowed, it.line()));
   }
 
   private void doubtVariables(String key) {
@@ -337,7 +337,7 @@ public final class Section {
   private void unknown(String key, Set<String> alsoKnown) {
     var all = new HashSet<>(known);
     all.addAll(alsoKnown);
-    var place = RightPlace.of(pathOf(key));
+    var place = MisplacedKey.of(pathOf(key));
     var meant = NearestKey.of(key, all);
     if (place.isPresent()) {
       findings.unused(pathOf(key), IgnoredKeys.misplaced(place.get()));

@@ -164,7 +164,7 @@ public final class YamlDocument {
           path, "", "An escape sequence is not a valid Unicode character.", line(node));
     }
     if (node.isPlain() && ODD_SPACE.matcher(node.getValue()).find()) {
-      findings.doubt(path, "", "The text contains " + PASTED, line(node));
+      findings.suspicious(path, "", "The text contains " + PASTED, line(node));
     }
   }
 

@@ -53,9 +53,9 @@ class SettingsChangeTest {
   void whatWouldNotCountAsItIsWrittenIsNamed() {
     assertThat(change(false, "{\"ttl\": 0.1, \"loop_wait\": \"soon\"}"))
         .isInstanceOfSatisfying(
-            SettingsChange.Wrong.class,
+            SettingsChange.Invalid.class,
             it -> assertThat(it.why()).contains("ttl").contains("loop_wait"));
-    assertThat(change(false, "[1]")).isInstanceOf(SettingsChange.Wrong.class);
+    assertThat(change(false, "[1]")).isInstanceOf(SettingsChange.Invalid.class);
   }
 
   @Test
@@ -93,7 +93,7 @@ class SettingsChangeTest {
                   record,
                   new SettingsRequest(
                       replaces, "{\"scheduled_switchover\": null}", Optional.empty())))
-          .isInstanceOf(SettingsChange.Wrong.class);
+          .isInstanceOf(SettingsChange.Invalid.class);
     }
   }
 
@@ -181,7 +181,7 @@ class SettingsChangeTest {
   }
 
   private static String refusal(SettingsChange change) {
-    assertThat(change).isInstanceOf(SettingsChange.Wrong.class);
-    return ((SettingsChange.Wrong) change).why();
+    assertThat(change).isInstanceOf(SettingsChange.Invalid.class);
+    return ((SettingsChange.Invalid) change).why();
   }
 }

@@ -70,7 +70,7 @@ class SlotKeysTest {
   void aWrongDefinitionChangesNothing(String json, String error) {
     assertThat(SettingsChange.of(CREATED, new SettingsRequest(false, json, Optional.empty())))
         .isInstanceOfSatisfying(
-            SettingsChange.Wrong.class,
+            SettingsChange.Invalid.class,
             it -> assertThat(it.why()).contains(error).endsWith("nothing was changed"));
   }
 

@@ -52,7 +52,7 @@ class ReloadedSettingsTest {
             .replace("password: three", "password: other3")
             .replace("password: four", "password: other4");
     var reloaded = ReloadedSettings.of(settings(FILE), settings(file));
-    assertThat(reloaded.forNextStart()).isEmpty();
+    assertThat(reloaded.needRestart()).isEmpty();
     assertThat(reloaded.inForce()).isEqualTo(settings(file)).isNotEqualTo(settings(FILE));
   }
 
@@ -66,7 +66,7 @@ class ReloadedSettingsTest {
             .replace("/srv/pg/node1", "/srv/pg/node2")
             .replace("/var/log/matriarch", "/var/log/other");
     var reloaded = ReloadedSettings.of(settings(FILE), settings(file));
-    assertThat(reloaded.forNextStart())
+    assertThat(reloaded.needRestart())
         .containsExactly(
             "scope",
             "cluster.members",
@@ -84,7 +84,7 @@ class ReloadedSettingsTest {
   @Test
   void aPasswordIsThatOfItsRole() {
     var reloaded = changed("replicator, password: three", "streamer, password: other");
-    assertThat(reloaded.forNextStart())
+    assertThat(reloaded.needRestart())
         .containsExactly("postgresql.authentication.replication.username");
     assertThat(reloaded.inForce().postgresql().orElseThrow().replication().password())
         .contains("three");
@@ -95,7 +95,7 @@ class ReloadedSettingsTest {
     var witness = FILE.substring(0, FILE.indexOf("postgresql:"));
     var file = witness.replace("10.0.0.2}", "10.0.0.2}, data_dir: /srv/pg/node1.matriarch");
     var reloaded = ReloadedSettings.of(settings(FILE), settings(file));
-    assertThat(reloaded.forNextStart()).containsExactly("postgresql");
+    assertThat(reloaded.needRestart()).containsExactly("postgresql");
     assertThat(reloaded.inForce()).isEqualTo(settings(FILE));
   }
 }

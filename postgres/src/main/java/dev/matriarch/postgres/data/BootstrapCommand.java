@@ -1,6 +1,6 @@
 package dev.matriarch.postgres.data;
 
-import dev.matriarch.config.settings.FoundingMethod;
+import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.file.NewDataDir;
 import dev.matriarch.postgres.file.NewDataDir.Preparation;
 import dev.matriarch.postgres.os.OsUser;
@@ -18,7 +18,7 @@ import java.util.ArrayList;
  * @param scope the cluster name
  */
 public record BootstrapCommand(
-    FoundingMethod.Command method, OsUser user, String scope, Path dataDir) {
+    BootstrapMethod.Command method, OsUser user, String scope, Path dataDir) {
 
   public Outcome run() {
     try {

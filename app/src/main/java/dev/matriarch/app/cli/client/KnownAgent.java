@@ -56,7 +56,7 @@ record KnownAgent(ConfigurationSource source, Section root) {
    * @throws CliFailure if the configuration has neither a REST address nor etcd
    */
   List<URI> addresses() {
-    if (own().isEmpty() && EtcdSection.rules(root)) {
+    if (own().isEmpty() && EtcdSection.isInUse(root)) {
       return List.of();
     }
     var own =
@@ -85,7 +85,7 @@ record KnownAgent(ConfigurationSource source, Section root) {
   List<URI> registered() {
     var etcd =
         text("scope")
-            .filter(_ -> EtcdSection.rules(root))
+            .filter(_ -> EtcdSection.isInUse(root))
             .flatMap(scope -> EtcdSection.read(root, Optional.of(scope)));
     if (etcd.isEmpty()) {
       return List.of();

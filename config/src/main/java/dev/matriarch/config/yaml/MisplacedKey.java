@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /** Finds the correct section for a misplaced key. */
-public final class RightPlace {
+public final class MisplacedKey {
   public static final List<String> KEYS =
       List.of(
           "scope",
@@ -46,7 +46,7 @@ public final class RightPlace {
           "tags.sync_priority",
           "log.level");
 
-  private RightPlace() {}
+  private MisplacedKey() {}
 
   /**
    * The nearest section that has a key of this name; empty if there is none, or a tie.

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Map;
 
 /** How the data directory of a new cluster is created. */
-public sealed interface FoundingMethod {
+public sealed interface BootstrapMethod {
 
-  record InitDb() implements FoundingMethod {}
+  record InitDb() implements BootstrapMethod {}
 
   /**
    * A user script fills the data directory, for example from a backup. PostgreSQL then recovers it
@@ -24,7 +24,7 @@ public sealed interface FoundingMethod {
       boolean takesParameters,
       List<String> parameters,
       Recovery recovery)
-      implements FoundingMethod {
+      implements BootstrapMethod {
     public Command {
       words = List.copyOf(words);
       parameters = List.copyOf(parameters);

@@ -2,8 +2,8 @@ package dev.matriarch.config.section;
 
 import static dev.matriarch.config.dynamic.ManagedParameters.RECOVERY_TARGETS;
 
-import dev.matriarch.config.settings.FoundingMethod;
-import dev.matriarch.config.settings.FoundingMethod.Recovery;
+import dev.matriarch.config.settings.BootstrapMethod;
+import dev.matriarch.config.settings.BootstrapMethod.Recovery;
 import dev.matriarch.config.yaml.CommandWords;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.NearestKey;
@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
  *     errors in it are harmless
  * @param hasArchive whether PostgreSQL gets a {@code restore_command} from elsewhere
  */
-record FoundingMethodKeys(
+record BootstrapMethodKeys(
     Section bootstrap, boolean hasData, boolean hasArchive, Findings findings) {
   private static final String METHOD = "method";
   private static final String RECOVERY = "recovery_conf";
@@ -62,7 +62,7 @@ record FoundingMethodKeys(
   /** Matches the time zone after a time of day. A plain date has none. */
   private static final Pattern ZONE = Pattern.compile(":[0-9.]+ *([+-][0-9:]+|[A-Za-z][\\w/+-]*)$");
 
-  FoundingMethod read() {
+  BootstrapMethod read() {
     var name = bootstrap.text(METHOD).map(String::strip).filter(it -> !it.isEmpty());
     var values = bootstrap.object();
     for (var key : bootstrap.keys()) {
@@ -74,15 +74,15 @@ record FoundingMethodKeys(
       }
     }
     return name.filter(it -> !INITDB.contains(it))
-        .<FoundingMethod>map(this::command)
-        .orElseGet(FoundingMethod.InitDb::new);
+        .<BootstrapMethod>map(this::command)
+        .orElseGet(BootstrapMethod.InitDb::new);
   }
 
   /**
    * Reads a custom method. Ignoring an invalid one would create an empty cluster instead of a
    * restored one.
    */
-  private FoundingMethod.Command command(String name) {
+  private BootstrapMethod.Command command(String name) {
     var section = bootstrap.sectionOrEmpty(name);
     var words = section.text("command").flatMap(CommandWords::of);
     if (words.isEmpty() && !hasData) {
@@ -98,7 +98,7 @@ record FoundingMethodKeys(
     }
     var parameters = ScriptKeys.arguments(section, OF_METHOD);
     var keeps = section.flag("keep_existing_recovery_conf").orElse(false);
-    return new FoundingMethod.Command(
+    return new BootstrapMethod.Command(
         name,
         words.orElse(List.of()),
         !section.flag("no_params").orElse(false),
@@ -151,7 +151,7 @@ record FoundingMethodKeys(
     }
     if (!hasData
         && Optional.ofNullable(settings.get(TIME))
-            .filter(FoundingMethodKeys::lacksZone)
+            .filter(BootstrapMethodKeys::lacksZone)
             .isPresent()) {
       findings.warn(
           ("%s has no time zone, so PostgreSQL uses the time zone of the restored configuration."

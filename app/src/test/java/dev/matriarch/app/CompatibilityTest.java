@@ -55,7 +55,7 @@ final class CompatibilityTest {
     assertThat(rows(CALL))
         .hasSizeGreaterThan(10)
         .allSatisfy(it ->
-            assertThat(api.takes(it.group(1), it.group(2)))
+            assertThat(api.handles(it.group(1), it.group(2)))
                 .as(it.group())
                 .isEqualTo(!it.group(3).equals("no")));
   }

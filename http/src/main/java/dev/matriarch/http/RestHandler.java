@@ -5,7 +5,7 @@ import dev.matriarch.config.settings.RestApiSettings.Login;
 import dev.matriarch.config.settings.RestApiSettings.ServerTokens;
 import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.http.control.ControlApi;
-import dev.matriarch.http.control.OrderNote;
+import dev.matriarch.http.control.AuditEntry;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.page.PageApi;
@@ -68,7 +68,7 @@ final class RestHandler {
   private volatile InForce newest;
 
   /** The current settings and the values derived from them. */
-  private record InForce(RestApiSettings settings, Gate gate, List<HttpHeader> headers) {}
+  private record InForce(RestApiSettings settings, AccessControl gate, List<HttpHeader> headers) {}
 
   RestHandler(ClassicActorSystemProvider system, Supplier<RestPort> port, AgentAccess sources) {
     this.system = system;
@@ -95,7 +95,7 @@ final class RestHandler {
   private InForce of(RestApiSettings settings) {
     return new InForce(
         settings,
-        new Gate(settings, this::members),
+        new AccessControl(settings, this::members),
         headers(settings, sources.identity().version(), libraryVersion));
   }
 
@@ -123,13 +123,13 @@ final class RestHandler {
               path,
               answer.status(),
               (System.nanoTime() - start) / 1000);
-          return page.readable(request, response(answer, request));
+          return page.withCors(request, response(answer, request));
         });
   }
 
   private CompletionStage<Answer> answer(
       HttpRequest request, Caller caller, String method, String path) {
-    if (!orders.takes(method, path)) {
+    if (!orders.handles(method, path)) {
       request.discardEntityBytes(system);
       var query = request.getUri().rawQueryString().orElse("");
       return api.answer(method, path, query);
@@ -140,10 +140,10 @@ final class RestHandler {
       return CompletableFuture.completedFuture(Answer.text(403, foreign.get()));
     }
     var login = request.getHeader("Authorization").map(HttpHeader::value);
-    var gate = inForce().gate();
+    var accessControl = inForce().gate();
     return (path.equals(ControlApi.FAILSAFE)
-            ? gate.deniedToLeader(caller, login)
-            : gate.denied(caller, login))
+            ? accessControl.deniedToLeader(caller, login)
+            : accessControl.denied(caller, login))
         .thenCompose(denied -> {
           if (denied.isPresent()) {
             request.discardEntityBytes(system);
@@ -175,11 +175,11 @@ final class RestHandler {
                         .formatted(Limits.REQUEST_BYTES / 1024, BODY_TIMEOUT.toSeconds())));
           }
           var note =
-              new OrderNote(
+              new AuditEntry(
                   method + " " + path,
                   who(caller),
                   caller.address().getHostAddress(),
-                  OrderNote.reason(path, query, body));
+                  AuditEntry.reason(path, query, body));
           if (!orders.isPoll(path, body)) {
             LOG.info("{}", note.text());
           }

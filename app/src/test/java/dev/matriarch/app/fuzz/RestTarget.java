@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.http.control.ControlApi;
-import dev.matriarch.http.control.OrderNote;
+import dev.matriarch.http.control.AuditEntry;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Identity;
@@ -83,7 +83,7 @@ final class RestTarget implements Target {
       assertThat(status).as(path).isIn(200, 202, 400, 422);
       assertThat(asked).as(path).hasSize(status < 400 ? 1 : 0);
     }
-    assertThat(OrderNote.reason("/restart", input, input).orElse("")).doesNotContain("\n", "\r");
+    assertThat(AuditEntry.reason("/restart", input, input).orElse("")).doesNotContain("\n", "\r");
   }
 
   @Override

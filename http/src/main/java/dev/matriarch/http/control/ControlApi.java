@@ -55,7 +55,7 @@ public record ControlApi(AgentAccess sources) {
   private static final String LEAVE_STORE = "/leave-store";
 
   /** Whether this class handles the request. All other requests are read-only. */
-  public boolean takes(String method, String path) {
+  public boolean handles(String method, String path) {
     return switch (path) {
       case ACCEPT_DATA, RESTORE, UPGRADE -> method.equals("POST");
       case SWITCHOVER, RESTART -> method.equals("POST") || method.equals("DELETE");
@@ -80,7 +80,7 @@ public record ControlApi(AgentAccess sources) {
   }
 
   /**
-   * Executes a request for which {@link #takes} is true.
+   * Executes a request for which {@link #handles} is true.
    *
    * @param rawQuery the query string, still encoded
    */

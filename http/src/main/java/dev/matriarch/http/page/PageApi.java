@@ -59,7 +59,7 @@ public final class PageApi {
   }
 
   /** Adds CORS headers if the request comes from a member's web UI. */
-  public HttpResponse readable(HttpRequest request, HttpResponse response) {
+  public HttpResponse withCors(HttpRequest request, HttpResponse response) {
     return origins.ofMember(request).map(it -> allowing(response, it)).orElse(response);
   }
 
@@ -84,7 +84,7 @@ public final class PageApi {
     return events
         .open()
         .map(it ->
-            readable(
+            withCors(
                 request,
                 HttpResponse.create()
                     .addHeader(RawHeader.create("Cache-Control", "no-store"))
@@ -93,7 +93,7 @@ public final class PageApi {
                         HttpEntities.createCloseDelimited(
                             MediaTypes.TEXT_EVENT_STREAM.toContentType(), it))))
         .orElseGet(() ->
-            readable(
+            withCors(
                 request,
                 text(
                     503,

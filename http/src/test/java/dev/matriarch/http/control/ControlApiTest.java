@@ -238,10 +238,10 @@ class ControlApiTest {
 
   @Test
   void otherCallsThatWouldChangeSomethingAreNotTaken() {
-    assertThat(api().takes("GET", "/reload")).isFalse();
-    assertThat(api().takes("POST", "/sigterm")).isFalse();
-    assertThat(api().takes("GET", "/switchover")).isFalse();
-    assertThat(api().takes("DELETE", "/failover")).isFalse();
+    assertThat(api().handles("GET", "/reload")).isFalse();
+    assertThat(api().handles("POST", "/sigterm")).isFalse();
+    assertThat(api().handles("GET", "/switchover")).isFalse();
+    assertThat(api().handles("DELETE", "/failover")).isFalse();
   }
 
   @Test

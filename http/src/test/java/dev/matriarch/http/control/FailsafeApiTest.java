@@ -56,7 +56,7 @@ class FailsafeApiTest {
     failsafe.open(it -> it.complete(answer));
     var orders = new ControlApi(sources);
 
-    assertThat(orders.takes("POST", "/failsafe")).isTrue();
+    assertThat(orders.handles("POST", "/failsafe")).isTrue();
     var told = orders.answer("POST", "/failsafe", "", "{}").toCompletableFuture().join();
 
     assertThat(told.status()).isEqualTo(status);
@@ -68,7 +68,7 @@ class FailsafeApiTest {
   void membersThatElectTheirLeaderAreNotAsked() {
     var elected = LiveServer.sources(() -> Optional.of(Views.replica().view()));
 
-    assertThat(new ControlApi(elected).takes("POST", "/failsafe")).isFalse();
+    assertThat(new ControlApi(elected).handles("POST", "/failsafe")).isFalse();
   }
 
   @Test

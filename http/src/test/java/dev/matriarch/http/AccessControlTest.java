@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-class GateTest {
+class AccessControlTest {
   private static final Optional<Answer> DENIED = Optional.of(Answer.text(403, "Access is denied"));
 
   private static Optional<Answer> denied(String from, boolean members, String... allowed) {
@@ -36,7 +36,7 @@ class GateTest {
     return new Caller(InetAddress.ofLiteral(address), Optional.empty());
   }
 
-  private static Gate gate(boolean members, Optional<Login> login, String... allowed) {
+  private static AccessControl gate(boolean members, Optional<Login> login, String... allowed) {
     var at = new Endpoint("127.0.0.1", 8008);
     var hosts = Stream.of(allowed).map(AllowedHost::parse).flatMap(Optional::stream).toList();
     var settings =
@@ -50,7 +50,7 @@ class GateTest {
             ServerTokens.ORIGINAL,
             true,
             ClientTls.DEFAULT);
-    return new Gate(settings, () -> List.of("10.0.0.1", "10.0.0.2"));
+    return new AccessControl(settings, () -> List.of("10.0.0.1", "10.0.0.2"));
   }
 
   @Test
@@ -82,13 +82,13 @@ class GateTest {
 
   @Test
   void anIncludedMemberMayMakeAFailsafeCall() {
-    var gate = gate(true, Optional.empty(), "10.9.9.9");
+    var accessControl = gate(true, Optional.empty(), "10.9.9.9");
 
     assertThat(
-            gate.deniedToLeader(caller("10.0.0.2"), Optional.empty()).toCompletableFuture().join())
+            accessControl.deniedToLeader(caller("10.0.0.2"), Optional.empty()).toCompletableFuture().join())
         .isEmpty();
     assertThat(
-            gate.deniedToLeader(caller("10.0.0.3"), Optional.empty()).toCompletableFuture().join())
+            accessControl.deniedToLeader(caller("10.0.0.3"), Optional.empty()).toCompletableFuture().join())
         .isEqualTo(DENIED);
   }
 }

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  *
  * @param members the hosts of all members' REST APIs
  */
-record Gate(RestApiSettings settings, Supplier<List<String>> members) {
+record AccessControl(RestApiSettings settings, Supplier<List<String>> members) {
   private static final int FORBIDDEN = 403;
 
   /**
@@ -79,7 +79,7 @@ record Gate(RestApiSettings settings, Supplier<List<String>> members) {
                   case AllowedHost.Named(var name) -> addresses(name).anyMatch(caller::equals);
                 })
         || (allowlist.members()
-            && members.get().stream().flatMap(Gate::addresses).anyMatch(caller::equals));
+            && members.get().stream().flatMap(AccessControl::addresses).anyMatch(caller::equals));
   }
 
   private static Stream<InetAddress> addresses(String host) {

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
  * @param who the authenticated user, if any
  * @param from the client's address
  */
-public record OrderNote(String order, Optional<String> who, String from, Optional<String> reason) {
+public record AuditEntry(String request, Optional<String> who, String from, Optional<String> reason) {
 
   private static final int LENGTH_MAX = 300;
 
@@ -23,7 +23,7 @@ public record OrderNote(String order, Optional<String> who, String from, Optiona
     return Query.parse(rawQuery)
         .first("reason")
         .or(() -> path.equals(ControlApi.CONFIG) ? Optional.empty() : ofBody(body))
-        .map(OrderNote::plain)
+        .map(AuditEntry::plain)
         .filter(it -> !it.isBlank());
   }
 
@@ -57,7 +57,7 @@ public record OrderNote(String order, Optional<String> who, String from, Optiona
   public String text() {
     return "%s requested from %s (%s)%s"
         .formatted(
-            order,
+            request,
             from,
             who.map("authenticated as "::concat).orElse("not authenticated"),
             reason.map("; reason: "::concat).orElse(""));

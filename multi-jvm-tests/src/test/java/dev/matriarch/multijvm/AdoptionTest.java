@@ -55,7 +55,7 @@ class AdoptionTest {
     ForeignData.start(cluster.node(2));
     var started = startTime(first);
     cluster.startAll();
-    assertThat(cluster.awaitWhole()).isEqualTo(first);
+    assertThat(cluster.awaitHealthy()).isEqualTo(first);
     assertThat(startTime(first)).isEqualTo(started);
     assertThat(first.guarded()).as("guardian").isPresent();
     for (var node : cluster.nodes()) {
@@ -74,7 +74,7 @@ class AdoptionTest {
         "the end of the old primary", Duration.ofSeconds(10), () -> !first.isPostgresRunning());
     assertThat(next.query("SELECT count(*) FROM kept")).containsExactly("5000");
     first.start();
-    assertThat(cluster.awaitWhole()).isEqualTo(next);
+    assertThat(cluster.awaitHealthy()).isEqualTo(next);
   }
 
   @Test
@@ -84,7 +84,7 @@ class AdoptionTest {
     cluster.node(1).start();
     cluster.node(2).start();
     last.start();
-    assertThat(cluster.awaitWhole()).as("though its agent comes last").isEqualTo(last);
+    assertThat(cluster.awaitHealthy()).as("though its agent comes last").isEqualTo(last);
 
     // A replacement host that runs the PostgreSQL of another cluster.
     var stranger = cluster.node(2);

@@ -36,7 +36,7 @@ class AgentRestartTest {
   @Tag("timing-cluster")
   @Test
   void theLeadersAgentGoesOnWithoutAnInterruption() {
-    goesOnAfterTheDeathOf(List.of(CLUSTER.awaitWhole()));
+    goesOnAfterTheDeathOf(List.of(CLUSTER.awaitHealthy()));
   }
 
   @Tag("timing-cluster")
@@ -48,7 +48,7 @@ class AgentRestartTest {
   @Tag("timing-cluster")
   @Test
   void restartAgentKeepsThePrimaryAlsoIfAFailoverWouldStartFirst() {
-    var leader = CLUSTER.awaitWhole();
+    var leader = CLUSTER.awaitHealthy();
     var pid = leader.agentPid();
     try {
       // A lower ttl would apply only after the current lease.
@@ -61,7 +61,7 @@ class AgentRestartTest {
       assertThat(leader.agentPid()).isEqualTo(pid);
     } finally {
       var _ =
-          CLUSTER.awaitWhole().rest().patch("/config", "{\"primary_race_backoff\": null}", ANSWER);
+          CLUSTER.awaitHealthy().rest().patch("/config", "{\"primary_race_backoff\": null}", ANSWER);
     }
     var standby = CLUSTER.others(leader).getFirst();
     assertThat(leader.operate("restart-agent", standby.name(), "--force"))
@@ -71,7 +71,7 @@ class AgentRestartTest {
 
   @Test
   void restartAgentRefusesAnInvalidFile() {
-    var leader = CLUSTER.awaitWhole();
+    var leader = CLUSTER.awaitHealthy();
     leader.edit("restapi:", "restapi: [");
     try {
       var answer = leader.rest().post("/restart-agent", "", ANSWER);
@@ -85,7 +85,7 @@ class AgentRestartTest {
 
   @Test
   void aStopInTheFirstMomentOfAnAgentStopsThePostgresThatItFinds() {
-    var leader = CLUSTER.awaitWhole();
+    var leader = CLUSTER.awaitHealthy();
     var standby = CLUSTER.others(leader).getFirst();
     standby.killAgent();
     assertThat(standby.isPostgresRunning()).isTrue();
@@ -98,7 +98,7 @@ class AgentRestartTest {
     assertThat(standby.stop(Duration.ofSeconds(30))).isZero();
     assertThat(standby.isPostgresRunning()).isFalse();
     CLUSTER.startAll();
-    assertThat(CLUSTER.awaitWhole()).isEqualTo(leader);
+    assertThat(CLUSTER.awaitHealthy()).isEqualTo(leader);
   }
 
   private static void goesOnAfterTheDeathOf(List<JvmNode> victims) {
@@ -117,7 +117,7 @@ class AgentRestartTest {
       var mark = leader.logMark();
       var killed = System.nanoTime();
       restart.run();
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(leader);
       assertThat(CLUSTER.timeline()).isEqualTo(timeline);
       assertThat(guarded()).as("guardians and postmasters").isEqualTo(guarded);

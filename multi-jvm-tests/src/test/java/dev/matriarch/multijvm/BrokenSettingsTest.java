@@ -1,6 +1,6 @@
 package dev.matriarch.multijvm;
 
-import static dev.matriarch.multijvm.cluster.TestCluster.PATIENCE;
+import static dev.matriarch.multijvm.cluster.TestCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -53,7 +53,7 @@ class BrokenSettingsTest {
 
   @Test
   void neitherASwitchoverNorAFailoverWaitsForTheArchive() throws IOException {
-    var first = CLUSTER.awaitWhole();
+    var first = CLUSTER.awaitHealthy();
     CLUSTER.awaitQuorum(first, 2);
     var hangs = Files.createFile(CLUSTER.folder().resolve("hangs"));
     try {
@@ -62,7 +62,7 @@ class BrokenSettingsTest {
       var order = "{\"leader\": \"%s\"}".formatted(first);
       var answer = first.rest().post("/switchover", order, PROMPT);
       assertThat(answer.status()).as(answer.body() + CLUSTER.state()).isEqualTo(200);
-      CLUSTER.await("both standbys to stream", PROMPT, () -> CLUSTER.isWhole(CLUSTER.nodes()));
+      CLUSTER.await("both standbys to stream", PROMPT, () -> CLUSTER.isHealthy(CLUSTER.nodes()));
       var second = CLUSTER.leader();
       assertThat(second).isNotEqualTo(first);
       CLUSTER.awaitQuorum(second, 2);
@@ -70,7 +70,7 @@ class BrokenSettingsTest {
 
       second.crash();
       var rest = CLUSTER.others(second);
-      CLUSTER.await("a primary with a standby", PROMPT, () -> CLUSTER.isWhole(rest));
+      CLUSTER.await("a primary with a standby", PROMPT, () -> CLUSTER.isHealthy(rest));
       assertThat(CLUSTER.leader().query("SELECT id FROM kept ORDER BY id"))
           .containsExactly("1", "2");
     } finally {
@@ -81,7 +81,7 @@ class BrokenSettingsTest {
 
   @Test
   void aMissingLibraryIsRefused() {
-    var answer = set(CLUSTER.awaitWhole(), "shared_preload_libraries", "\"not_installed\"");
+    var answer = set(CLUSTER.awaitHealthy(), "shared_preload_libraries", "\"not_installed\"");
 
     assertThat(answer.status()).isEqualTo(400);
     assertThat(answer.body()).contains("could not access file \"not_installed\"");
@@ -89,31 +89,31 @@ class BrokenSettingsTest {
 
   @Test
   void aRequestBeyondALimitIsRefusedAndTheLeaderStays() {
-    var leader = CLUSTER.awaitWhole();
+    var leader = CLUSTER.awaitHealthy();
     var rest = CLUSTER.others(leader).getFirst().rest();
     var deep = "{\"a\":".repeat(990) + "1" + "}".repeat(990);
-    assertThat(rest.patch("/config", deep, PATIENCE).body()).contains("32 levels");
+    assertThat(rest.patch("/config", deep, TIMEOUT).body()).contains("32 levels");
     var large = "\"%s\"".formatted("x".repeat(40_000));
-    assertThat(rest.patch("/config", "{\"one\": %s}".formatted(large), PATIENCE).status())
+    assertThat(rest.patch("/config", "{\"one\": %s}".formatted(large), TIMEOUT).status())
         .isEqualTo(200);
-    assertThat(rest.patch("/config", "{\"two\": %s}".formatted(large), PATIENCE).body())
+    assertThat(rest.patch("/config", "{\"two\": %s}".formatted(large), TIMEOUT).body())
         .contains("the limit is 61440", "nothing was changed");
-    assertThat(rest.patch("/config", "{\"one\": null}", PATIENCE).status()).isEqualTo(200);
-    assertThat(rest.patch("/config", "{\"max_connections\": 300}", PATIENCE).body())
+    assertThat(rest.patch("/config", "{\"one\": null}", TIMEOUT).status()).isEqualTo(200);
+    assertThat(rest.patch("/config", "{\"max_connections\": 300}", TIMEOUT).body())
         .contains("edit-config -p max_connections=VALUE");
     assertThat(CLUSTER.leader()).isEqualTo(leader);
   }
 
   @Test
   void patchesThatArriveTogetherAreAllMerged() {
-    var rest = CLUSTER.awaitWhole().rest();
+    var rest = CLUSTER.awaitHealthy().rest();
     var keys = List.of("tool1", "tool2", "tool3", "tool4");
     try (var clients = Executors.newVirtualThreadPerTaskExecutor()) {
       var answers =
           keys.stream()
               .map("{\"%s\": 1}"::formatted)
               .map(it ->
-                  CompletableFuture.supplyAsync(() -> rest.patch("/config", it, PATIENCE), clients))
+                  CompletableFuture.supplyAsync(() -> rest.patch("/config", it, TIMEOUT), clients))
               .toList();
       assertThat(answers).allSatisfy(it -> assertThat(it.join().status()).isEqualTo(200));
     }
@@ -122,32 +122,32 @@ class BrokenSettingsTest {
 
   @Test
   void theListNamesTheMemberThatOverridesAParameter() {
-    var leader = CLUSTER.awaitWhole();
+    var leader = CLUSTER.awaitHealthy();
     var standby = CLUSTER.others(leader).getFirst();
     standby.execute("ALTER SYSTEM SET work_mem = '5MB'");
     try {
       assertThat(set(leader, "work_mem", "\"9MB\"").status()).isEqualTo(200);
-      CLUSTER.await("the problem", PATIENCE, () -> showsOverride(leader));
+      CLUSTER.await("the problem", TIMEOUT, () -> showsOverride(leader));
       assertThat(leader.operate("list"))
           .containsPattern(standby.name() + ".*ALTER SYSTEM overrides the configured work_mem");
     } finally {
       standby.execute("ALTER SYSTEM RESET work_mem");
     }
-    CLUSTER.await("its end", PATIENCE, () -> !showsOverride(leader));
+    CLUSTER.await("its end", TIMEOUT, () -> !showsOverride(leader));
   }
 
   /** A standby that is restarted before its primary keeps the higher value, and says so. */
   @Test
   void aRollingRestartLowersALimitOnAllMembers() {
-    var leader = CLUSTER.awaitWhole();
+    var leader = CLUSTER.awaitHealthy();
     assertThat(set(leader, "max_locks_per_transaction", "40").status()).isEqualTo(200);
     var standby = CLUSTER.others(leader).getFirst();
-    assertThat(standby.rest().post("/restart", "", PATIENCE).status()).isEqualTo(200);
+    assertThat(standby.rest().post("/restart", "", TIMEOUT).status()).isEqualTo(200);
     assertThat(standby.query("SHOW max_locks_per_transaction")).doesNotContain("40");
-    CLUSTER.awaitWhole();
+    CLUSTER.awaitHealthy();
     CLUSTER.await(
         "three pending restarts",
-        PATIENCE,
+        TIMEOUT,
         () ->
             leader
                 .rest()
@@ -157,7 +157,7 @@ class BrokenSettingsTest {
 
     var said = leader.operate("restart", "--rolling", "--pending", "--force");
 
-    assertThat(CLUSTER.awaitWhole()).as(said).isEqualTo(leader);
+    assertThat(CLUSTER.awaitHealthy()).as(said).isEqualTo(leader);
     for (var node : CLUSTER.nodes()) {
       assertThat(node.query("SHOW max_locks_per_transaction")).as(said).containsExactly("40");
     }
@@ -170,7 +170,7 @@ class BrokenSettingsTest {
 
   @Test
   void aServerThatWouldNotStartIsLeftRunning() {
-    CLUSTER.awaitWhole();
+    CLUSTER.awaitHealthy();
     var before = CLUSTER.nodes().stream().map(JvmNode::guarded).toList();
     CLUSTER.nodes().forEach(it -> it.execute("ALTER SYSTEM SET shared_preload_libraries = gone"));
     try {
@@ -188,7 +188,7 @@ class BrokenSettingsTest {
    */
   @Test
   void theRestartStopsAtTheFirstStandbyThatDoesNotComeBack() throws IOException {
-    var leader = CLUSTER.awaitWhole();
+    var leader = CLUSTER.awaitHealthy();
     var first = CLUSTER.others(leader).getFirst();
     var rest = CLUSTER.others(first);
     var before = rest.stream().map(JvmNode::guarded).toList();
@@ -209,6 +209,6 @@ class BrokenSettingsTest {
 
   private static Rest.Answer set(JvmNode node, String name, String json) {
     var patch = "{\"postgresql\": {\"parameters\": {\"%s\": %s}}}".formatted(name, json);
-    return node.rest().patch("/config", patch, PATIENCE);
+    return node.rest().patch("/config", patch, TIMEOUT);
   }
 }

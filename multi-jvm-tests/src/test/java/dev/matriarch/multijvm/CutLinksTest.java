@@ -27,7 +27,7 @@ class CutLinksTest {
   @BeforeAll
   static void connect() {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
-    made = Optional.of(TestCluster.atSwitch("cut-links", 3));
+    made = Optional.of(TestCluster.onVirtualNetwork("cut-links", 3));
   }
 
   @BeforeEach
@@ -62,7 +62,7 @@ class CutLinksTest {
       assertSuccession(trial, old, next, cut);
       cluster.network().plug(cluster.number(old));
       awaitJoined();
-      trial.judge();
+      trial.verify();
       assertThat(cluster.leader()).isEqualTo(next);
     }
   }
@@ -70,7 +70,7 @@ class CutLinksTest {
   @Test
   void aNodeThatRestartsWhileCutOffJoinsTheOthersAfterHealing() {
     var cluster = cluster();
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     var timeline = cluster.timeline();
     // The first node by name is the one that might form a new cluster when isolated.
     var cutOff = leader.equals(cluster.node(1)) ? cluster.node(2) : cluster.node(1);
@@ -84,7 +84,7 @@ class CutLinksTest {
         cluster::state);
     cluster.network().plug(cluster.number(cutOff));
     awaitJoined();
-    assertThat(cluster.awaitWhole()).isEqualTo(leader);
+    assertThat(cluster.awaitHealthy()).isEqualTo(leader);
     assertThat(cluster.timeline()).isEqualTo(timeline);
   }
 
@@ -92,7 +92,7 @@ class CutLinksTest {
   @Test
   void afterALongCutItTakesNoLongerToBeHeardAgain() {
     var cluster = cluster();
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     var timeline = cluster.timeline();
     for (var number : List.of(1, 2, 3)) {
       cluster.network().unplug(number);
@@ -108,7 +108,7 @@ class CutLinksTest {
             () -> cluster.nodes().stream().anyMatch(it -> it.rest().isPrimary()));
     System.out.printf(
         "primary again %d ms after a cut of %d s, %s after %s%n",
-        took.toMillis(), LONG_CUT.toSeconds(), cluster.awaitWhole(), leader);
+        took.toMillis(), LONG_CUT.toSeconds(), cluster.awaitHealthy(), leader);
     assertThat(cluster.timeline()).isGreaterThan(timeline);
   }
 
@@ -116,7 +116,7 @@ class CutLinksTest {
   @Test
   void aStandbyThatWasCutOffStreamsAgainSoonAfterHealing() {
     var cluster = cluster();
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     var cutOff = cluster.others(leader).getFirst();
     try (var trial = Trial.on(cluster)) {
       var begun = System.nanoTime();
@@ -126,18 +126,18 @@ class CutLinksTest {
       cluster.network().plug(cluster.number(cutOff));
       var took =
           cluster.await(
-              "all streaming", Duration.ofSeconds(6), () -> cluster.isWhole(cluster.nodes()));
+              "all streaming", Duration.ofSeconds(6), () -> cluster.isHealthy(cluster.nodes()));
       System.out.printf(
           "streaming again %d ms after a cut of %d s%n", took.toMillis(), LONG_CUT.toSeconds());
-      trial.judge();
+      trial.verify();
     }
-    assertThat(cluster.awaitWhole()).isEqualTo(leader);
+    assertThat(cluster.awaitHealthy()).isEqualTo(leader);
   }
 
   @Test
   void allNodesThatRestartWithoutALinkBecomeOneClusterAfterHealing() {
     var cluster = cluster();
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     for (var number : List.of(1, 2, 3)) {
       cluster.network().unplug(number);
     }
@@ -155,7 +155,7 @@ class CutLinksTest {
       cluster.network().plug(number);
     }
     awaitJoined();
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
   }
 
   @Test
@@ -176,7 +176,7 @@ class CutLinksTest {
       assertSuccession(trial, old, next, cut);
       others.forEach(it -> cluster.network().openWay(from, cluster.number(it)));
       awaitJoined();
-      trial.judge();
+      trial.verify();
     }
   }
 

@@ -39,7 +39,7 @@ class DoctorAndTlsTest {
   @BeforeAll
   static void start() {
     CLUSTER.startAll();
-    CLUSTER.awaitQuorum(CLUSTER.awaitWhole(), 2);
+    CLUSTER.awaitQuorum(CLUSTER.awaitHealthy(), 2);
   }
 
   @AfterAll
@@ -49,7 +49,7 @@ class DoctorAndTlsTest {
 
   @Test
   void doctorFindsAWrongPasswordAndAFailingArchiveThatTheRunningClusterHides() {
-    var leader = CLUSTER.awaitWhole();
+    var leader = CLUSTER.awaitHealthy();
     var standby = CLUSTER.others(leader).getFirst();
     var password = "password: " + NodeFile.REPLICATION_PASSWORD;
     standby.edit(password, "password: mistyped");
@@ -76,16 +76,16 @@ class DoctorAndTlsTest {
     leader.execute("SELECT pg_reload_conf()");
     CLUSTER.await(
         "the reload",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> leader.query("SHOW archive_command").contains(command));
     leader.execute("SELECT pg_create_restore_point('test'), pg_switch_wal()");
     var question = "SELECT %s FROM pg_stat_archiver".formatted(until);
-    CLUSTER.await(until, TestCluster.PATIENCE, () -> leader.query(question).contains("t"));
+    CLUSTER.await(until, TestCluster.TIMEOUT, () -> leader.query(question).contains("t"));
   }
 
   @Test
   void tlsIsTurnedOnAndItsCaIsReplacedUnderWritesWithoutAFailover() throws IOException {
-    var leader = CLUSTER.awaitWhole();
+    var leader = CLUSTER.awaitHealthy();
     var standby = CLUSTER.others(leader).getFirst();
     certify("old", 30, Optional.empty());
     certify("new", 60, Optional.empty());
@@ -100,7 +100,7 @@ class DoctorAndTlsTest {
       CLUSTER.others(standby).forEach(DoctorAndTlsTest::configure);
       assertThat(leader.operate("apply-tls", "--force"))
           .contains("Resumed the cluster", "TLS between the agents is on");
-      CLUSTER.awaitWhole();
+      CLUSTER.awaitHealthy();
       assertThat(CLUSTER.nodes()).allMatch(it -> daysLeft(it, "certfile") == 29);
 
       reloadAll(it -> trust(it, "old", "new"));
@@ -112,7 +112,7 @@ class DoctorAndTlsTest {
       standby.killAgent();
       standby.start();
 
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(leader);
       assertThat(CLUSTER.timeline()).isEqualTo(timeline);
       assertThat(CLUSTER.nodes()).map(JvmNode::guarded).isEqualTo(servers);
@@ -140,7 +140,7 @@ class DoctorAndTlsTest {
       node.hangUp();
       CLUSTER.await(
           "the new files on " + node,
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () ->
               node.logSince(mark).stream()
                   .anyMatch(it -> it.contains("loaded the new cluster.tls files")));

@@ -57,7 +57,7 @@ class FailoverTest {
       assertThat(first.node()).isEqualTo(leader.name());
       // The benchmark measures the speed. This only rules out a failover, which takes over a lease.
       assertThat(Duration.ofNanos(first.acknowledged() - killed)).isLessThan(TTL);
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(leader);
       assertThat(CLUSTER.timeline()).isEqualTo(timeline);
     }
@@ -77,7 +77,7 @@ class FailoverTest {
             }
             return CLUSTER.primary(CLUSTER.others(leader)).isPresent();
           });
-      trial.judge();
+      trial.verify();
     }
   }
 
@@ -99,7 +99,7 @@ class FailoverTest {
       var first = trial.writes().firstSince(CLUSTER.others(old), asked).orElseThrow();
       report("without a writable primary", first.acknowledged() - last.acknowledged());
       old.start();
-      trial.judge();
+      trial.verify();
       // The other phases depend on CPU speed.
       var all = CLUSTER.leader().rest().json("/failovers").orElseThrow();
       var phases = all.get(all.size() - 1).get("phases_ms");
@@ -119,7 +119,7 @@ class FailoverTest {
       awaitSuccessor(trial, old, killed);
       assertThat(old.isPostgresRunning()).isFalse();
       old.start();
-      trial.judge();
+      trial.verify();
     }
   }
 
@@ -133,7 +133,7 @@ class FailoverTest {
       var next = awaitSuccessor(trial, old, frozen);
       assertThat(old.isPostgresRunning()).isFalse();
       old.thawAgent();
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(next);
     }
   }
@@ -148,7 +148,7 @@ class FailoverTest {
       leader.freezeAgent();
       Await.holdsFor(Duration.ofSeconds(2), leader::isAgentAlive, () -> "the agent has ended");
       leader.thawAgent();
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(leader);
       assertThat(CLUSTER.timeline()).isEqualTo(timeline);
       assertThat(trial.writes().firstOfLaterSession(session)).as("new connections").isEmpty();
@@ -181,8 +181,8 @@ class FailoverTest {
       System.out.printf(
           "guardian after SIG%s: another one after %d ms%n",
           signal, (System.nanoTime() - sent) / 1_000_000);
-      trial.judge();
-      assertThat(OsProcess.lives(before.guardian())).isFalse();
+      trial.verify();
+      assertThat(OsProcess.isAlive(before.guardian())).isFalse();
       assertThat(leader.guarded().orElseThrow().postmaster()).isEqualTo(before.postmaster());
       assertThat(CLUSTER.leader()).isEqualTo(leader);
       assertThat(trial.writes().firstOfLaterSession(session)).as("new connections").isEmpty();
@@ -211,19 +211,19 @@ class FailoverTest {
       clock.shutdown();
       assertThat(clock.awaitTermination(10, TimeUnit.SECONDS)).isTrue();
       old.thawAgent();
-      trial.judge();
+      trial.verify();
     }
   }
 
   @Tag("timing-cluster")
   @Test
   void afterAPowerFailureOfAllTheyAreOneCluster() {
-    CLUSTER.awaitWhole();
+    CLUSTER.awaitHealthy();
     var before = CLUSTER.timeline();
     CLUSTER.nodes().forEach(JvmNode::crash);
     CLUSTER.startAll();
     awaitJoined();
-    CLUSTER.awaitWhole();
+    CLUSTER.awaitHealthy();
     assertThat(CLUSTER.timeline()).isBetween(before, before + 1);
   }
 
@@ -249,20 +249,20 @@ class FailoverTest {
     Await.holdsFor(PAUSE, second::isAgentAlive, () -> second.logTail(40));
     CLUSTER.node(1).start();
     awaitJoined();
-    CLUSTER.awaitWhole();
+    CLUSTER.awaitHealthy();
     assertThat(CLUSTER.timeline()).isBetween(before, before + 1);
   }
 
   private static void lead(JvmNode node) {
-    var leader = CLUSTER.awaitWhole();
+    var leader = CLUSTER.awaitHealthy();
     if (!leader.equals(node)) {
       var wish = "{\"leader\": \"%s\", \"candidate\": \"%s\"}".formatted(leader, node);
       // After repeated PostgreSQL crashes, a node is not a candidate for one lease plus 5 s.
       CLUSTER.await(
           "a switchover to " + node,
           TTL.plusSeconds(20),
-          () -> leader.rest().post("/switchover", wish, TestCluster.PATIENCE).ok());
-      assertThat(CLUSTER.awaitWhole()).isEqualTo(node);
+          () -> leader.rest().post("/switchover", wish, TestCluster.TIMEOUT).ok());
+      assertThat(CLUSTER.awaitHealthy()).isEqualTo(node);
     }
   }
 
@@ -273,7 +273,7 @@ class FailoverTest {
   private static void awaitJoined() {
     CLUSTER.await(
         "the REST API of all",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> CLUSTER.nodes().stream().allMatch(it -> it.rest().self().isPresent()));
     var took =
         CLUSTER.await("one Pekko cluster", ONE_CLUSTER, () -> CLUSTER.isJoined(CLUSTER.nodes()));

@@ -8,7 +8,7 @@ import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
-import dev.matriarch.multijvm.trial.ToldFailover;
+import dev.matriarch.multijvm.trial.ReportedFailover;
 import dev.matriarch.multijvm.trial.Trial;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -32,13 +32,13 @@ class FailureDetectionTest {
   @BeforeAll
   static void connect() {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
-    made = Optional.of(TestCluster.atSwitch("failure-detection", 3, ClusterSettings.defaults()));
+    made = Optional.of(TestCluster.onVirtualNetwork("failure-detection", 3, ClusterSettings.defaults()));
   }
 
   @BeforeEach
   void startWhatIsDown() {
     cluster().startAll();
-    cluster().awaitQuorum(cluster().awaitWhole(), 2);
+    cluster().awaitQuorum(cluster().awaitHealthy(), 2);
   }
 
   @AfterAll
@@ -69,11 +69,11 @@ class FailureDetectionTest {
       cluster()
           .await(
               "a cleared suspicion",
-              TestCluster.PATIENCE,
+              TestCluster.TIMEOUT,
               () -> metric(standby, "matriarch_suspicions_cleared_total") > cleared);
       assertThat(metric(standby, "matriarch_heartbeat_gap_max_seconds"))
           .isGreaterThanOrEqualTo((double) frozen.toSeconds());
-      assertThat(cluster().awaitWhole()).isEqualTo(leader);
+      assertThat(cluster().awaitHealthy()).isEqualTo(leader);
       assertThat(cluster().timeline()).isEqualTo(timeline);
       assertThat(session.isValid(10)).isTrue();
     }
@@ -87,10 +87,10 @@ class FailureDetectionTest {
 
       old.crash();
 
-      var next = cluster().awaitPrimary(cluster().others(old), TestCluster.PATIENCE);
+      var next = cluster().awaitPrimary(cluster().others(old), TestCluster.TIMEOUT);
       old.start();
-      trial.judge();
-      var told = ToldFailover.of(cluster(), "fail-over", old, next);
+      trial.verify();
+      var told = ReportedFailover.of(cluster(), "fail-over", old, next);
       assertThat(told.path("evidence").asText()).isEqualTo("agent and PostgreSQL not running");
       assertThat(told.path("state").asText()).isEqualTo("complete");
       assertThat(told.at("/phases_ms/suspected").asLong()).isLessThan(SUSPICION.toMillis());
@@ -104,10 +104,10 @@ class FailureDetectionTest {
 
       cluster().network().unplug(cluster().number(old));
 
-      var next = cluster().awaitPrimary(cluster().others(old), TestCluster.PATIENCE);
+      var next = cluster().awaitPrimary(cluster().others(old), TestCluster.TIMEOUT);
       cluster().network().plug(cluster().number(old));
-      trial.judge();
-      var told = ToldFailover.of(cluster(), "fail-over", old, next);
+      trial.verify();
+      var told = ReportedFailover.of(cluster(), "fail-over", old, next);
       assertThat(told.path("evidence").asText()).isEqualTo("host unreachable");
       assertThat(told.at("/phases_ms/suspected").asLong())
           .isGreaterThanOrEqualTo(SUSPICION.toMillis());

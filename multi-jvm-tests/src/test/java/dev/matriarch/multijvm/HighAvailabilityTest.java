@@ -1,6 +1,6 @@
 package dev.matriarch.multijvm;
 
-import static dev.matriarch.multijvm.cluster.TestCluster.PATIENCE;
+import static dev.matriarch.multijvm.cluster.TestCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.multijvm.cluster.ClusterSettings;
@@ -28,7 +28,7 @@ class HighAvailabilityTest {
   void aClusterFromInitSurvivesASwitchoverAnAgentRestartAPowerLossAndAPartition() {
     try (var cluster = TestCluster.initialized("availability", Network.Family.IPV4)) {
       cluster.startAll();
-      cluster.awaitWhole();
+      cluster.awaitHealthy();
       try (var router = Router.start(cluster, Initialized.haproxy(cluster))) {
         var steps = new Steps(cluster, router);
         steps.underWrites("switchover", (leader, _) -> steps.switchOver(leader));
@@ -47,11 +47,11 @@ class HighAvailabilityTest {
             .with("ttl", "12")
             .with("loop_wait", "1")
             .with("retry_timeout", "5");
-    try (var cluster = TestCluster.atSwitch("availability-etcd", 3, settings)) {
+    try (var cluster = TestCluster.onVirtualNetwork("availability-etcd", 3, settings)) {
       var etcd = EtcdServers.start(List.of(4), cluster.network()::join, cluster.folder());
-      cluster.leaveLeaseTo(etcd.hosts());
+      cluster.useEtcd(etcd.hosts());
       cluster.startAll();
-      cluster.awaitWhole();
+      cluster.awaitHealthy();
       try (var router = Router.start(cluster)) {
         var steps = new Steps(cluster, router);
         steps.underWrites("power loss with etcd", steps::cutPower);
@@ -63,19 +63,19 @@ class HighAvailabilityTest {
     /** Requires one writer at a time, all acknowledged rows, and all members back afterward. */
     void underWrites(String name, BiConsumer<JvmNode, Trial> step) {
       System.out.println("step: " + name);
-      var leader = cluster.awaitWhole();
+      var leader = cluster.awaitHealthy();
       cluster.awaitQuorum(leader, 2);
       try (var trial = Trial.on(cluster)) {
         step.accept(leader, trial);
-        awaitService(cluster.awaitWhole(), trial);
-        trial.judge();
+        awaitService(cluster.awaitHealthy(), trial);
+        trial.verify();
       }
     }
 
     void switchOver(JvmNode leader) {
       var candidate = cluster.others(leader).getFirst();
       leader.operate("switchover", "--candidate", candidate.name(), "--force");
-      assertThat(cluster.awaitWhole()).isEqualTo(candidate);
+      assertThat(cluster.awaitHealthy()).isEqualTo(candidate);
     }
 
     void restartAgent(JvmNode leader, Trial trial) {
@@ -83,7 +83,7 @@ class HighAvailabilityTest {
       var timeline = cluster.timeline();
       var mark = leader.logMark();
       leader.operate("restart-agent", leader.name(), "--force");
-      assertThat(cluster.awaitWhole()).isEqualTo(leader);
+      assertThat(cluster.awaitHealthy()).isEqualTo(leader);
       trial.awaitRow();
       assertThat(leader.logSince(mark)).anyMatch(it -> it.contains("starting matriarch "));
       assertThat(leader.guarded().orElseThrow().postmaster()).isEqualTo(postmaster);
@@ -96,20 +96,20 @@ class HighAvailabilityTest {
       var successor = awaitSuccessor(leader, trial);
       cluster.network().plug(cluster.number(leader));
       leader.start();
-      assertThat(cluster.awaitWhole()).isEqualTo(successor);
+      assertThat(cluster.awaitHealthy()).isEqualTo(successor);
     }
 
     void partition(JvmNode leader, Trial trial) {
       var postmaster = leader.guarded().orElseThrow().postmaster();
       cluster.network().unplug(cluster.number(leader));
       var successor = awaitSuccessor(leader, trial);
-      cluster.await("the isolated primary to stop", PATIENCE, () -> !OsProcess.lives(postmaster));
+      cluster.await("the isolated primary to stop", TIMEOUT, () -> !OsProcess.isAlive(postmaster));
       cluster.network().plug(cluster.number(leader));
-      assertThat(cluster.awaitWhole()).isEqualTo(successor);
+      assertThat(cluster.awaitHealthy()).isEqualTo(successor);
     }
 
     private JvmNode awaitSuccessor(JvmNode leader, Trial trial) {
-      var successor = cluster.awaitPrimary(cluster.others(leader), PATIENCE);
+      var successor = cluster.awaitPrimary(cluster.others(leader), TIMEOUT);
       awaitService(successor, trial);
       return successor;
     }
@@ -118,9 +118,9 @@ class HighAvailabilityTest {
       var since = System.nanoTime();
       cluster.await(
           "a commit on " + primary,
-          PATIENCE,
+          TIMEOUT,
           () -> trial.writes().firstSince(List.of(primary), since).isPresent());
-      cluster.await("HAProxy to route to " + primary, PATIENCE, () -> isRoutedTo(primary));
+      cluster.await("HAProxy to route to " + primary, TIMEOUT, () -> isRoutedTo(primary));
     }
 
     private boolean isRoutedTo(JvmNode primary) {

@@ -26,7 +26,7 @@ class LaggingStandbyTest {
   @Test
   void nobodyLeadsUntilTheLostLeaderIsBackAndTheStandbySaysWhy() {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
-    try (var cluster = TestCluster.atSwitch("lagging-standby", 3, ClusterSettings.small(TTL), 1)) {
+    try (var cluster = TestCluster.onVirtualNetwork("lagging-standby", 3, ClusterSettings.small(TTL), 1)) {
       cluster.startAll();
       try (var trial = Trial.on(cluster)) {
         var old = cluster.leader();
@@ -39,7 +39,7 @@ class LaggingStandbyTest {
                 .formatted(2 * NodeFile.LAG_MAX));
         old.execute("CREATE TABLE lacking AS SELECT 1 AS n");
         cluster.await(
-            "a standby that lacks too much", TestCluster.PATIENCE, () -> saysWhy(lagging, old));
+            "a standby that lacks too much", TestCluster.TIMEOUT, () -> saysWhy(lagging, old));
         Await.holdsFor(BEATS, () -> true, cluster::state);
         old.crash();
         // Without the limit, the standby would be promoted soon after the lease expires.
@@ -47,9 +47,9 @@ class LaggingStandbyTest {
             TTL.multipliedBy(3),
             () -> cluster.primary(cluster.others(old)).isEmpty(),
             cluster::state);
-        cluster.await("the reason", TestCluster.PATIENCE, () -> saysWhy(lagging, old));
+        cluster.await("the reason", TestCluster.TIMEOUT, () -> saysWhy(lagging, old));
         old.start();
-        trial.judge();
+        trial.verify();
         // The standby may catch up and lead before the old leader does.
         assertThat(cluster.leader().query("SELECT n FROM lacking")).containsExactly("1");
       }

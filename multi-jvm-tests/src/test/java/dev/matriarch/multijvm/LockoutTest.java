@@ -1,6 +1,6 @@
 package dev.matriarch.multijvm;
 
-import static dev.matriarch.multijvm.cluster.TestCluster.PATIENCE;
+import static dev.matriarch.multijvm.cluster.TestCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -32,19 +32,19 @@ class LockoutTest {
     try (var cluster = TestCluster.asShipped("lockout", Network.Family.IPV4)) {
       cluster.nodes().forEach(it -> it.edit(shipped(it), OLD_EXAMPLE));
       cluster.startAll();
-      var old = cluster.awaitWhole();
+      var old = cluster.awaitHealthy();
       cluster.awaitQuorum(old, 2);
       var serializable = "\"parameters\": {\"default_transaction_isolation\": \"serializable\"}";
       assertThat(patch(old, serializable).ok()).isTrue();
       for (var node : cluster.nodes()) {
-        cluster.await("the setting on " + node, PATIENCE, () -> isSerializable(node));
+        cluster.await("the setting on " + node, TIMEOUT, () -> isSerializable(node));
       }
       old.execute("CREATE TABLE acknowledged AS SELECT 1 AS id");
 
       cluster.network().unplug(cluster.number(old));
       old.crash();
 
-      var next = cluster.awaitWhole(cluster.others(old));
+      var next = cluster.awaitHealthy(cluster.others(old));
       next.execute("INSERT INTO acknowledged VALUES (2)");
       assertThat(next.query("SELECT id FROM acknowledged ORDER BY id")).containsExactly("1", "2");
 
@@ -56,12 +56,12 @@ class LockoutTest {
       cluster.nodes().forEach(it -> it.edit(OLD_EXAMPLE, ""));
       cluster.others(old).forEach(JvmNode::hangUp);
       var subnets = "SELECT 1 FROM pg_hba_file_rules WHERE netmask = '255.255.255.0'";
-      cluster.await("the new lines", PATIENCE, () -> next.query(subnets).isEmpty());
+      cluster.await("the new lines", TIMEOUT, () -> next.query(subnets).isEmpty());
 
       cluster.network().plug(cluster.number(old));
       old.start();
 
-      assertThat(cluster.awaitWhole()).isEqualTo(next);
+      assertThat(cluster.awaitHealthy()).isEqualTo(next);
     }
   }
 
@@ -71,7 +71,7 @@ class LockoutTest {
   }
 
   private static Rest.Answer patch(JvmNode leader, String postgresql) {
-    return leader.rest().patch("/config", "{\"postgresql\": {%s}}".formatted(postgresql), PATIENCE);
+    return leader.rest().patch("/config", "{\"postgresql\": {%s}}".formatted(postgresql), TIMEOUT);
   }
 
   private static boolean isSerializable(JvmNode node) {

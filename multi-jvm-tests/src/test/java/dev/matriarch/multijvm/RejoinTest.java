@@ -90,7 +90,7 @@ class RejoinTest {
       System.out.printf("leader lost to first row: %d ms%n", took.toMillis());
       assertThat(took).isLessThan(TTL.multipliedBy(3));
       old.start();
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.timeline()).isEqualTo(timeline + 1);
       assertThat(historyOf(next)).contains(timeline);
       assertThat(first.timeline()).isEqualTo(timeline + 1);
@@ -116,7 +116,7 @@ class RejoinTest {
       // pg_rewind needs this WAL to find the last checkpoint before the fork.
       removeWal(old.dataDir().resolve("pg_wal"));
       old.start();
-      trial.judge();
+      trial.verify();
       assertThat(old.logSince(mark)).anyMatch(it -> it.contains("replica creation completed"));
       var aside = asideOf(old);
       assertThat(aside).hasSize(before.size() + 1);
@@ -132,7 +132,7 @@ class RejoinTest {
 
   @Test
   void aStandbyThatSomebodyPromotesIsCopiedAnewAndItsOldDataAreKept() {
-    var leader = CLUSTER.awaitWhole();
+    var leader = CLUSTER.awaitHealthy();
     var standby = CLUSTER.others(leader).getFirst();
     var before = asideOf(standby);
     var mark = standby.logMark();
@@ -144,7 +144,7 @@ class RejoinTest {
             standby.logSince(mark).stream()
                 .anyMatch(it -> it.contains("replica creation completed")));
     assertThat(standby.logSince(mark)).anyMatch(it -> it.contains("promoted manually"));
-    assertThat(CLUSTER.awaitWhole()).isEqualTo(leader);
+    assertThat(CLUSTER.awaitHealthy()).isEqualTo(leader);
     assertThat(asideOf(standby)).hasSize(before.size() + 1);
   }
 
@@ -155,7 +155,7 @@ class RejoinTest {
   @Test
   void dataOfAnotherClusterAreRefusedAndOwnOnesThatWereLeftBehindAreCopiedAnew()
       throws IOException {
-    var leader = CLUSTER.awaitWhole();
+    var leader = CLUSTER.awaitHealthy();
     var standby = CLUSTER.others(leader).getFirst();
     var before = asideOf(standby);
     var mark = standby.logMark();
@@ -191,7 +191,7 @@ class RejoinTest {
     Files.move(own, standby.dataDir());
     leaveBehind(leader, standby);
     standby.start();
-    assertThat(CLUSTER.awaitWhole()).isEqualTo(leader);
+    assertThat(CLUSTER.awaitHealthy()).isEqualTo(leader);
     assertThat(standby.logSince(mark))
         .anyMatch(it -> it.contains("the leader has removed the WAL before"));
     assertThat(asideOf(standby)).hasSize(before.size() + 1);
@@ -231,7 +231,7 @@ class RejoinTest {
     var lost = System.nanoTime();
     old.crash();
     var next = CLUSTER.awaitPrimary(others, Duration.ofSeconds(30));
-    CLUSTER.awaitWhole(others);
+    CLUSTER.awaitHealthy(others);
     assertThat(next.query("SELECT to_regclass('left_behind')")).containsOnlyNulls();
     return lost;
   }

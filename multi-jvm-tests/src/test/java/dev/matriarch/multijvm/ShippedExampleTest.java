@@ -1,6 +1,6 @@
 package dev.matriarch.multijvm;
 
-import static dev.matriarch.multijvm.cluster.TestCluster.PATIENCE;
+import static dev.matriarch.multijvm.cluster.TestCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -27,24 +27,24 @@ class ShippedExampleTest {
     assumeTrue(Network.isPossible(), "network namespaces need root");
     try (var cluster = TestCluster.initialized("shipped-" + family, family)) {
       cluster.startAll();
-      var leader = cluster.awaitWhole();
+      var leader = cluster.awaitHealthy();
       cluster.awaitQuorum(leader, 2);
       assertSecured(cluster, leader);
       try (var router = Router.start(cluster, Initialized.haproxy(cluster))) {
         var write = "CREATE TABLE IF NOT EXISTS kept (id int); INSERT INTO kept VALUES (1)";
-        cluster.await("a commit", PATIENCE, () -> succeeds(router.primary(), write));
+        cluster.await("a commit", TIMEOUT, () -> succeeds(router.primary(), write));
 
         cluster.network().unplug(cluster.number(leader));
         leader.crash();
 
         var next = "INSERT INTO kept VALUES (2)";
         cluster.await(
-            "a commit after the failover", PATIENCE, () -> succeeds(router.primary(), next));
-        var successor = cluster.awaitPrimary(cluster.others(leader), PATIENCE);
+            "a commit after the failover", TIMEOUT, () -> succeeds(router.primary(), next));
+        var successor = cluster.awaitPrimary(cluster.others(leader), TIMEOUT);
         assertThat(successor.query("SELECT DISTINCT id FROM kept ORDER BY id"))
             .containsExactly("1", "2");
         var read = "SELECT FROM kept";
-        cluster.await("a read on the standby", PATIENCE, () -> succeeds(router.replicas(), read));
+        cluster.await("a read on the standby", TIMEOUT, () -> succeeds(router.replicas(), read));
         assertThat(successor.operate("dsn"))
             .isEqualToIgnoringNewLines("host=%s port=5432".formatted(successor.place().host()));
       }
@@ -54,10 +54,10 @@ class ShippedExampleTest {
   private static void assertSecured(TestCluster cluster, JvmNode leader) {
     var standby = cluster.others(leader).getFirst();
     assertThat(leader.rest().get("/primary").status()).isEqualTo(200);
-    assertThat(standby.rest().patch("/config", "{\"ttl\": 20}", PATIENCE).status()).isEqualTo(401);
+    assertThat(standby.rest().patch("/config", "{\"ttl\": 20}", TIMEOUT).status()).isEqualTo(401);
     standby.operate("edit-config", "--force", "-p", "work_mem=5MB");
     cluster.await(
-        "the change", PATIENCE, () -> leader.rest().get("/config").body().contains("work_mem"));
+        "the change", TIMEOUT, () -> leader.rest().get("/config").body().contains("work_mem"));
 
     assertThat(leader.query("SELECT rolsuper FROM pg_roles WHERE rolname = 'rewinder'"))
         .containsExactly("f");

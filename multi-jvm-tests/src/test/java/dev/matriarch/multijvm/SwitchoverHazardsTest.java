@@ -41,7 +41,7 @@ class SwitchoverHazardsTest {
   @BeforeEach
   void startWhatIsDown() {
     CLUSTER.startAll();
-    CLUSTER.awaitQuorum(CLUSTER.awaitWhole(), 2);
+    CLUSTER.awaitQuorum(CLUSTER.awaitHealthy(), 2);
   }
 
   @AfterAll
@@ -80,7 +80,7 @@ class SwitchoverHazardsTest {
       System.out.printf("switchover to a dead candidate: %s, %s%n", outcome, took);
       assertThat(CLUSTER.leader()).isEqualTo(old);
       candidate.start();
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(old);
     }
   }
@@ -103,7 +103,7 @@ class SwitchoverHazardsTest {
       } finally {
         candidate.thawAgent();
       }
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(old);
       assertThat(trial.writes().firstOfLaterSession(session)).isEmpty();
     }
@@ -128,7 +128,7 @@ class SwitchoverHazardsTest {
       } finally {
         candidate.thawAgent();
       }
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(old);
     }
   }
@@ -151,11 +151,11 @@ class SwitchoverHazardsTest {
         assertThat(second.body()).startsWith("another switchover is in progress");
         succeeds(trial, first, old, candidate, mark);
       } finally {
-        if (OsProcess.lives(receiver)) {
+        if (OsProcess.isAlive(receiver)) {
           OsProcess.signal("CONT", receiver);
         }
       }
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(candidate);
     }
   }
@@ -180,13 +180,13 @@ class SwitchoverHazardsTest {
         var end = old.query("SELECT pg_current_wal_lsn()").getFirst();
         CLUSTER.await(
             "a candidate that has it all",
-            TestCluster.PATIENCE,
+            TestCluster.TIMEOUT,
             () -> isKnownToHave(old, candidate, end));
         succeeds(trial, switchover(old, candidate), old, candidate, mark);
       } finally {
         subscriber.destroyForcibly();
       }
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(candidate);
     }
   }

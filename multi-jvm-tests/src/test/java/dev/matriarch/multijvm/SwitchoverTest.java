@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
-import dev.matriarch.multijvm.trial.ToldFailover;
+import dev.matriarch.multijvm.trial.ReportedFailover;
 import dev.matriarch.multijvm.trial.Trial;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ class SwitchoverTest {
   @BeforeEach
   void startWhatIsDown() {
     CLUSTER.startAll();
-    CLUSTER.awaitQuorum(CLUSTER.awaitWhole(), 2);
+    CLUSTER.awaitQuorum(CLUSTER.awaitHealthy(), 2);
   }
 
   @AfterAll
@@ -70,7 +70,7 @@ class SwitchoverTest {
           "switchover: asked to last row %d ms, without a writable primary %d ms%n",
           TimeUnit.NANOSECONDS.toMillis(last.acknowledged() - asked),
           TimeUnit.NANOSECONDS.toMillis(first.acknowledged() - last.acknowledged()));
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(candidate);
       assertThat(CLUSTER.timeline()).isEqualTo(timeline + 1);
       assertThat(old.query("SELECT pg_is_in_recovery()")).containsExactly("t");
@@ -85,7 +85,7 @@ class SwitchoverTest {
                       .formatted(third)))
           .as("the third one followed it before it led")
           .containsExactly("t");
-      var told = ToldFailover.of(CLUSTER, "hand-over", old, candidate);
+      var told = ReportedFailover.of(CLUSTER, "hand-over", old, candidate);
       assertThat(told.path("cause").asText())
           .isEqualTo("the leader handed over: an operator asked for it");
       assertThat(told.path("phases_ms").properties())
@@ -140,7 +140,7 @@ class SwitchoverTest {
       var unknown = other.rest().post("/failover", "{\"candidate\": \"nobody\"}", ANSWER);
       assertThat(unknown.status()).isEqualTo(412);
       assertThat(unknown.body()).isEqualTo("candidate does not exists");
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(leader);
       assertThat(trial.writes().firstOfLaterSession(session)).isEmpty();
     }
@@ -153,7 +153,7 @@ class SwitchoverTest {
       var candidate = CLUSTER.others(old).getLast();
       var said = old.operate("switchover", "--candidate", candidate.name(), "--force");
       assertThat(said).contains("Successfully switched over to \"%s\"".formatted(candidate));
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(candidate);
     }
   }
@@ -167,7 +167,7 @@ class SwitchoverTest {
           old.rest().post("/failover", "{\"candidate\": \"%s\"}".formatted(candidate), ANSWER);
       assertThat(answer.body()).isEqualTo("Successfully failed over to \"%s\"", candidate);
       assertThat(answer.status()).isEqualTo(200);
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(candidate);
     }
   }
@@ -186,17 +186,17 @@ class SwitchoverTest {
     Files.move(emptied.dataDir(), emptied.folder().resolve("data.away"));
     var living = List.of(emptied, behind);
     living.forEach(JvmNode::start);
-    CLUSTER.await("one Pekko cluster of two", TestCluster.PATIENCE, () -> CLUSTER.isJoined(living));
+    CLUSTER.await("one Pekko cluster of two", TestCluster.TIMEOUT, () -> CLUSTER.isJoined(living));
     Await.holdsFor(Duration.ofSeconds(3), () -> CLUSTER.primary(living).isEmpty(), CLUSTER::state);
 
     var said = behind.operate("failover", "--candidate", behind.name(), "--force");
     assertThat(said).contains("Successfully failed over to \"%s\"".formatted(behind));
-    assertThat(CLUSTER.awaitWhole(living)).isEqualTo(behind);
+    assertThat(CLUSTER.awaitHealthy(living)).isEqualTo(behind);
     assertThat(behind.query("SELECT to_regclass('newest')")).containsExactly((String) null);
     assertThat(lastOfHistory(behind)).contains("forced, commits may be lost: manual failover");
 
     dead.start();
-    assertThat(CLUSTER.awaitWhole()).isEqualTo(behind);
+    assertThat(CLUSTER.awaitHealthy()).isEqualTo(behind);
     assertThat(dead.query("SELECT to_regclass('newest')")).containsExactly((String) null);
   }
 

@@ -7,7 +7,7 @@ import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
-import dev.matriarch.multijvm.trial.ToldFailover;
+import dev.matriarch.multijvm.trial.ReportedFailover;
 import dev.matriarch.multijvm.trial.Trial;
 import dev.matriarch.testkit.AcknowledgedRow;
 import java.sql.Connection;
@@ -117,7 +117,7 @@ class SynchronousFailoverTest {
   @BeforeEach
   void startWhatIsDown() {
     cluster().startAll();
-    awaitFullSet(cluster().awaitWhole());
+    awaitFullSet(cluster().awaitHealthy());
   }
 
   private static TestCluster cluster() {
@@ -151,7 +151,7 @@ class SynchronousFailoverTest {
       report("a standby lost: longest time without an acknowledgement", stall);
       assertThat(stall).as(seen(trial, fault)).isLessThan(mode.stallMax);
       lost.start();
-      trial.judge();
+      trial.verify();
       assertThat(cluster().leader()).isEqualTo(leader);
       assertThat(cluster().timeline()).isEqualTo(timeline);
       awaitFullSet(leader);
@@ -185,7 +185,7 @@ class SynchronousFailoverTest {
           .as("to a client that reads and stays, ns after the fault; writers: " + seen)
           .isLessThan(CUT_OFF_MAX.toNanos());
       old.start();
-      trial.judge();
+      trial.verify();
       assertThat(cluster().timeline()).isEqualTo(timeline + 1);
       awaitFullSet(cluster().leader());
     }
@@ -213,12 +213,12 @@ class SynchronousFailoverTest {
           .isEmpty();
       assertThat(took).as(seen(trial, fault)).isLessThan(FAIL_OVER_MAX);
       old.start();
-      trial.judge();
+      trial.verify();
       var next = cluster().leader();
       assertThat(next.name()).isEqualTo(first.node());
       assertThat(cluster().timeline()).isEqualTo(timeline + 1);
       awaitFullSet(next);
-      var told = ToldFailover.of(cluster(), "fail-over", old, next);
+      var told = ReportedFailover.of(cluster(), "fail-over", old, next);
       assertThat(told.path("cause").asText()).startsWith("the leader is lost");
       // A winner that another candidate asked to campaign has no pre-vote phase.
       assertThat(told.path("phases_ms").properties())
@@ -251,13 +251,13 @@ class SynchronousFailoverTest {
       var took = Duration.ofNanos(first.acknowledged() - fault);
       report("PostgreSQL lost: the first row", took);
       assertThat(took).as(seen(trial, fault)).isLessThan(FAIL_OVER_MAX);
-      trial.judge();
+      trial.verify();
       assertThat(cluster().timeline()).isEqualTo(handsOver ? timeline + 1 : timeline);
       awaitFullSet(cluster().leader());
       if (handsOver) {
         // The others wait only briefly for the named successor. If another member wins, it reports
         // a lost leader instead of one that stepped down.
-        assertThat(ToldFailover.by(cluster().leader()).path("cause").asText())
+        assertThat(ReportedFailover.by(cluster().leader()).path("cause").asText())
             .startsWith("the leader ")
             .contains(": PostgreSQL is down");
       }
@@ -280,7 +280,7 @@ class SynchronousFailoverTest {
           () -> trial.writes().firstOfLaterSession(session).isPresent());
       assertThat(trial.writes().firstOfLaterSession(session).orElseThrow().node())
           .isEqualTo(leader.name());
-      trial.judge();
+      trial.verify();
       assertThat(cluster().leader()).isEqualTo(leader);
       assertThat(cluster().timeline()).isEqualTo(timeline);
     }
@@ -293,7 +293,7 @@ class SynchronousFailoverTest {
     cluster()
         .await(
             "%d of the others as %s".formatted(mode.standbys, mode.role),
-            TestCluster.PATIENCE,
+            TestCluster.TIMEOUT,
             () -> {
               var set = set(leader);
               return set.size() == mode.standbys

@@ -70,14 +70,14 @@ class SynchronousTagsTest {
         var never = both.getFirst();
         var other = both.getLast();
         var mark = never.logMark();
-        never.stop(TestCluster.PATIENCE);
+        never.stop(TestCluster.TIMEOUT);
         assertThat(never.logSince(mark))
             .anyMatch(it -> it.contains("this member is no longer a synchronous standby"));
         never.setTags(Map.of("nosync", "true"));
         never.start();
-        assertThat(cluster.awaitWhole()).isEqualTo(leader);
+        assertThat(cluster.awaitHealthy()).isEqualTo(leader);
         awaitSet(cluster, leader, List.of(other));
-        other.stop(TestCluster.PATIENCE);
+        other.stop(TestCluster.TIMEOUT);
         awaitSet(cluster, leader, List.of());
         var alone = System.nanoTime();
         Await.holdsFor(
@@ -89,7 +89,7 @@ class SynchronousTagsTest {
             cluster::state);
         assertThat(trial.writes().firstSince(List.of(leader), alone)).isPresent();
         other.start();
-        trial.judge();
+        trial.verify();
         awaitSet(cluster, leader, List.of(other));
       }
     }
@@ -103,7 +103,7 @@ class SynchronousTagsTest {
         ClusterSettings.small(Duration.ofSeconds(5))
             .with("synchronous_mode", "on")
             .with("maximum_lag_on_syncnode", Long.toString(LAG_MAX));
-    try (var cluster = TestCluster.atSwitch("synchronous-priority", 3, settings)) {
+    try (var cluster = TestCluster.onVirtualNetwork("synchronous-priority", 3, settings)) {
       for (var node : cluster.nodes()) {
         node.setTags(Map.of("sync_priority", Integer.toString(cluster.number(node))));
       }
@@ -113,11 +113,11 @@ class SynchronousTagsTest {
         var preferred = cluster.others(leader).getLast();
         var other = cluster.others(leader).getFirst();
         awaitSet(cluster, leader, List.of(preferred));
-        cluster.network().narrow(cluster.number(preferred));
+        cluster.network().throttle(cluster.number(preferred));
         try (var _ = Backlog.of(leader, preferred, BACKLOG + 2 * LAG_MAX)) {
           cluster.await(
               "the backlog",
-              TestCluster.PATIENCE,
+              TestCluster.TIMEOUT,
               () -> flushed(leader, other) - flushed(leader, preferred) > BACKLOG);
           awaitSet(cluster, leader, List.of(other));
           var behind = System.nanoTime();
@@ -131,9 +131,9 @@ class SynchronousTagsTest {
           assertThat(answer(leader, preferred)).as("it is not silent").isNotEqualTo(answered);
           assertThat(trial.writes().firstSince(List.of(leader), behind)).isPresent();
         }
-        cluster.network().widen(cluster.number(preferred));
+        cluster.network().unthrottle(cluster.number(preferred));
         awaitSet(cluster, leader, List.of(preferred));
-        trial.judge();
+        trial.verify();
         assertThat(cluster.leader()).isEqualTo(leader);
       }
     }
@@ -143,7 +143,7 @@ class SynchronousTagsTest {
   private static void awaitSet(TestCluster cluster, JvmNode leader, List<JvmNode> set) {
     cluster.await(
         set + " as " + ROLE,
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () ->
             cluster.withRole(leader, ROLE).equals(set)
                 && synchronous(leader).equals(names(set))

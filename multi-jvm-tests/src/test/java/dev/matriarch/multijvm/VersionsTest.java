@@ -25,7 +25,7 @@ class VersionsTest {
     try (var cluster = TestCluster.inQuorumMode("postgresql-" + version, 3)) {
       cluster.nodes().forEach(it -> it.setPrograms(programs));
       cluster.startAll();
-      cluster.awaitQuorum(cluster.awaitWhole(), 2);
+      cluster.awaitQuorum(cluster.awaitHealthy(), 2);
       try (var trial = Trial.on(cluster)) {
         var first = cluster.leader();
         assertThat(first.query("SHOW server_version")).allMatch(it -> it.startsWith("" + version));
@@ -34,7 +34,7 @@ class VersionsTest {
         crashWithWalOfItsOwn(first);
         var second = cluster.awaitPrimary(cluster.others(first), Duration.ofSeconds(30));
         first.start();
-        cluster.awaitQuorum(cluster.awaitWhole(), 2);
+        cluster.awaitQuorum(cluster.awaitHealthy(), 2);
         assertThat(first.logSince(mark)).anyMatch(it -> it.contains("pg_rewind completed"));
         assertThat(first.query("SELECT to_regclass('left_behind')")).containsOnlyNulls();
 
@@ -46,7 +46,7 @@ class VersionsTest {
                     "{\"leader\": \"%s\", \"candidate\": \"%s\"}".formatted(second, first),
                     ANSWER);
         assertThat(answer.body()).isEqualTo("Successfully switched over to \"%s\"", first);
-        cluster.awaitQuorum(cluster.awaitWhole(), 2);
+        cluster.awaitQuorum(cluster.awaitHealthy(), 2);
 
         var killed = System.nanoTime();
         first.killPostmaster();
@@ -54,7 +54,7 @@ class VersionsTest {
             "a row after the crash of PostgreSQL",
             Duration.ofSeconds(20),
             () -> trial.writes().firstSince(cluster.nodes(), killed).isPresent());
-        trial.judge();
+        trial.verify();
       }
     }
   }

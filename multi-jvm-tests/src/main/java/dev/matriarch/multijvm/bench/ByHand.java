@@ -98,7 +98,7 @@ final class ByHand {
     }
     cluster.await(
         "standbys of " + successor,
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () ->
             successor
                 .query("SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'")
@@ -131,7 +131,7 @@ final class ByHand {
     return () -> {
       var all = LongStream.concat(LongStream.of(postmaster), children(postmaster)).toArray();
       OsProcess.signal("KILL", all);
-      while (Files.exists(process(postmaster)) || LongStream.of(all).anyMatch(OsProcess::lives)) {
+      while (Files.exists(process(postmaster)) || LongStream.of(all).anyMatch(OsProcess::isAlive)) {
         LockSupport.parkNanos(POLL_NANOS);
       }
       launch.start(cluster.logs().resolve("postgresql.log"));

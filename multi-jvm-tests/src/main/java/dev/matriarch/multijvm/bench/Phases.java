@@ -24,7 +24,7 @@ final class Phases {
    *
    * @param mark the length of the log before the fault
    */
-  static Map<String, Double> toldBy(JvmNode primary, int mark, Instant fault) {
+  static Map<String, Double> reportedBy(JvmNode primary, int mark, Instant fault) {
     var phases = logged(primary.logSince(mark), fault);
     primary.rest().json("/failovers").map(Phases::recorded).ifPresent(phases::putAll);
     return phases;

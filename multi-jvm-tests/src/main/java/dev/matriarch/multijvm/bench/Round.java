@@ -97,7 +97,7 @@ final class Round implements AutoCloseable {
     figures.put(Figure.WHOLE, millis(whole));
     figures.keySet().retainAll(scenario.figures());
     var mark = marks.getOrDefault(leader.name(), 0);
-    var phases = failovers == 0 ? Map.<String, Double>of() : Phases.toldBy(leader, mark, wallClock);
+    var phases = failovers == 0 ? Map.<String, Double>of() : Phases.reportedBy(leader, mark, wallClock);
     return new Outcome.Measured(old.name(), leader.name(), figures, phases);
   }
 
@@ -127,7 +127,7 @@ final class Round implements AutoCloseable {
     awaitWhole(cluster);
     cluster.await(
         "synchronous mode %s in force; does this build know it?".formatted(mode),
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () ->
             cluster
                 .primary(cluster.nodes())
@@ -141,7 +141,7 @@ final class Round implements AutoCloseable {
     return cluster.await(
         "one leader, and all others streaming from it",
         WHOLE,
-        () -> cluster.isWhole(cluster.nodes()));
+        () -> cluster.isHealthy(cluster.nodes()));
   }
 
   private void warmUp() {

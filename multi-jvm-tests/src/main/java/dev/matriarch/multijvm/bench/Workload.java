@@ -91,7 +91,7 @@ final class Workload implements AutoCloseable {
             .toList();
     cluster.await(
         "rows of all writers on " + primary,
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () ->
             names.stream()
                 .allMatch(

@@ -9,7 +9,7 @@ import java.time.Duration;
  * The time limits of a chaos run. They assume two CPUs shared by the cluster, its clients and its
  * monitors, and are twice the estimate and several times the usual duration. The recovery limits
  * count from the healing of the last fault, except {@link #outage}. For slower CPUs, see {@link
- * #now}.
+ * #scaled}.
  */
 public final class Bounds {
   /** The {@code ttl} of the clusters. It is short so that most faults outlast it. */
@@ -43,7 +43,7 @@ public final class Bounds {
    * set is complete. It is {@link #writable} plus 30 s to rewind or clone 100 MB, catch up and
    * become synchronous, for several members at once.
    */
-  public static final Duration WHOLE = Duration.ofSeconds(90);
+  public static final Duration RECOVERY = Duration.ofSeconds(90);
 
   /**
    * The limit for a clean stop of an agent. The last one has no successor, and runs a checkpoint.
@@ -56,7 +56,7 @@ public final class Bounds {
   private Bounds() {}
 
   /** Scales a limit by how slow the CPUs currently are. */
-  public static Duration now(Duration bound) {
+  public static Duration scaled(Duration bound) {
     return Duration.ofMillis((long) (bound.toMillis() * Processors.slowness()));
   }
 

@@ -75,7 +75,7 @@ public final class ChaosRun {
   private void onCluster(String name) throws IOException {
     var members = settings.members();
     try (var cluster =
-            TestCluster.atSwitch(
+            TestCluster.onVirtualNetwork(
                 "chaos-" + name, members.all(), settings.cluster(), members.witnesses());
         var roles = new AgentRoles(cluster)) {
       try {

@@ -29,7 +29,7 @@ public final class ClusterHealth {
     if (dead.isPresent()) {
       return Optional.of("the agent of %s has ended".formatted(dead.get()));
     }
-    if (!cluster.isWhole(nodes)) {
+    if (!cluster.isHealthy(nodes)) {
       return Optional.of("all nodes agree that all stream from one leader");
     }
     var inForce =

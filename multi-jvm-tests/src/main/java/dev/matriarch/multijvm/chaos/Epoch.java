@@ -53,7 +53,7 @@ final class Epoch {
         number++;
       }
       if (hasNoProblem()) {
-        ends.addAll(workloads.readAll(cluster.awaitPrimary(), Bounds.now(Bounds.REPLAY)));
+        ends.addAll(workloads.readAll(cluster.awaitPrimary(), Bounds.scaled(Bounds.REPLAY)));
       }
     }
     return number;
@@ -69,8 +69,8 @@ final class Epoch {
   }
 
   Episode episode() {
-    var strikes = rounds.stream().flatMap(it -> it.strikes().stream()).toList();
-    return new Episode(history, strikes, ends, begun);
+    var faults = rounds.stream().flatMap(it -> it.faults().stream()).toList();
+    return new Episode(history, faults, ends, begun);
   }
 
   List<RoundReport> rounds() {

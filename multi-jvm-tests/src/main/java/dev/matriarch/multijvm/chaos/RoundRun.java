@@ -61,10 +61,10 @@ public final class RoundRun {
   }
 
   RoundReport run(Schedule.Round round) {
-    var isShort = round.strikes().stream().allMatch(it -> it.kind().isShort());
+    var isShort = round.faults().stream().allMatch(it -> it.kind().isShort());
     var before = isShort ? Optional.of(Leadership.of(cluster)) : Optional.<Leadership>empty();
     var begun = System.nanoTime();
-    var strikes = round.strikes().stream().map(it -> inBackground(it, begun)).toList();
+    var strikes = round.faults().stream().map(it -> inBackground(it, begun)).toList();
     problem = strikes.stream().flatMap(it -> await(it).stream()).findFirst();
     var healed = System.nanoTime();
     var writable = measured(healed, this::awaitWritable);
@@ -92,15 +92,15 @@ public final class RoundRun {
     return Duration.ofNanos(System.nanoTime() - healed);
   }
 
-  private CompletableFuture<Void> inBackground(ScheduledFault strike, long begun) {
+  private CompletableFuture<Void> inBackground(ScheduledFault scheduled, long begun) {
     var done = new CompletableFuture<Void>();
     Thread.ofPlatform()
         .daemon()
-        .name("strike-" + strike.kind().option())
+        .name("strike-" + scheduled.kind().option())
         .start(() -> {
           try {
-            Await.pauseUntil(begun + strike.begin().toNanos());
-            strike(strike);
+            Await.pauseUntil(begun + scheduled.begin().toNanos());
+            strike(scheduled);
             done.complete(null);
           } catch (RuntimeException | AssertionError e) {
             done.completeExceptionally(e);
@@ -109,15 +109,15 @@ public final class RoundRun {
     return done;
   }
 
-  private void strike(ScheduledFault strike) {
+  private void strike(ScheduledFault scheduled) {
     var at = System.nanoTime();
-    var outcome = injector.inject(strike);
+    var outcome = injector.inject(scheduled);
     if (outcome instanceof FaultOutcome.Done done) {
-      Await.pause(strike.hold());
+      Await.pause(scheduled.hold());
       done.heal().run();
     }
     synchronized (injected) {
-      injected.add(new FaultReport(strike, outcome, at, System.nanoTime()));
+      injected.add(new FaultReport(scheduled, outcome, at, System.nanoTime()));
     }
   }
 
@@ -157,7 +157,7 @@ public final class RoundRun {
         node.agentStatus()
             .ifPresent(status -> {
               var end = new AgentEnd(node.name(), status);
-              if (end.isByItself(injected())) {
+              if (end.isUnexplained(injected())) {
                 throw new AssertionError(end);
               }
               node.start();
@@ -191,7 +191,7 @@ public final class RoundRun {
         poll(
             "the whole cluster",
             healed,
-            Bounds.WHOLE,
+            Bounds.RECOVERY,
             () -> {
               restartExitedAgents();
               return health.missing().or(replication::missing);
@@ -213,7 +213,7 @@ public final class RoundRun {
         return took;
       }
       lastMissing = missing.get();
-      if (took.compareTo(bound) > 0 && took.compareTo(Bounds.now(bound)) > 0) {
+      if (took.compareTo(bound) > 0 && took.compareTo(Bounds.scaled(bound)) > 0) {
         throw new AssertionError(
             "%s is still missing %s s after healing; waited in vain until %s%n%s"
                 .formatted(what, RoundReport.seconds(took), missing.get(), cluster.state()));
@@ -232,11 +232,11 @@ public final class RoundRun {
     var done = injected().stream().filter(FaultReport::isDone).toList();
     if (done.size() != 1
         || !health.canMissOne()
-        || !done.getFirst().strike().kind().leavesMajority()) {
+        || !done.getFirst().scheduled().kind().leavesMajority()) {
       return Optional.empty();
     }
-    var bound = Bounds.outage(done.getFirst().strike().kind(), lease);
-    return outage.compareTo(bound) > 0 && outage.compareTo(Bounds.now(bound)) > 0
+    var bound = Bounds.outage(done.getFirst().scheduled().kind(), lease);
+    return outage.compareTo(bound) > 0 && outage.compareTo(Bounds.scaled(bound)) > 0
         ? Optional.of(
             "nobody could write for %s s though a majority was well; the bound is %s s"
                 .formatted(RoundReport.seconds(outage), RoundReport.seconds(bound)))
@@ -248,7 +248,7 @@ public final class RoundRun {
     cluster.startAll();
     Await.until(
         "the whole new cluster",
-        Bounds.now(Bounds.FORMATION),
+        Bounds.scaled(Bounds.FORMATION),
         () -> health.missing().isEmpty(),
         cluster::state);
   }

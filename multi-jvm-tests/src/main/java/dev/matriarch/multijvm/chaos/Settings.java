@@ -1,6 +1,6 @@
 package dev.matriarch.multijvm.chaos;
 
-import dev.matriarch.multijvm.check.evidence.Promises;
+import dev.matriarch.multijvm.check.evidence.Guarantees;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
@@ -68,10 +68,10 @@ public record Settings(
     return kinds.stream().anyMatch(FaultKind::isShort);
   }
 
-  Promises promises() {
+  Guarantees promises() {
     var fence =
         seconds("fence_timeout").filter(it -> mode.isSynchronous() && it.compareTo(lease()) < 0);
-    return Promises.of(mode, fence.orElseGet(this::lease));
+    return Guarantees.of(mode, fence.orElseGet(this::lease));
   }
 
   private Optional<Duration> seconds(String key) {

@@ -1,7 +1,7 @@
 package dev.matriarch.multijvm.check;
 
 import dev.matriarch.multijvm.check.evidence.Evidence;
-import dev.matriarch.multijvm.check.evidence.Promises;
+import dev.matriarch.multijvm.check.evidence.Guarantees;
 import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.History;
@@ -20,12 +20,12 @@ public final class Checks {
    * @param ends the final state of each node; if empty, the final state is not checked
    */
   public static List<Violation> run(History history, List<FinalState> ends, Mode mode) {
-    return judge(history, ends, Promises.of(mode)).violations();
+    return judge(history, ends, Guarantees.of(mode)).violations();
   }
 
   /** As {@link #run}, and also counts the lost rows. */
-  public static Verdict judge(History history, List<FinalState> ends, Promises promises) {
-    var evidence = Evidence.of(history, ends, promises);
+  public static Verdict judge(History history, List<FinalState> ends, Guarantees guarantees) {
+    var evidence = Evidence.of(history, ends, guarantees);
     var rows = RowsCheck.of(evidence);
     var violations = new ArrayList<>(OneWriterCheck.of(evidence));
     violations.addAll(rows.violations());
@@ -33,7 +33,7 @@ public final class Checks {
     violations.addAll(PlainReadCheck.of(evidence));
     violations.addAll(CounterCheck.of(evidence));
     violations.addAll(BankCheck.of(evidence));
-    violations.addAll(AdvanceCheck.of(evidence));
+    violations.addAll(MonotonicReadCheck.of(evidence));
     violations.addAll(OldPrimaryCheck.of(evidence));
     violations.addAll(AgreementCheck.of(evidence));
     return new Verdict(few(violations), rows.lost());

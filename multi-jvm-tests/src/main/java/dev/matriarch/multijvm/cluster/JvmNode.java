@@ -306,7 +306,7 @@ public final class JvmNode {
       var words = Files.readString(control().resolve("guardian.pid")).strip().split(" ", -1);
       var pair = new Guarded(Long.parseLong(words[0]), Long.parseLong(words[2]));
       return Optional.of(pair)
-          .filter(it -> OsProcess.lives(it.guardian()) && OsProcess.lives(it.postmaster()));
+          .filter(it -> OsProcess.isAlive(it.guardian()) && OsProcess.isAlive(it.postmaster()));
     } catch (IOException | NumberFormatException | ArrayIndexOutOfBoundsException e) {
       return Optional.empty();
     }

@@ -262,14 +262,14 @@ public final class Network implements AutoCloseable {
    *
    * @throws IllegalStateException without nftables or its numgen expression
    */
-  public void losePart(int from, int to) {
+  public void addPacketLoss(int from, int to) {
     if (lossy.add(namespace(to))) {
       nft(to, LOSSES);
     }
     nft(to, "add element inet losses from { %s }".formatted(host(from)));
   }
 
-  public void loseNothing(int from, int to) {
+  public void removePacketLoss(int from, int to) {
     nft(to, "delete element inet losses from { %s }".formatted(host(from)));
   }
 
@@ -278,13 +278,13 @@ public final class Network implements AutoCloseable {
    *
    * @throws IllegalStateException if the kernel has no traffic shaping
    */
-  public void narrow(int node) {
+  public void throttle(int node) {
     var command = List.of("tc", "-n", prefix + "sw", "qdisc", "add", "dev", port(node), "root");
     var shape = List.of("tbf", "rate", "32mbit", "burst", "64kb", "latency", "100ms");
     OsProcess.require(Stream.of(command, shape).flatMap(List::stream).toList());
   }
 
-  public void widen(int node) {
+  public void unthrottle(int node) {
     OsProcess.require(
         List.of("tc", "-n", prefix + "sw", "qdisc", "del", "dev", port(node), "root"));
   }

@@ -129,7 +129,7 @@ public final class PgBouncers {
     cluster.dataNodes().forEach(this::start);
     cluster.await(
         "all PgBouncers to route to the primary",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> cluster.dataNodes().stream().allMatch(it -> it.rest().get("/pgbouncer").ok()));
   }
 
@@ -137,7 +137,7 @@ public final class PgBouncers {
   public void start(JvmNode node) {
     if (!processes.containsKey(node) || !processes.get(node).isAlive()) {
       cluster.await(
-          "the agent's pgbouncer.ini", TestCluster.PATIENCE, () -> Files.exists(included(node)));
+          "the agent's pgbouncer.ini", TestCluster.TIMEOUT, () -> Files.exists(included(node)));
       processes.put(
           node,
           cluster

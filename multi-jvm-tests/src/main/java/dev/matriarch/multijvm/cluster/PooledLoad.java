@@ -43,7 +43,7 @@ public record PooledLoad(ChildProcess pgbench, Path folder) implements AutoClose
             .start(folder.resolve("output"));
     Await.until(
         "the first row of pgbench",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () ->
             leader
                 .tryQuery("SELECT 1 FROM pooled WHERE label = '%s' LIMIT 1".formatted(label))
@@ -56,7 +56,7 @@ public record PooledLoad(ChildProcess pgbench, Path folder) implements AutoClose
     if (pgbench.isAlive()) {
       pgbench.signal("ALRM"); // the end of -T
     }
-    pgbench.awaitExit(TestCluster.PATIENCE);
+    pgbench.awaitExit(TestCluster.TIMEOUT);
     var micros =
         UncheckedFiles.read(folder.resolve("pgbench_log." + pgbench.process().pid()))
             .lines()

@@ -19,7 +19,7 @@ public final class Router implements AutoCloseable {
   private static final int PRIMARY = 5000;
   private static final int REPLICAS = 5001;
   private static final int STATISTICS = 7000;
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   // HAProxy's documentation, management.txt, "CSV format".
   private static final Set<String> SECTIONS = Set.of("agents", "primary", "replicas");
@@ -50,7 +50,7 @@ public final class Router implements AutoCloseable {
   /** As {@link #start(TestCluster)}, with another {@code haproxy.cfg}. */
   public static Router start(TestCluster cluster, String text) {
     var router = started(cluster, text);
-    Await.until("HAProxy to have asked all agents", PATIENCE, router::hasAsked);
+    Await.until("HAProxy to have asked all agents", TIMEOUT, router::hasAsked);
     return router;
   }
 

@@ -37,7 +37,7 @@ public final class Subscriber {
             "--wal_receiver_status_interval=1")
         .inside(host)
         .start(cluster.logs().resolve("subscriber.log"));
-    cluster.await("the subscriber", TestCluster.PATIENCE, () -> answers("SELECT 1", "1"));
+    cluster.await("the subscriber", TestCluster.TIMEOUT, () -> answers("SELECT 1", "1"));
     value("CREATE TABLE %s (id bigint PRIMARY KEY)".formatted(TABLE));
   }
 
@@ -52,7 +52,7 @@ public final class Subscriber {
             .formatted(SLOT, connection, options));
     cluster.await(
         "the copy of the table",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> answers("SELECT srsubstate FROM pg_subscription_rel", "r"));
   }
 
@@ -82,7 +82,7 @@ public final class Subscriber {
     var newest = leader.query("SELECT max(id) FROM " + TABLE).getFirst();
     cluster.await(
         "row %s on the subscriber".formatted(newest),
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> answers("SELECT count(*) FROM %s WHERE id = %s".formatted(TABLE, newest), "1"));
   }
 

@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
  */
 public final class TestCluster implements AutoCloseable {
   /** The default timeout. Even on a busy machine it covers everything except a large clone. */
-  public static final Duration PATIENCE = Duration.ofSeconds(60);
+  public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private static final ClusterSettings SMALL = ClusterSettings.small(Duration.ofSeconds(5));
 
@@ -102,29 +102,29 @@ public final class TestCluster implements AutoCloseable {
    * Creates a cluster with one network namespace per node, without starting it. See {@link
    * Network}.
    */
-  public static TestCluster atSwitch(String name, int size) {
-    return atSwitch(name, size, SMALL);
+  public static TestCluster onVirtualNetwork(String name, int size) {
+    return onVirtualNetwork(name, size, SMALL);
   }
 
-  /** As {@link #atSwitch(String, int)}, with other settings. */
-  public static TestCluster atSwitch(String name, int size, ClusterSettings settings) {
-    return atSwitch(name, size, settings, 0);
+  /** As {@link #onVirtualNetwork(String, int)}, with other settings. */
+  public static TestCluster onVirtualNetwork(String name, int size, ClusterSettings settings) {
+    return onVirtualNetwork(name, size, settings, 0);
   }
 
   /**
-   * As {@link #atSwitch(String, int)}, with other settings.
+   * As {@link #onVirtualNetwork(String, int)}, with other settings.
    *
    * @param witnesses how many of the nodes, the last ones, have no PostgreSQL
    */
-  public static TestCluster atSwitch(
+  public static TestCluster onVirtualNetwork(
       String name, int size, ClusterSettings settings, int witnesses) {
-    var cluster = atSwitch(name, Network.of(size), size, settings, witnesses);
+    var cluster = onVirtualNetwork(name, Network.of(size), size, settings, witnesses);
     // Skip password authentication, whose CPU time would be taken from the cluster.
     cluster.nodes.forEach(it -> it.edit(NodeFile::trustingClients));
     return cluster;
   }
 
-  private static TestCluster atSwitch(
+  private static TestCluster onVirtualNetwork(
       String name, Network network, int size, ClusterSettings settings, int witnesses) {
     var places = new TreeMap<String, Place>();
     for (var node = 1; node <= size; node++) {
@@ -138,7 +138,7 @@ public final class TestCluster implements AutoCloseable {
    * starting them.
    */
   public static TestCluster asShipped(String name, Network.Family family) {
-    return atSwitch(name, Network.of(3, family), 3, ClusterSettings.defaults(), 0);
+    return onVirtualNetwork(name, Network.of(3, family), 3, ClusterSettings.defaults(), 0);
   }
 
   /**
@@ -202,7 +202,7 @@ public final class TestCluster implements AutoCloseable {
    *
    * @param hosts etcd's client addresses
    */
-  public void leaveLeaseTo(String hosts) {
+  public void useEtcd(String hosts) {
     byEtcd = true;
     for (var node : nodes) {
       node.edit(members(), "");
@@ -314,7 +314,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** All processes on the host of a node, whoever started them. */
   public long[] processes(JvmNode node) {
-    return Arrays.stream(network().processes(number(node))).filter(OsProcess::lives).toArray();
+    return Arrays.stream(network().processes(number(node))).filter(OsProcess::isAlive).toArray();
   }
 
   /** Starts every agent that is not running. */
@@ -336,16 +336,16 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /** Waits until every node agrees that all stream from one leader, in one Pekko cluster. */
-  public JvmNode awaitWhole() {
+  public JvmNode awaitHealthy() {
     awaitServers(nodes);
-    await("one leader, and all others streaming from it", PATIENCE, () -> isWhole(nodes));
+    await("one leader, and all others streaming from it", TIMEOUT, () -> isHealthy(nodes));
     return leader();
   }
 
-  /** As {@link #awaitWhole} without the nodes that are down. */
-  public JvmNode awaitWhole(List<JvmNode> living) {
+  /** As {@link #awaitHealthy} without the nodes that are down. */
+  public JvmNode awaitHealthy(List<JvmNode> living) {
     awaitServers(living);
-    await("%s as one cluster".formatted(living), PATIENCE, () -> isWhole(living));
+    await("%s as one cluster".formatted(living), TIMEOUT, () -> isHealthy(living));
     return primary(living).orElseThrow();
   }
 
@@ -356,12 +356,12 @@ public final class TestCluster implements AutoCloseable {
       var expected = count;
       await(
           "%d running servers among %s".formatted(expected, servers),
-          PATIENCE,
+          TIMEOUT,
           () -> servers.stream().filter(it -> it.rest().get("/health").ok()).count() >= expected);
     }
   }
 
-  public boolean isWhole(List<JvmNode> living) {
+  public boolean isHealthy(List<JvmNode> living) {
     var witnesses = Math.toIntExact(living.stream().filter(JvmNode::isWitness).count());
     var leaders = new HashSet<String>();
     for (var node : living) {
@@ -395,7 +395,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** Waits until any node is the primary. */
   public JvmNode awaitPrimary() {
-    return awaitPrimary(nodes, PATIENCE);
+    return awaitPrimary(nodes, TIMEOUT);
   }
 
   /** Waits for a new primary among these nodes. */
@@ -407,20 +407,20 @@ public final class TestCluster implements AutoCloseable {
   public int awaitTimeline(JvmNode node) {
     return awaitValue(
         "the timeline of " + node,
-        PATIENCE,
+        TIMEOUT,
         () -> node.rest().self().map(it -> it.path("timeline").asInt()).filter(it -> it > 0));
   }
 
   /** Waits for the node's response to {@code GET /cluster}. */
   public ClusterView awaitView(JvmNode node) {
-    return awaitValue("the view of " + node, PATIENCE, () -> view(node));
+    return awaitValue("the view of " + node, TIMEOUT, () -> view(node));
   }
 
   /** Waits until the leader reports this number of quorum standbys. */
   public void awaitQuorum(JvmNode leader, int standbys) {
     await(
         standbys + " standbys in the quorum",
-        PATIENCE,
+        TIMEOUT,
         () ->
             leader.rest().json("/cluster").stream()
                     .flatMap(it -> it.path("members").findValuesAsText("role").stream())
@@ -516,8 +516,8 @@ public final class TestCluster implements AutoCloseable {
                 "--advertise-client-urls=http://" + etcd.rest(),
                 "--listen-peer-urls=http://" + etcd.agent()))
         .start(logs().resolve("etcd.log"));
-    await("etcd", PATIENCE, () -> new Rest(etcd).get("/health").ok());
-    leaveLeaseTo(etcd.rest());
+    await("etcd", TIMEOUT, () -> new Rest(etcd).get("/health").ok());
+    useEtcd(etcd.rest());
     return etcd.rest();
   }
 }

@@ -145,7 +145,7 @@ public final class VirtualIp {
     var pid = window.process().pid();
     Await.until(
         "a process on host " + host,
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> OsProcess.title(pid).startsWith("sleep"));
     Optional.ofNullable(windows.put(host, window)).ifPresent(ChildProcess::close);
     addresses.forEach(it -> start(host, it));

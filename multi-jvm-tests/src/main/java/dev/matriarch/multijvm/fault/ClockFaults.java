@@ -72,7 +72,7 @@ final class ClockFaults {
   private static void tidy() {
     for (var file : UncheckedFiles.list(SHARED)) {
       var owner = LEAVING.matcher(file.getFileName().toString());
-      if (owner.matches() && !OsProcess.lives(Long.parseLong(owner.group(1)))) {
+      if (owner.matches() && !OsProcess.isAlive(Long.parseLong(owner.group(1)))) {
         // Another test run may delete it at the same time.
         var _ = file.toFile().delete();
       }

@@ -61,7 +61,7 @@ record Host(JvmNode node, int number, Network network) {
   }
 
   long[] processes() {
-    return Arrays.stream(network.processes(number)).filter(OsProcess::lives).toArray();
+    return Arrays.stream(network.processes(number)).filter(OsProcess::isAlive).toArray();
   }
 
   /** Sends SIGSTOP to all processes, including any that are forked meanwhile. */

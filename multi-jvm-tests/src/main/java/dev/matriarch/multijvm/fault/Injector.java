@@ -67,10 +67,10 @@ public final class Injector {
   }
 
   /** Injects a scheduled fault; its target depends on the current primary. */
-  public FaultOutcome inject(ScheduledFault strike) {
+  public FaultOutcome inject(ScheduledFault scheduled) {
     primary.get().ifPresent(it -> lastPrimary = it);
     var leader = lastPrimary;
-    return inject(strike.kind(), host(strike, leader), leader, strike.chance());
+    return inject(scheduled.kind(), host(scheduled, leader), leader, scheduled.chance());
   }
 
   /** Injects a fault into one node, which also receives what is meant for the leader. */
@@ -89,19 +89,19 @@ public final class Injector {
       case Fault.Disk disk -> disks.strike(disk, host);
       case Fault.Clock(var jump) -> clocks.jump(jump, host.node(), chance);
       case Fault.Wipe wipe -> Wipes.wipe(wipe, host);
-      case Fault.Request(var order) -> Requests.ask(order, host, leader, chance);
+      case Fault.Request(var action) -> Requests.ask(action, host, leader, chance);
     };
   }
 
-  private Host host(ScheduledFault strike, JvmNode leader) {
+  private Host host(ScheduledFault scheduled, JvmNode leader) {
     var others =
         hosts.stream()
             .filter(it -> !it.node().equals(leader))
-            .filter(it -> !strike.kind().needsPostgres() || !it.node().isWitness())
+            .filter(it -> !scheduled.kind().needsPostgres() || !it.node().isWitness())
             .toList();
-    return switch (strike.whom()) {
+    return switch (scheduled.target()) {
       case PRIMARY, ALL -> host(leader);
-      case STANDBY -> others.get(Math.floorMod(strike.chance(), others.size()));
+      case STANDBY -> others.get(Math.floorMod(scheduled.chance(), others.size()));
     };
   }
 

@@ -31,8 +31,8 @@ final class LinkFaults {
       case FLAPPING -> flapping(host, chance);
       case LOSSY -> {
         var ways = lost(Fault.Shape.ISOLATED, number, nodes);
-        ways.forEach(links::losePart);
-        yield FaultOutcome.lasting(host, () -> ways.forEach(links::loseNothing));
+        ways.forEach(links::addPacketLoss);
+        yield FaultOutcome.lasting(host, () -> ways.forEach(links::removePacketLoss));
       }
       case MUTE, DEAF, ISOLATED, BRIDGE, RING, SHATTERED -> {
         var ways = lost(shape, number, nodes);

@@ -43,15 +43,15 @@ final class LinkStates {
     }
   }
 
-  synchronized void losePart(Way way) {
+  synchronized void addPacketLoss(Way way) {
     if (lossy.merge(way, 1, Integer::sum) == 1) {
-      network.losePart(way.from(), way.to());
+      network.addPacketLoss(way.from(), way.to());
     }
   }
 
-  synchronized void loseNothing(Way way) {
+  synchronized void removePacketLoss(Way way) {
     if (release(lossy, way)) {
-      network.loseNothing(way.from(), way.to());
+      network.removePacketLoss(way.from(), way.to());
     }
   }
 
@@ -70,7 +70,7 @@ final class LinkStates {
         .forEach(it -> network.cutWay(it.from(), node));
     lossy.keySet().stream()
         .filter(it -> it.to() == node)
-        .forEach(it -> network.losePart(it.from(), node));
+        .forEach(it -> network.addPacketLoss(it.from(), node));
   }
 
   private static <T> boolean release(Map<T, Integer> broken, T what) {

@@ -75,14 +75,14 @@ final class LongWork {
 
   /** Starts the member on a throttled link, so that its clone or rewind takes a while. */
   private Begun rebuild(Host host, Host source, String underWay) {
-    host.network().narrow(host.number());
+    host.network().throttle(host.number());
     Signals.start(host.node());
     await(
         "%s to get the data of %s".formatted(host.node(), source.node()),
         () -> source.node().tryQuery(underWay).isPresent());
     return new Begun(
         source,
-        () -> host.network().widen(host.number()),
+        () -> host.network().unthrottle(host.number()),
         () -> awaitAnother(host, source),
         () -> {});
   }
@@ -202,6 +202,6 @@ final class LongWork {
   }
 
   private static void await(String what, BooleanSupplier condition) {
-    Await.until(what, TestCluster.PATIENCE, condition);
+    Await.until(what, TestCluster.TIMEOUT, condition);
   }
 }

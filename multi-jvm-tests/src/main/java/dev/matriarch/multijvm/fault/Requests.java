@@ -21,10 +21,10 @@ final class Requests {
    *
    * @param leader the last known leader
    */
-  static FaultOutcome ask(Fault.Order order, Host host, JvmNode leader, long chance) {
+  static FaultOutcome ask(Fault.Action action, Host host, JvmNode leader, long chance) {
     var node = host.node();
     var answer =
-        switch (order) {
+        switch (action) {
           case SWITCHOVER ->
               leader.rest().post("/switchover", "{\"leader\": \"%s\"}".formatted(leader), PATIENCE);
           case FAILOVER ->
@@ -43,7 +43,7 @@ final class Requests {
         "%s: %s".formatted(node, text(answer)),
         Duration.ZERO,
         answer.status() / 100 != 2,
-        order == Fault.Order.PAUSE ? () -> resumeInTime(node) : () -> {});
+        action == Fault.Action.PAUSE ? () -> resumeInTime(node) : () -> {});
   }
 
   private static Rest.Answer pause(JvmNode node, String value) {

@@ -40,7 +40,7 @@ final class Signals {
   }
 
   private static void wake(long pid) {
-    if (OsProcess.lives(pid)) {
+    if (OsProcess.isAlive(pid)) {
       OsProcess.signal("CONT", pid);
     }
   }

@@ -28,7 +28,7 @@ public final class SlowFsync implements AutoCloseable {
       tracers.add(tracer);
       cluster.await(
           "strace to attach; see " + log,
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> tracer.log().tail(1_000).contains(" attached"));
     }
   }

@@ -72,7 +72,7 @@ final class Applications implements AutoCloseable {
     var now = System.nanoTime();
     Await.until(
         "a commit through PgBouncer",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> log.firstSince(now, it -> it.begun() > now).isPresent());
   }
 
@@ -92,7 +92,7 @@ final class Applications implements AutoCloseable {
     var slot = " FROM pg_replication_slots WHERE slot_name = '%s'".formatted(Subscriber.SLOT);
     Await.until(
         "the subscriber to disconnect",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> leader.query("SELECT 1" + slot + " AND active").isEmpty());
     leader.execute("SELECT pg_drop_replication_slot(slot_name)" + slot);
     subscribe();
@@ -123,7 +123,7 @@ final class Applications implements AutoCloseable {
     var missing = new TreeSet<>(expected);
     Await.until(
         "all rows " + where,
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> {
           missing.removeAll(log.storedOn(server));
           return missing.isEmpty();

@@ -162,7 +162,7 @@ final class Hosts {
 
   /** As {@code systemctl stop matriarch}. */
   void stopAgent(JvmNode node) {
-    var status = node.stop(TestCluster.PATIENCE);
+    var status = node.stop(TestCluster.TIMEOUT);
     if (status != 0) {
       throw new AssertionError("the agent of %s exited with status %d".formatted(node, status));
     }

@@ -31,7 +31,7 @@ record Incidents(Life life) {
     life.hosts().powerOff(leader);
     Await.until(
         "the failover that was forecast",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> life.cluster().primary(life.cluster().others(leader)).isPresent());
     life.applications().awaitCommit();
     return leader;

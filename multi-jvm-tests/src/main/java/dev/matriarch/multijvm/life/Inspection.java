@@ -62,7 +62,7 @@ record Inspection(TestCluster cluster, Terminal terminal) {
         "SELECT name FROM pg_ls_archive_statusdir() WHERE name LIKE '%%.ready' AND name <= '%s.ready'"
             .formatted(segment);
     Await.until(
-        "the archiving of " + segment, TestCluster.PATIENCE, () -> leader.query(pending).isEmpty());
+        "the archiving of " + segment, TestCluster.TIMEOUT, () -> leader.query(pending).isEmpty());
   }
 
   /** Nothing is broken, so {@code doctor} must pass once the agents have noticed that. */
@@ -81,7 +81,7 @@ record Inspection(TestCluster cluster, Terminal terminal) {
     var runs = new ArrayList<List<String>>();
     Await.until(
         what,
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> {
           runs.add(complaints(node));
           return expected.test(runs.getLast());
@@ -107,7 +107,7 @@ record Inspection(TestCluster cluster, Terminal terminal) {
                 .orElse("");
     Await.until(
         "a forecast of " + (promisesFailover ? "a failover" : "no failover"),
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () ->
             forecast
                 .get()

@@ -61,7 +61,7 @@ record Life(
   }
 
   void await(String what, BooleanSupplier condition) {
-    Await.until(what, TestCluster.PATIENCE, condition);
+    Await.until(what, TestCluster.TIMEOUT, condition);
   }
 
   void require(String what, boolean holds) {

@@ -50,7 +50,7 @@ public final class LifeRun {
     var hosts = new Hosts(cluster);
     var terminal = new Terminal(cluster);
     cluster.startAll();
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     hosts.poolers().startAll();
     hosts.createStanza(leader);
     terminal.matriarch(leader, "backup --type full");

@@ -101,7 +101,7 @@ record Membership(Life life) {
     survivor.start();
     life.applications().awaitCommit();
     replace(lost.getFirst());
-    life.cluster().awaitWhole(List.of(survivor, lost.getFirst()));
+    life.cluster().awaitHealthy(List.of(survivor, lost.getFirst()));
     replace(lost.getLast());
     life.applications().discardSince(replicated);
   }

@@ -27,7 +27,7 @@ public final class OsProcess {
     }
   }
 
-  public static boolean lives(long pid) {
+  public static boolean isAlive(long pid) {
     try {
       var stat = Files.readString(Path.of("/proc", Long.toString(pid), "stat"));
       return !stat.substring(stat.lastIndexOf(')') + 2).startsWith("Z");
@@ -72,7 +72,7 @@ public final class OsProcess {
 
   private static boolean isIn(long pid, Path folder) {
     var process = Path.of("/proc", Long.toString(pid));
-    if (!lives(pid)) {
+    if (!isAlive(pid)) {
       return false;
     }
     try {

@@ -74,7 +74,7 @@ final class Planted extends Program {
       results.add(trial.run(bug));
     }
     out.printf("%n%s%n", table(results));
-    return results.stream().allMatch(Trial.Result.Told.class::isInstance) ? 0 : 1;
+    return results.stream().allMatch(Trial.Result.Detected.class::isInstance) ? 0 : 1;
   }
 
   static String table(List<Trial.Result> results) {
@@ -93,7 +93,7 @@ final class Planted extends Program {
   private static String row(Trial.Result result) {
     var words = String.join(" ", result.bug().chaos());
     return switch (result) {
-      case Trial.Result.Told(var bug, var by, var with) ->
+      case Trial.Result.Detected(var bug, var by, var with) ->
           "| %s | %s | %d | %d | `%s` |"
               .formatted(
                   bug.name(), String.join("; ", by), with.rounds(), with.took().toSeconds(), words);

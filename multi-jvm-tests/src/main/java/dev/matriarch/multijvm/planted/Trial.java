@@ -48,7 +48,7 @@ final class Trial {
     PlantedBug bug();
 
     /** The bug was detected, and the control run, if any, passed. */
-    record Told(PlantedBug bug, List<String> by, ChaosOutcome with) implements Result {}
+    record Detected(PlantedBug bug, List<String> by, ChaosOutcome with) implements Result {}
 
     record Missed(PlantedBug bug, String why) implements Result {}
   }
@@ -133,7 +133,7 @@ final class Trial {
             "without it chaos ended with status %d: %s".formatted(same.status(), same.summary()));
       }
     }
-    return new Result.Told(bug, by, with);
+    return new Result.Detected(bug, by, with);
   }
 
   private ChaosOutcome withoutBug(PlantedBug bug) throws IOException {

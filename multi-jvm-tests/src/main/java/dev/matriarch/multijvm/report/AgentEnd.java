@@ -20,9 +20,9 @@ public record AgentEnd(String node, int status) {
    * After a fault that kills it, any status but a crash is accepted, because its restart may have
    * overlapped another power loss.
    */
-  public boolean isByItself(List<FaultReport> strikes) {
+  public boolean isUnexplained(List<FaultReport> faults) {
     return status != CLEAN_EXIT
-        && (CRASHES.contains(status) || strikes.stream().noneMatch(it -> it.endsAgentOf(node)));
+        && (CRASHES.contains(status) || faults.stream().noneMatch(it -> it.endsAgentOf(node)));
   }
 
   @Override

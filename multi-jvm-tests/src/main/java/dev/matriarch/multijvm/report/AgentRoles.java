@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.multijvm.client.RoleWatch;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
-import dev.matriarch.multijvm.report.picture.Look;
+import dev.matriarch.multijvm.report.picture.SpanStyle;
 import dev.matriarch.multijvm.report.picture.Span;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,44 +17,44 @@ public final class AgentRoles implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(200);
 
   private final List<JvmNode> nodes;
-  private final RoleWatch<Look> watch;
+  private final RoleWatch<SpanStyle> watch;
 
   public AgentRoles(TestCluster cluster) {
     nodes = cluster.nodes();
     watch = new RoleWatch<>(nodes, node -> () -> look(node), _ -> PAUSE);
   }
 
-  private static Look look(JvmNode node) {
+  private static SpanStyle look(JvmNode node) {
     if (node.agentPid().isEmpty()) {
-      return Look.DOWN;
+      return SpanStyle.DOWN;
     }
     return node.rest()
         .self()
-        .map(it -> node.isWitness() ? Look.WITNESS : look(it))
-        .orElse(Look.SILENT);
+        .map(it -> node.isWitness() ? SpanStyle.WITNESS : look(it))
+        .orElse(SpanStyle.SILENT);
   }
 
-  private static Look look(JsonNode self) {
+  private static SpanStyle look(JsonNode self) {
     var state = self.path("state").asText();
     return switch (state) {
       case "running", "streaming", "in archive recovery" ->
-          self.path("role").asText().equals("primary") ? Look.PRIMARY : replica(self);
-      case "stopped", "crashed" -> Look.DOWN;
-      default -> Look.BUSY;
+          self.path("role").asText().equals("primary") ? SpanStyle.PRIMARY : replica(self);
+      case "stopped", "crashed" -> SpanStyle.DOWN;
+      default -> SpanStyle.BUSY;
     };
   }
 
-  private static Look replica(JsonNode self) {
+  private static SpanStyle replica(JsonNode self) {
     return self.path("sync_standby").asBoolean() || self.path("quorum_standby").asBoolean()
-        ? Look.SYNCHRONOUS
-        : Look.REPLICA;
+        ? SpanStyle.SYNCHRONOUS
+        : SpanStyle.REPLICA;
   }
 
   /** Of the nodes that report being the primary, the one that began to do so last. */
   public Optional<JvmNode> primary() {
     return nodes.stream()
         .flatMap(it -> watch.of(it.name()).reversed().stream().limit(1))
-        .filter(it -> it.role() == Look.PRIMARY)
+        .filter(it -> it.role() == SpanStyle.PRIMARY)
         .max(Comparator.comparingLong(RoleWatch.Period::asked))
         .flatMap(it -> nodes.stream().filter(node -> node.name().equals(it.node())).findFirst());
   }

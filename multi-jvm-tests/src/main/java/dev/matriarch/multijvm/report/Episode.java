@@ -11,9 +11,9 @@ import java.util.List;
  * @param begun from {@link System#nanoTime}
  */
 public record Episode(
-    History history, List<FaultReport> strikes, List<FinalState> ends, long begun) {
+    History history, List<FaultReport> faults, List<FinalState> ends, long begun) {
   public Episode {
-    strikes = List.copyOf(strikes);
+    faults = List.copyOf(faults);
     ends = List.copyOf(ends);
   }
 }

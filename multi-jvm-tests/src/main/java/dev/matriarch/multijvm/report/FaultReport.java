@@ -10,12 +10,12 @@ import java.util.Optional;
  *
  * @param begun the {@link System#nanoTime} of its injection, and {@code ended} that of its healing
  */
-public record FaultReport(ScheduledFault strike, FaultOutcome outcome, long begun, long ended) {
+public record FaultReport(ScheduledFault scheduled, FaultOutcome outcome, long begun, long ended) {
   String text() {
     return switch (outcome) {
-      case FaultOutcome.Done done -> "%s (%s)".formatted(strike, done.what());
-      case FaultOutcome.NoTarget(var why) -> "%s (nothing to do: %s)".formatted(strike, why);
-      case FaultOutcome.NotSupported(var why) -> "%s (not supported: %s)".formatted(strike, why);
+      case FaultOutcome.Done done -> "%s (%s)".formatted(scheduled, done.what());
+      case FaultOutcome.NoTarget(var why) -> "%s (nothing to do: %s)".formatted(scheduled, why);
+      case FaultOutcome.NotSupported(var why) -> "%s (not supported: %s)".formatted(scheduled, why);
     };
   }
 
@@ -27,7 +27,7 @@ public record FaultReport(ScheduledFault strike, FaultOutcome outcome, long begu
   /** Whether the fault terminated this node's agent, alone or with all others. */
   boolean endsAgentOf(String node) {
     return outcome instanceof FaultOutcome.Done done
-        && strike.kind().endsAgents()
+        && scheduled.kind().endsAgents()
         && done.node().map(node::equals).orElse(true);
   }
 

@@ -9,7 +9,7 @@ import dev.matriarch.multijvm.history.History;
 import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.report.picture.Lane;
-import dev.matriarch.multijvm.report.picture.Look;
+import dev.matriarch.multijvm.report.picture.SpanStyle;
 import dev.matriarch.multijvm.report.picture.Span;
 import dev.matriarch.multijvm.report.picture.Timeline;
 import java.io.IOException;
@@ -68,7 +68,7 @@ public final class Report {
     text("timeline.svg", timeline(episode, cluster, roles, title, until));
     var merged =
         new MergedLog(ZoneId.systemDefault(), episode.history().origin().wall(episode.begun()));
-    for (var strike : episode.strikes()) {
+    for (var strike : episode.faults()) {
       merged.add(line(episode.history(), strike.begun(), "begins: " + strike.text()));
       merged.add(line(episode.history(), strike.ended(), "ended: " + strike.text()));
     }
@@ -122,7 +122,7 @@ public final class Report {
 
   private static JumpingClock clock(Episode episode, JvmNode node) {
     return new JumpingClock(
-        episode.strikes().stream()
+        episode.faults().stream()
             .flatMap(it -> it.clockJump(node.name(), episode.history().origin()).stream())
             .toList());
   }
@@ -144,11 +144,11 @@ public final class Report {
           Lane.of(
               node.name(),
               roles.spans(node.name(), episode.begun(), until),
-              spans(episode.strikes().stream().filter(it -> it.isOf(node.name()))),
+              spans(episode.faults().stream().filter(it -> it.isOf(node.name()))),
               episode.history()));
     }
     var general =
-        episode.strikes().stream()
+        episode.faults().stream()
             .filter(it -> cluster.nodes().stream().noneMatch(node -> it.isOf(node.name())));
     return new Timeline(title, episode.begun(), until, spans(general), lanes).svg();
   }
@@ -156,11 +156,11 @@ public final class Report {
   private static List<Span> spans(Stream<FaultReport> strikes) {
     return strikes
         .filter(FaultReport::isDone)
-        .map(it -> new Span(look(it.strike()), it.begun(), it.ended(), it.strike().kind().option()))
+        .map(it -> new Span(look(it.scheduled()), it.begun(), it.ended(), it.scheduled().kind().option()))
         .toList();
   }
 
-  private static Look look(ScheduledFault strike) {
-    return strike.kind().fault() instanceof Fault.Request ? Look.COMMAND : Look.FAULT;
+  private static SpanStyle look(ScheduledFault scheduled) {
+    return scheduled.kind().fault() instanceof Fault.Request ? SpanStyle.COMMAND : SpanStyle.FAULT;
   }
 }

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  */
 public record RoundReport(
     int number,
-    List<FaultReport> strikes,
+    List<FaultReport> faults,
     Duration outage,
     Duration writable,
     Duration whole,
@@ -27,7 +27,7 @@ public record RoundReport(
     int movedAside,
     Optional<String> problem) {
   public RoundReport {
-    strikes = List.copyOf(strikes);
+    faults = List.copyOf(faults);
   }
 
   public String text() {
@@ -35,7 +35,7 @@ public record RoundReport(
         .formatted(
             number,
             problem.isPresent() ? ", NOT well" : "",
-            strikes.stream().map(FaultReport::text).collect(Collectors.joining("; ")),
+            faults.stream().map(FaultReport::text).collect(Collectors.joining("; ")),
             seconds(outage),
             seconds(writable),
             seconds(whole),
@@ -45,13 +45,13 @@ public record RoundReport(
 
   /** The label by which recovery times are grouped; empty if no fault was injected. */
   String kind() {
-    var done = strikes.stream().filter(FaultReport::isDone).toList();
+    var done = faults.stream().filter(FaultReport::isDone).toList();
     return switch (done.size()) {
       case 0 -> "";
       case 1 -> {
-        var strike = done.getFirst().strike();
+        var scheduled = done.getFirst().scheduled();
         yield "%s of %s"
-            .formatted(strike.kind().option(), strike.whom().name().toLowerCase(Locale.ROOT));
+            .formatted(scheduled.kind().option(), scheduled.target().name().toLowerCase(Locale.ROOT));
       }
       default -> done.size() + " at a time";
     };

@@ -34,7 +34,7 @@ final class MixedCluster implements AutoCloseable {
 
   /** Starts with Patroni on all members, bootstrapped with these settings. */
   static MixedCluster ofPatroni(ClusterSettings settings) {
-    var mixed = new MixedCluster(TestCluster.atSwitch("takeover", 3, settings));
+    var mixed = new MixedCluster(TestCluster.onVirtualNetwork("takeover", 3, settings));
     try {
       mixed.begin(settings);
       return mixed;
@@ -47,7 +47,7 @@ final class MixedCluster implements AutoCloseable {
   private void begin(ClusterSettings settings) {
     var folder = cluster.folder();
     var etcd = EtcdServers.start(ETCD, cluster.network()::join, folder);
-    cluster.leaveLeaseTo(etcd.hosts());
+    cluster.useEtcd(etcd.hosts());
     for (var node : cluster.nodes()) {
       var yaml = PatroniMember.file(node.name(), node.place(), folder, etcd.hosts(), settings);
       patroni.put(node.name(), PatroniMember.with(node.name(), node.place(), folder, yaml));

@@ -162,7 +162,7 @@ final class Rolling {
     // sessions.
     Await.until(
         "readers that HAProxy sends elsewhere than to " + next,
-        Bounds.now(PATIENCE),
+        Bounds.scaled(PATIENCE),
         () -> readsElsewhere(next.name()));
   }
 
@@ -186,13 +186,13 @@ final class Rolling {
     action.run();
     Await.until(
         "the whole cluster after " + what,
-        Bounds.now(Bounds.WHOLE),
+        Bounds.scaled(Bounds.RECOVERY),
         () -> health.missing().isEmpty(),
         () -> health.missing().orElse("it is whole by now") + "\n" + cluster.state());
     var whole = System.nanoTime();
     Await.until(
         "writes after " + what,
-        Bounds.now(PATIENCE),
+        Bounds.scaled(PATIENCE),
         () -> count(it -> it.isAcknowledgedWrite() && it.invoked() > whole) > AFTERWARDS);
     var outage = history.acknowledgements().longestGapWithin(begun, System.nanoTime());
     var unknown =
@@ -201,7 +201,7 @@ final class Rolling {
                 && it.node().equals(leader)
                 && it.outcome() instanceof Outcome.Unknown);
     var stage =
-        new Stage(what, outage, unknown, Duration.ofNanos(whole - begun), Bounds.now(bound));
+        new Stage(what, outage, unknown, Duration.ofNanos(whole - begun), Bounds.scaled(bound));
     stages.add(stage);
     stage.problem(mayLoseAnswers).ifPresent(problems::add);
     say.accept(stage.text());

@@ -78,7 +78,7 @@ public final class UpgradeRun {
     var settings = plan.members().settings(plan.mode());
     var members = plan.members();
     try (var cluster =
-            TestCluster.atSwitch(
+            TestCluster.onVirtualNetwork(
                 "upgrade-seed-" + plan.seed(), members.all(), settings, members.witnesses());
         var roles = new AgentRoles(cluster)) {
       var health = new ClusterHealth(cluster, plan.mode());

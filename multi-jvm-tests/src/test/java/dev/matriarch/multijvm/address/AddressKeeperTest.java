@@ -1,6 +1,6 @@
 package dev.matriarch.multijvm.address;
 
-import static dev.matriarch.multijvm.cluster.TestCluster.PATIENCE;
+import static dev.matriarch.multijvm.cluster.TestCluster.TIMEOUT;
 import static dev.matriarch.multijvm.cluster.VirtualIp.IPV4;
 import static dev.matriarch.multijvm.cluster.VirtualIp.IPV6;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -58,7 +58,7 @@ class AddressKeeperTest {
 
   private void tell(String lines) {
     var address = ip.addresses().getFirst();
-    Await.until("the keeper", PATIENCE, () -> log().contains("ready"), this::log);
+    Await.until("the keeper", TIMEOUT, () -> log().contains("ready"), this::log);
     // Opened in both directions, so that it does not block if the keeper has ended.
     OsProcess.require(
         List.of("sh", "-c", "echo \"$1\" 1<>\"$0\"", ip.pipe(1, address).toString(), lines));
@@ -70,7 +70,7 @@ class AddressKeeperTest {
 
   private void take() {
     tell("keep");
-    Await.until("the address", PATIENCE, () -> ip.isOn(1), this::log);
+    Await.until("the address", TIMEOUT, () -> ip.isOn(1), this::log);
   }
 
   private void awaitGone(Duration patience) {
@@ -102,7 +102,7 @@ class AddressKeeperTest {
     var mac = ip(host(), "-brief link show eth0").split(" +", -1)[2];
     Await.until(
         "the announcement",
-        PATIENCE,
+        TIMEOUT,
         () -> ip(network.clients(), "neighbor show " + address).contains(mac),
         this::log);
 
@@ -118,7 +118,7 @@ class AddressKeeperTest {
 
     take();
     ip.program(1, address).signal("TERM");
-    assertThat(ip.program(1, address).awaitExit(PATIENCE)).isZero();
+    assertThat(ip.program(1, address).awaitExit(TIMEOUT)).isZero();
     assertThat(ip.holders(address)).isEmpty();
   }
 
@@ -142,7 +142,7 @@ class AddressKeeperTest {
     ip.start(1, address);
     Await.until(
         "the next keeper",
-        PATIENCE,
+        TIMEOUT,
         () -> log().indexOf("ready") < log().lastIndexOf("ready"),
         this::log);
     assertThat(ip.holders(address)).isEmpty();
@@ -162,7 +162,7 @@ class AddressKeeperTest {
   })
   void refusesAnAddressThatItMustNotHold(String address, int status, String message) {
     boot(address);
-    assertThat(ip.program(1, address).awaitExit(PATIENCE)).isEqualTo(status);
+    assertThat(ip.program(1, address).awaitExit(TIMEOUT)).isEqualTo(status);
     assertThat(log()).contains(message);
     assertThat(ip(host(), "address")).contains("10.77.0.1/24");
   }
@@ -171,7 +171,7 @@ class AddressKeeperTest {
   void leavesAnAddressFromDhcpAlone() {
     ip(host(), "address add %s/32 dev eth0 valid_lft 600 preferred_lft 600".formatted(IPV4));
     boot(IPV4);
-    assertThat(ip.program(1, IPV4).awaitExit(PATIENCE)).isEqualTo(78);
+    assertThat(ip.program(1, IPV4).awaitExit(TIMEOUT)).isEqualTo(78);
     assertThat(ip.isOn(1)).isTrue();
   }
 }

@@ -1,6 +1,6 @@
 package dev.matriarch.multijvm.address;
 
-import static dev.matriarch.multijvm.cluster.TestCluster.PATIENCE;
+import static dev.matriarch.multijvm.cluster.TestCluster.TIMEOUT;
 import static dev.matriarch.multijvm.cluster.VirtualIp.IPV4;
 import static dev.matriarch.multijvm.cluster.VirtualIp.IPV6;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -42,7 +42,7 @@ class VirtualIpTest {
   @BeforeEach
   void connect(TestInfo test) {
     var name = "virtual-ip-" + test.getTestMethod().orElseThrow().getName();
-    cluster = TestCluster.atSwitch(name, 3, TestCluster.quorumMode());
+    cluster = TestCluster.onVirtualNetwork(name, 3, TestCluster.quorumMode());
   }
 
   @AfterEach
@@ -58,7 +58,7 @@ class VirtualIpTest {
   @Test
   void followsTheLeaseInEtcd() {
     assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
-    cluster.leaveLeaseTo(
+    cluster.useEtcd(
         EtcdServers.start(List.of(4), cluster.network()::join, cluster.folder()).hosts());
     withKeepers(this::switchOverAndPowerOff);
   }
@@ -97,7 +97,7 @@ class VirtualIpTest {
         leader.freezeAgent();
         cluster.await(
             "the removal",
-            PATIENCE,
+            TIMEOUT,
             () -> ip.holders(IPV4).isEmpty() && ip.holders(IPV6).isEmpty());
         leader.thawAgent();
         cluster.others(leader).forEach(JvmNode::thawAgent);
@@ -121,7 +121,7 @@ class VirtualIpTest {
         var stopped = System.nanoTime();
         cluster.await(
             "both problems",
-            PATIENCE,
+            TIMEOUT,
             () -> {
               var list = cluster.others(leader).getFirst().operate("list");
               return list.contains("systemctl enable --now matriarch-address@" + IPV4)
@@ -135,7 +135,7 @@ class VirtualIpTest {
       ip.start(host, IPV4);
       ip.program(host, IPV6).signal("CONT");
       awaitWrites(leader);
-      cluster.await("no problem", PATIENCE, () -> !leader.operate("list").contains("virtual IP"));
+      cluster.await("no problem", TIMEOUT, () -> !leader.operate("list").contains("virtual IP"));
     });
   }
 
@@ -144,12 +144,12 @@ class VirtualIpTest {
     withKeepers(() -> {
       var leader = awaitLeader();
       leader.operate("pause", "--wait");
-      leader.stop(PATIENCE);
+      leader.stop(TIMEOUT);
       Await.holdsFor(Duration.ofSeconds(8), () -> ip.isOn(cluster.number(leader)), cluster::state);
       awaitWrites(leader);
       try (var watch = ip.watch()) {
         leader.start();
-        assertThat(cluster.awaitWhole()).isEqualTo(leader);
+        assertThat(cluster.awaitHealthy()).isEqualTo(leader);
         leader.operate("resume", "--wait");
         assertThat(watch.changes()).noneMatch(it -> it.hosts().isEmpty());
       }
@@ -213,16 +213,16 @@ class VirtualIpTest {
   private void switchOverAndPowerOff() {
     var first = awaitLeader();
     var answer =
-        first.rest().post("/switchover", "{\"leader\": \"%s\"}".formatted(first), PATIENCE);
+        first.rest().post("/switchover", "{\"leader\": \"%s\"}".formatted(first), TIMEOUT);
     assertThat(answer.ok()).as(answer.body()).isTrue();
-    awaitWrites(cluster.awaitPrimary(cluster.others(first), PATIENCE));
+    awaitWrites(cluster.awaitPrimary(cluster.others(first), TIMEOUT));
     failOver(this::powerOff, _ -> {});
   }
 
   private void failOver(Consumer<JvmNode> fault, Consumer<JvmNode> repair) {
     var old = awaitLeader();
     fault.accept(old);
-    awaitWrites(cluster.awaitPrimary(cluster.others(old), PATIENCE));
+    awaitWrites(cluster.awaitPrimary(cluster.others(old), TIMEOUT));
     repair.accept(old);
   }
 
@@ -243,7 +243,7 @@ class VirtualIpTest {
   }
 
   private JvmNode awaitLeader() {
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     cluster.awaitQuorum(leader, 2);
     awaitWrites(leader);
     return leader;
@@ -251,7 +251,7 @@ class VirtualIpTest {
 
   /** The client's neighbor cache would take far longer to correct itself without announcements. */
   private void awaitWrites(JvmNode leader) {
-    cluster.await("the addresses on " + leader, PATIENCE, () -> ip.isOn(cluster.number(leader)));
+    cluster.await("the addresses on " + leader, TIMEOUT, () -> ip.isOn(cluster.number(leader)));
     for (var address : ip.addresses()) {
       cluster.await(
           "a write through " + address, Duration.ofSeconds(10), () -> writes(address, leader));

@@ -32,7 +32,7 @@ class BackupTest extends WithPgBackRest {
         file,
         Files.readString(file).replace("[main]", "repo2-path=%s/second\n[main]".formatted(shared)));
     cluster.startAll();
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     createStanza(leader, leader.dataDir());
 
     leader.operate("backup");
@@ -46,7 +46,7 @@ class BackupTest extends WithPgBackRest {
   void aFailingArchiverAHoleAndAFailoverAreShownAndANewBackupHeals() throws IOException {
     configure("backup", 3);
     cluster.startAll();
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     cluster.awaitQuorum(leader, 2);
     var standby = cluster.others(leader).getFirst();
     assertThatThrownBy(() -> standby.operate("backup"))
@@ -82,7 +82,7 @@ class BackupTest extends WithPgBackRest {
     leader.crash();
     Files.delete(shared.resolve("down"));
     cluster.others(leader).forEach(JvmNode::thawAgent);
-    var next = cluster.awaitPrimary(cluster.others(leader), TestCluster.PATIENCE);
+    var next = cluster.awaitPrimary(cluster.others(leader), TestCluster.TIMEOUT);
     await("the new leader's check", () -> backup(next).path("hole").asText().equals(lost));
     assertThat(backup(next).at("/last/label").asText()).isEqualTo(full);
 
@@ -100,7 +100,7 @@ class BackupTest extends WithPgBackRest {
     assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
     cluster.useOwnEtcd();
     cluster.startAll();
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     cluster.awaitQuorum(leader, 2);
     var standby = cluster.others(leader).getFirst();
     createStanza(leader, shared.resolve("other"));
@@ -129,7 +129,7 @@ class BackupTest extends WithPgBackRest {
     leader.operate("switchover", "--candidate", standby.name(), "--force");
     await("the end of pgBackRest", () -> interrupted.stream().noneMatch(ProcessHandle::isAlive));
     Files.delete(shared.resolve("down"));
-    assertThat(cluster.awaitWhole()).isEqualTo(standby);
+    assertThat(cluster.awaitHealthy()).isEqualTo(standby);
     assertThat(leader.operate("backup")).containsPattern("backup \\S+I is complete");
     assertThat(standby.rest().metric(HOLE)).contains(0.0);
 

@@ -55,7 +55,7 @@ class RestoreTest extends WithPgBackRest {
 
     assertThat(leader.operate("restore", "--confirm", "--force"))
         .contains("Every later commit will be lost", "Success");
-    assertThat(cluster.awaitWhole()).isEqualTo(owner);
+    assertThat(cluster.awaitHealthy()).isEqualTo(owner);
     owner.execute("INSERT INTO t VALUES (3)");
     awaitRows("1,2,3");
     assertThat(owner.log())
@@ -79,9 +79,9 @@ class RestoreTest extends WithPgBackRest {
     awaitRows("1,2");
     first.crash();
     Files.delete(shared.resolve("down"));
-    var leader = cluster.awaitPrimary(cluster.others(first), TestCluster.PATIENCE);
+    var leader = cluster.awaitPrimary(cluster.others(first), TestCluster.TIMEOUT);
     first.start();
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     leader.execute("INSERT INTO t VALUES (3)");
     var three = now(leader);
     leader.execute("INSERT INTO t VALUES (4)");
@@ -95,7 +95,7 @@ class RestoreTest extends WithPgBackRest {
     assertThat(kept()).isEmpty();
 
     assertThat(leader.operate("restore", "--to", three, "--force")).contains("Success");
-    cluster.awaitWhole().execute("INSERT INTO t VALUES (5)");
+    cluster.awaitHealthy().execute("INSERT INTO t VALUES (5)");
     var five = now(leader);
     awaitRows("1,2,3,5");
     awaitBackup(leader);
@@ -103,7 +103,7 @@ class RestoreTest extends WithPgBackRest {
 
     // This time lies on the timeline that the first restore has abandoned.
     assertThat(leader.operate("restore", "--to", four, "--force")).contains("Success");
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     awaitRows("1,2,3,4");
     assertThat(look(leader.operate("restore", "--to", five))).isEqualTo("1,2,3,5");
   }
@@ -127,7 +127,7 @@ class RestoreTest extends WithPgBackRest {
     owner.operate("restore", "--abort");
     assertThat(owner.operate("restore", "--to", "latest", "--on", owner.name(), "--force"))
         .contains("Success");
-    assertThat(cluster.awaitWhole()).isEqualTo(owner);
+    assertThat(cluster.awaitHealthy()).isEqualTo(owner);
     awaitRows("1,2");
   }
 
@@ -148,7 +148,7 @@ class RestoreTest extends WithPgBackRest {
     // The confirmation has lapsed with the restart.
     assertThat(look(first.operate("restore", "--on", owner.name()))).isEqualTo("1,2");
     crashIn(owner, "READY");
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     assertThat(look(first.operate("restore"))).isEqualTo("1,2");
 
     step(owner, "confirm\", \"directory\": \"" + step(owner, "status").path("directory").asText());
@@ -156,7 +156,7 @@ class RestoreTest extends WithPgBackRest {
     crashIn(owner, "STOPPING");
     crashIn(owner, "REPLACING");
     assertThat(first.operate("restore", "--on", owner.name())).contains("Success");
-    assertThat(cluster.awaitWhole()).isEqualTo(owner);
+    assertThat(cluster.awaitHealthy()).isEqualTo(owner);
     awaitRows("1,2");
   }
 
@@ -165,11 +165,11 @@ class RestoreTest extends WithPgBackRest {
   void aTablespaceAndAWalDirectoryKeepTheirPaths() throws IOException {
     var node = start("restore-tablespace", 1);
     var wal = node.folder().resolve("wal");
-    node.stop(TestCluster.PATIENCE);
+    node.stop(TestCluster.TIMEOUT);
     Files.move(node.dataDir().resolve("pg_wal"), wal);
     Files.createSymbolicLink(node.dataDir().resolve("pg_wal"), wal);
     node.start();
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     backUp(node);
     var tablespace = node.folder().resolve("tablespace");
     asOwner("mkdir", "-m", "700", tablespace.toString()).require();
@@ -190,7 +190,7 @@ class RestoreTest extends WithPgBackRest {
         Path.of(step(node, "status").path("directory").asText(), "pg_upgrade_output.d"));
     assertThatThrownBy(() -> node.operate("restore", "--confirm", "--force"))
         .hasMessageContaining("The cluster keeps its data.");
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     node.operate("restore", "--abort");
     assertThat(kept()).isEmpty();
     assertThat(node.query(ROWS)).containsExactly("0,0");
@@ -216,7 +216,7 @@ class RestoreTest extends WithPgBackRest {
   private JvmNode start(String name, int size) throws IOException {
     configure(name, size);
     cluster.startAll();
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     if (size > 1) {
       cluster.awaitQuorum(leader, size - 1);
     }
@@ -227,7 +227,7 @@ class RestoreTest extends WithPgBackRest {
   /** Spins, because a step may last less than the interval of {@code await}. */
   private void crashIn(JvmNode owner, String step) throws IOException {
     var file = owner.stateDir().resolve("control/restore");
-    var deadline = System.nanoTime() + TestCluster.PATIENCE.toNanos();
+    var deadline = System.nanoTime() + TestCluster.TIMEOUT.toNanos();
     while (!Files.readString(file).contains('"' + step + '"')) {
       assertThat(System.nanoTime() - deadline).as(() -> step + owner.logTail(30)).isNegative();
       LockSupport.parkNanos(1_000_000);
@@ -242,7 +242,7 @@ class RestoreTest extends WithPgBackRest {
 
   private static JsonNode step(JvmNode node, String step) throws IOException {
     var answer =
-        node.rest().post("/restore", "{\"step\": \"%s\"}".formatted(step), TestCluster.PATIENCE);
+        node.rest().post("/restore", "{\"step\": \"%s\"}".formatted(step), TestCluster.TIMEOUT);
     assertThat(answer.status()).as(answer.body()).isEqualTo(200);
     return new ObjectMapper().readTree(answer.body());
   }

@@ -17,7 +17,7 @@ class UpgradeBackupTest extends WithPgBackRest {
     PostgresPrograms.of(15);
     cluster.nodes().forEach(it -> it.setPrograms(PostgresPrograms.of(13)));
     cluster.startAll();
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
 
     createStanza(leader, leader.dataDir());
     leader.execute("CREATE TABLE t AS SELECT 1 AS n");
@@ -27,7 +27,7 @@ class UpgradeBackupTest extends WithPgBackRest {
         .contains("Success")
         .doesNotContain("Take a full backup");
 
-    var upgraded = cluster.awaitWhole();
+    var upgraded = cluster.awaitHealthy();
     await(
         "a backup of the new version",
         () ->
@@ -35,7 +35,7 @@ class UpgradeBackupTest extends WithPgBackRest {
                 == 2);
     upgraded.execute("INSERT INTO t VALUES (2)");
     assertThat(upgraded.operate("restore", "--to", "latest", "--force")).contains("Success");
-    assertThat(cluster.awaitWhole().query("SELECT sum(n) FROM t")).containsExactly("3");
+    assertThat(cluster.awaitHealthy().query("SELECT sum(n) FROM t")).containsExactly("3");
   }
 
   @Test
@@ -44,25 +44,25 @@ class UpgradeBackupTest extends WithPgBackRest {
     PostgresPrograms.of(15);
     cluster.nodes().forEach(it -> it.setPrograms(PostgresPrograms.of(13)));
     cluster.startAll();
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     createStanza(leader, leader.dataDir());
     leader.operate("edit-config", "-s", "backup=null", "--force");
     leader.execute("CREATE TABLE t AS SELECT 1 AS n");
-    assertThat(leader.rest().post("/restore", "{\"step\": \"archive\"}", TestCluster.PATIENCE).ok())
+    assertThat(leader.rest().post("/restore", "{\"step\": \"archive\"}", TestCluster.TIMEOUT).ok())
         .isTrue();
 
     var begin = "{\"step\": \"check\", \"confirm\": true, \"to\": 15}";
-    assertThat(leader.rest().post("/upgrade", begin, TestCluster.PATIENCE).ok()).isTrue();
+    assertThat(leader.rest().post("/upgrade", begin, TestCluster.TIMEOUT).ok()).isTrue();
     var standby = cluster.others(leader).getFirst();
     await(
         "the upgrade to be listed",
         () -> standby.operate("list").contains(leader + ": is running `matriarch upgrade`"));
     assertThat(leader.operate("upgrade")).contains("Success", "Take a full backup");
     assertThat(shared.resolve("repo/archive/main/15-2")).isNotEmptyDirectory();
-    assertThat(cluster.awaitWhole().operate("list")).doesNotContain("gap", "is running `");
+    assertThat(cluster.awaitHealthy().operate("list")).doesNotContain("gap", "is running `");
 
     assertThat(leader.operate("upgrade", "--revert", "--force")).contains("Success");
     assertThat(shared.resolve("repo/archive/main/13-3")).isNotEmptyDirectory();
-    assertThat(cluster.awaitWhole().operate("list")).doesNotContain("gap");
+    assertThat(cluster.awaitHealthy().operate("list")).doesNotContain("gap");
   }
 }

@@ -113,6 +113,6 @@ abstract class WithPgBackRest {
   }
 
   void await(String what, BooleanSupplier condition) {
-    cluster.await(what, TestCluster.PATIENCE, condition);
+    cluster.await(what, TestCluster.TIMEOUT, condition);
   }
 }

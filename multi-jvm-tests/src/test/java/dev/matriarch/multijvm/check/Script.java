@@ -1,7 +1,7 @@
 package dev.matriarch.multijvm.check;
 
 import dev.matriarch.multijvm.check.evidence.Evidence;
-import dev.matriarch.multijvm.check.evidence.Promises;
+import dev.matriarch.multijvm.check.evidence.Guarantees;
 import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.History;
@@ -118,11 +118,11 @@ final class Script {
   }
 
   Evidence evidence() {
-    return Evidence.of(history(), ends, new Promises(Mode.QUORUM, Duration.ofSeconds(2)));
+    return Evidence.of(history(), ends, new Guarantees(Mode.QUORUM, Duration.ofSeconds(2)));
   }
 
   Verdict judge(Mode mode) {
-    return Checks.judge(history(), ends, new Promises(mode, Duration.ofSeconds(2)));
+    return Checks.judge(history(), ends, new Guarantees(mode, Duration.ofSeconds(2)));
   }
 
   /** The violated rules in quorum mode. */

@@ -39,7 +39,7 @@ class OperateTest {
   @Test
   void settingsChangeServersRestartAndMembersAreCopiedAnewUnderTheSameLeader() {
     cluster.startAll();
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     leader.execute("CREATE TABLE kept AS SELECT generate_series(1, 1000) AS n");
     var others = cluster.others(leader);
 
@@ -97,12 +97,12 @@ class OperateTest {
           .isEqualTo(new Rest.Answer(200, "restarted successfully"));
       assertThat(node.query("SHOW max_connections")).containsExactly("60");
     }
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     assertThat(leader.rest().post("/restart", "{\"restart_pending\": true}", PATIENCE).status())
         .as("nothing waits for one any more")
         .isEqualTo(503);
     var said = leader.operate("restart", "--rolling", "--force");
-    leader = cluster.awaitWhole();
+    leader = cluster.awaitHealthy();
     for (var node : cluster.nodes()) {
       assertThat(node.query("SHOW max_connections")).as(said).containsExactly("60");
     }
@@ -125,7 +125,7 @@ class OperateTest {
                 .filter(it -> it.path("progress").path("from").asText().equals(source))
                 .isPresent());
     cluster.await("new data", PATIENCE, () -> !Files.exists(made));
-    assertThat(cluster.awaitWhole()).isEqualTo(leader);
+    assertThat(cluster.awaitHealthy()).isEqualTo(leader);
     assertThat(replica.query("SELECT count(*) FROM kept")).containsExactly("1000");
     switchesOverLater(leader, replica);
     inAPauseOperatorsHavePostgresToThemselves(replica);
@@ -155,7 +155,7 @@ class OperateTest {
     assertThat(cluster.awaitPrimary(cluster.nodes(), PATIENCE)).as(said).isEqualTo(successor);
     assertThat(ended.isPostgresRunning()).as("what was ended by hand stays so").isFalse();
     assertThat(leader.operate("resume", "--wait")).contains("the cluster is resumed");
-    assertThat(cluster.awaitWhole()).isEqualTo(successor);
+    assertThat(cluster.awaitHealthy()).isEqualTo(successor);
 
     // Maintenance mode for a single member.
     assertThat(successor.operate("maintenance", ended.name(), "on"))
@@ -184,7 +184,7 @@ class OperateTest {
                 && leader.query("SELECT pg_is_in_recovery()").equals(List.of("f")));
     leader.execute("INSERT INTO kept VALUES (-1)");
     others.forEach(JvmNode::start);
-    assertThat(cluster.awaitWhole()).isEqualTo(leader);
+    assertThat(cluster.awaitHealthy()).isEqualTo(leader);
     assertThat(others.getFirst().query("SELECT count(*) FROM kept")).containsExactly("1002");
 
     others.getFirst().stop(PATIENCE);
@@ -288,7 +288,7 @@ class OperateTest {
     var now = plan.formatted(leader.name(), candidate.name(), soon());
     assertThat(candidate.rest().post("/switchover", now, PATIENCE)).isEqualTo(scheduled);
     cluster.await("the scheduled switchover", PATIENCE, () -> candidate.rest().isPrimary());
-    assertThat(cluster.awaitWhole()).isEqualTo(candidate);
+    assertThat(cluster.awaitHealthy()).isEqualTo(candidate);
     assertThat(showsSwitchover(candidate)).isFalse();
     assertThat(leader.operate("query", "-U", "postgres", "-r", "leader", "-c", "SHOW port"))
         .isEqualTo("port\n%s\n".formatted(candidate.query("SHOW port").getFirst()));

@@ -39,7 +39,7 @@ class FrozenPostmasterTest {
       var old = CLUSTER.leader();
       CLUSTER.await(
           "a standby in the quorum",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () ->
               old.query("SELECT pid FROM pg_stat_replication WHERE sync_state = 'quorum'").size()
                   == 2);
@@ -56,7 +56,7 @@ class FrozenPostmasterTest {
           "postmaster frozen: the new primary wrote after %d ms, nobody for %d ms%n",
           (first.acknowledged() - frozen) / 1_000_000,
           (first.acknowledged() - last.acknowledged()) / 1_000_000);
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(next);
       assertThat(old.query("SELECT pg_is_in_recovery()")).containsExactly("t");
       assertThat(next.rest().get("/history").body())
@@ -93,7 +93,7 @@ class FrozenPostmasterTest {
           "told to shut down: the new primary wrote after %d ms, nobody for %d ms%n",
           (first.acknowledged() - told) / 1_000_000,
           (first.acknowledged() - last.acknowledged()) / 1_000_000);
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isEqualTo(next);
       assertThat(last.acknowledged()).as("it served who was there").isGreaterThan(told);
       assertThat(next.rest().get("/history").body())
@@ -125,7 +125,7 @@ class FrozenPostmasterTest {
           "crashes in its recovery: another node wrote after %d ms%n",
           (first.acknowledged() - begun) / 1_000_000);
       Files.delete(obstacle);
-      trial.judge();
+      trial.verify();
       assertThat(CLUSTER.leader()).isNotEqualTo(old);
       assertThat(CLUSTER.leader().rest().get("/history").body())
           .contains("PostgreSQL has not come up again within 3 s");

@@ -71,7 +71,7 @@ class FullDiskTest {
         assertThat(next.rest().get("/history").body())
             .contains(", and the disk of its WAL is full"); // after a crash or a crash loop
         disks.get(cluster.number(old) - 1).makeRoom();
-        trial.judge();
+        trial.verify();
         assertThat(cluster.leader()).isEqualTo(next);
         assertThat(cluster.timeline()).isEqualTo(timeline + 1);
         assertThat(old.query("SELECT pg_is_in_recovery()")).containsExactly("t");
@@ -102,7 +102,7 @@ class FullDiskTest {
             "a row written to " + leader,
             HAND_OVER,
             () -> trial.writes().firstSince(List.of(leader), room).isPresent());
-        trial.judge();
+        trial.verify();
         assertThat(cluster.leader()).isEqualTo(leader);
         assertThat(cluster.timeline()).isEqualTo(timeline);
         assertDataAreKept(leader);
@@ -128,7 +128,7 @@ class FullDiskTest {
             .post(
                 "/switchover",
                 "{\"leader\": \"%s\", \"candidate\": \"%s\"}".formatted(leader, candidate),
-                TestCluster.PATIENCE);
+                TestCluster.TIMEOUT);
     assertThat(answer.status()).as(answer.body()).isEqualTo(200);
     return candidate;
   }

@@ -66,7 +66,7 @@ class HungDiskTest {
       var took = Duration.ofNanos(first.acknowledged() - hung);
       System.out.printf("disk hung (%s): another node wrote after %d ms%n", mode, took.toMillis());
       disk.thaw();
-      trial.judge();
+      trial.verify();
       assertThat(took).isLessThan(COMMIT_TIMEOUT.plus(HAND_OVER));
       assertThat(cluster.leader()).isEqualTo(next);
       assertThat(next.rest().get("/history").body())

@@ -31,7 +31,7 @@ class VoterDiskTest {
         try (var _ = new SlowFsync(cluster, Duration.ofMillis(550))) {
           assertThat(first.operate("switchover", "--candidate", second.name(), "--force"))
               .contains("Successfully switched over");
-          assertThat(cluster.awaitWhole()).isEqualTo(second);
+          assertThat(cluster.awaitHealthy()).isEqualTo(second);
           cluster.awaitQuorum(second, 2);
           assertThat(second.operate("list")).contains("for a write of its voter state file");
           assertThat(second.rest().get("/metrics").body())
@@ -41,7 +41,7 @@ class VoterDiskTest {
           awaitRow(cluster, trial, cluster.others(second));
         }
         second.start();
-        trial.judge();
+        trial.verify();
       }
     }
   }
@@ -71,20 +71,20 @@ class VoterDiskTest {
                 .start(cluster.logs().resolve("edit-config.txt"))) {
           cluster.await(
               "both standbys to fail to write their voter state",
-              TestCluster.PATIENCE,
+              TestCluster.TIMEOUT,
               () ->
                   standbys.stream()
                       .allMatch(it -> it.logTail(1_000).contains("has stopped voting")));
         }
         standbys.forEach(it -> UncheckedFiles.delete(ballast(it)));
-        assertThat(cluster.awaitWhole()).isEqualTo(leader);
+        assertThat(cluster.awaitHealthy()).isEqualTo(leader);
         cluster.awaitQuorum(leader, 2);
         assertThat(cluster.timeline()).isEqualTo(timeline);
 
         leader.crash();
         awaitRow(cluster, trial, standbys);
         leader.start();
-        trial.judge();
+        trial.verify();
       }
     }
   }
@@ -97,7 +97,7 @@ class VoterDiskTest {
     var since = System.nanoTime();
     cluster.await(
         "a row written to one of " + nodes,
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> trial.writes().firstSince(nodes, since).isPresent());
   }
 }

@@ -39,7 +39,7 @@ class PageTest {
       node.edit("restapi:\n", "restapi:\n  authentication: {username: admin, password: 'wörd'}\n");
     }
     cluster.startAll();
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     try (var browser = Browser.start(Files.createDirectory(cluster.folder().resolve("browser")))) {
       browser.resize(1200, 1100);
       browser.open("http://%s/ui".formatted(leader.place().rest()));
@@ -48,7 +48,7 @@ class PageTest {
           .contains("If %s failed now, ".formatted(leader.name()), "no acknowledged commit");
 
       leader.crash();
-      var next = cluster.awaitPrimary(cluster.others(leader), TestCluster.PATIENCE);
+      var next = cluster.awaitPrimary(cluster.others(leader), TestCluster.TIMEOUT);
       browser.awaitText("#source", "live from");
       browser.awaitText(".leads h3", next.name());
       browser.awaitText("#wellbeing", "%s took over from %s".formatted(next.name(), leader.name()));
@@ -58,7 +58,7 @@ class PageTest {
       keep(browser, "lost");
 
       leader.start();
-      assertThat(cluster.awaitWhole()).isEqualTo(next);
+      assertThat(cluster.awaitHealthy()).isEqualTo(next);
       cluster.awaitQuorum(next, 2);
       browser.awaitText(HEADLINE, "Healthy");
       keep(browser, "well");
@@ -86,7 +86,7 @@ class PageTest {
     browser.click("dialog .go");
     browser.awaitText(".leads h3", to.name());
     browser.awaitText("#said", "Successfully switched over");
-    assertThat(cluster.awaitWhole()).isEqualTo(to);
+    assertThat(cluster.awaitHealthy()).isEqualTo(to);
     assertThat(cluster.nodes().stream().flatMap(it -> it.log().stream()))
         .anyMatch(it ->
             it.contains("POST /switchover requested from 127.0.0.1 (authenticated as admin)")

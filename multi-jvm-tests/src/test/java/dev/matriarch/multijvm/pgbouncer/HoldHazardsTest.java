@@ -79,7 +79,7 @@ class HoldHazardsTest {
   void aPauseEndsWhateverHappensToTheAgent(String fate) throws SQLException {
     try (var _ = inTransaction()) {
       var answer = CompletableFuture.supplyAsync(() -> pooled.switchOver(leader));
-      cluster.await("the pause", TestCluster.PATIENCE, () -> poolers.isPaused(standby));
+      cluster.await("the pause", TestCluster.TIMEOUT, () -> poolers.isPaused(standby));
       switch (fate) {
         case "frozen" -> standby.freezeAgent();
         case "leader killed" -> leader.killAgent();
@@ -103,11 +103,11 @@ class HoldHazardsTest {
     var successor = cluster.others(leader).getFirst();
     standby.killAgent();
     var request = "{\"leader\": \"%s\", \"candidate\": \"%s\"}".formatted(leader, successor);
-    assertThat(leader.rest().post("/switchover", request, TestCluster.PATIENCE).body())
+    assertThat(leader.rest().post("/switchover", request, TestCluster.TIMEOUT).body())
         .endsWith("; no PgBouncer was paused on " + standby);
     cluster.await(
         "the former primary as a standby",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> leader.tryQuery("SELECT pg_is_in_recovery()").equals(Optional.of("t")));
     assertThatThrownBy(() -> poolers.target(standby).connect().ask("SELECT 1"))
         .isInstanceOf(SQLException.class);
@@ -127,8 +127,8 @@ class HoldHazardsTest {
         var transaction = inTransaction()) {
       var answer =
           CompletableFuture.supplyAsync(
-              () -> leader.rest().post("/switchover", request, TestCluster.PATIENCE));
-      cluster.await("the pause", TestCluster.PATIENCE, () -> poolers.isPaused(standby));
+              () -> leader.rest().post("/switchover", request, TestCluster.TIMEOUT));
+      cluster.await("the pause", TestCluster.TIMEOUT, () -> poolers.isPaused(standby));
       candidate.crash();
       transaction.connection().commit();
       assertThat(answer.join().body()).doesNotStartWith("Successfully");
@@ -155,7 +155,7 @@ class HoldHazardsTest {
     poolers.kill(standby);
     cluster.await(
         "the problem in /cluster",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> leader.rest().get("/cluster").body().contains("could not control PgBouncer"));
     assertThat(standby.rest().get("/pgbouncer").status()).isEqualTo(503);
     assertThat(pooled.switchOver(leader).body())
@@ -166,7 +166,7 @@ class HoldHazardsTest {
   void aPgBouncerThatRestartsDuringThePauseFindsTheNewPrimary() throws SQLException {
     var report = inTransaction();
     var answer = CompletableFuture.supplyAsync(() -> pooled.switchOver(leader));
-    cluster.await("the pause", TestCluster.PATIENCE, () -> poolers.isPaused(standby));
+    cluster.await("the pause", TestCluster.TIMEOUT, () -> poolers.isPaused(standby));
     poolers.kill(standby);
     report.abort();
     poolers.startAll();

@@ -42,9 +42,9 @@ class PgBouncerTest {
     var answer = pooled.switchOver(pooled.cluster().leader());
     assertThat(answer.body()).matches("Successfully switched over to \"node.\"");
     var leader = pooled.ready();
-    assertThat(leader.rest().post("/restart", "{}", TestCluster.PATIENCE).body())
+    assertThat(leader.rest().post("/restart", "{}", TestCluster.TIMEOUT).body())
         .isEqualTo("restarted successfully");
-    assertThat(pooled.ready().stop(TestCluster.PATIENCE)).isZero();
+    assertThat(pooled.ready().stop(TestCluster.TIMEOUT)).isZero();
     assertThat(pooled.poolers().isPaused(leader)).isFalse();
   }
 
@@ -62,7 +62,7 @@ class PgBouncerTest {
   @ValueSource(strings = {"1.18", "1.24", "newest"})
   void withTlsAndEachKindOfClientAndAfterADeadHost(String version) throws SQLException {
     var program = Unpacked.path("pgbouncer", version).toString();
-    try (var cluster = TestCluster.atSwitch("pgbouncer-" + version, 3, TestCluster.quorumMode())) {
+    try (var cluster = TestCluster.onVirtualNetwork("pgbouncer-" + version, 3, TestCluster.quorumMode())) {
       var poolers = PgBouncers.configure(cluster, program).withTls();
       var pooled = new PooledCluster(cluster, poolers);
       var through = cluster.others(pooled.ready()).getFirst();
@@ -94,7 +94,7 @@ class PgBouncerTest {
     var through = cluster.others(dead).getFirst();
     try (var _ = pooled.poolers().load(through, "-c", "16")) {
       Injector.of(cluster).inject(FaultKind.POWER_LOSS, dead);
-      var successor = cluster.awaitPrimary(cluster.others(dead), TestCluster.PATIENCE);
+      var successor = cluster.awaitPrimary(cluster.others(dead), TestCluster.TIMEOUT);
       cluster.await(
           "the end of the connections to the dead host",
           SHORT,

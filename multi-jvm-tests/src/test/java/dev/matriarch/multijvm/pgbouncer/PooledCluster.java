@@ -18,12 +18,12 @@ record PooledCluster(TestCluster cluster, PgBouncers poolers) implements AutoClo
   /** Starts what is down, and returns the leader. */
   JvmNode ready() {
     cluster.startAll();
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     cluster.awaitQuorum(leader, 2);
     poolers.startAll();
     cluster.await(
         "the leader to know all PgBouncers",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () ->
             leader.rest().json("/cluster").stream()
                     .flatMap(it -> it.findValues("pgbouncer").stream())
@@ -36,7 +36,7 @@ record PooledCluster(TestCluster cluster, PgBouncers poolers) implements AutoClo
   Rest.Answer switchOver(JvmNode leader) {
     return leader
         .rest()
-        .post("/switchover", "{\"leader\": \"%s\"}".formatted(leader), TestCluster.PATIENCE);
+        .post("/switchover", "{\"leader\": \"%s\"}".formatted(leader), TestCluster.TIMEOUT);
   }
 
   /** Requires that no client of pgbench fails during the action, through any of the PgBouncers. */

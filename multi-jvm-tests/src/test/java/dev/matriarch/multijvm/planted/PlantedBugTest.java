@@ -138,7 +138,7 @@ class PlantedBugTest {
     var table =
         Planted.table(
             List.of(
-                new Trial.Result.Told(bug, List.of("one thing"), outcome(1, List.of())),
+                new Trial.Result.Detected(bug, List.of("one thing"), outcome(1, List.of())),
                 new Trial.Result.Missed(bug, "it was not noticed: all is well")));
     assertThat(table.lines())
         .endsWith(

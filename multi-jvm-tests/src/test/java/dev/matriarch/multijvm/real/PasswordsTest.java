@@ -27,7 +27,7 @@ class PasswordsTest {
   void thatAreChangedWhileAllRunsLetEverybodyInAgain() throws Exception {
     try (var cluster = TestCluster.onLoopback("passwords", 2)) {
       cluster.startAll();
-      var leader = cluster.awaitWhole();
+      var leader = cluster.awaitHealthy();
       try (var session = leader.connect();
           var statement = session.createStatement()) {
         statement.execute("ALTER ROLE replicator PASSWORD 'next''1'");
@@ -39,7 +39,7 @@ class PasswordsTest {
           node.hangUp();
           cluster.await(
               "the new file of " + node,
-              TestCluster.PATIENCE,
+              TestCluster.TIMEOUT,
               () ->
                   node.logSince(mark).stream().anyMatch(it -> it.contains("applying the changes")));
         }
@@ -48,7 +48,7 @@ class PasswordsTest {
         for (var question : new String[] {STREAMS, AGENTS}) {
           cluster.await(
               question,
-              TestCluster.PATIENCE,
+              TestCluster.TIMEOUT,
               () -> !value(statement, question.formatted(since)).equals("0"));
         }
       }

@@ -71,10 +71,10 @@ class RealConfigurationsTest {
       Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
       node.setProgram(program);
       node.start();
-      cluster.awaitPrimary(cluster.nodes(), TestCluster.PATIENCE);
+      cluster.awaitPrimary(cluster.nodes(), TestCluster.TIMEOUT);
       cluster.await(
           answer,
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> host.answers(question, answer) && (call == null || host.wasCalled(call)));
       assertThat(node.stop(Duration.ofSeconds(60))).isZero();
     }

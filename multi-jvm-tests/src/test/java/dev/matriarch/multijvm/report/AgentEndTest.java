@@ -17,10 +17,10 @@ class AgentEndTest {
   private static final int KILLED = 137;
 
   private static List<FaultReport> struck(FaultKind kind, FaultOutcome struck) {
-    var strike =
+    var scheduled =
         new ScheduledFault(
-            kind, ScheduledFault.Whom.STANDBY, Duration.ZERO, Duration.ofSeconds(1), 0);
-    return List.of(new FaultReport(strike, struck, 0, 1));
+            kind, ScheduledFault.TargetRole.STANDBY, Duration.ZERO, Duration.ofSeconds(1), 0);
+    return List.of(new FaultReport(scheduled, struck, 0, 1));
   }
 
   private static List<FaultReport> struck(FaultKind kind, Optional<String> node) {
@@ -40,40 +40,40 @@ class AgentEndTest {
         "HOST_REPLACED"
       })
   void whatEndsTheAgentOfANodeExplainsItsEndAndNoOther(FaultKind kind) {
-    var strikes = struck(kind, Optional.of("node1"));
-    assertThat(new AgentEnd("node1", KILLED).isByItself(strikes)).isFalse();
-    assertThat(new AgentEnd("node2", KILLED).isByItself(strikes)).isTrue();
+    var faults = struck(kind, Optional.of("node1"));
+    assertThat(new AgentEnd("node1", KILLED).isUnexplained(faults)).isFalse();
+    assertThat(new AgentEnd("node2", KILLED).isUnexplained(faults)).isTrue();
   }
 
   @ParameterizedTest
   @EnumSource(names = {"AGENT_FROZEN", "POSTMASTER_KILLED", "LINK_DOWN", "DISK_FULL", "CLOCK_BACK"})
   void whatAnAgentLivesThroughDoesNotExplainIt(FaultKind kind) {
-    var strikes = struck(kind, Optional.of("node1"));
-    assertThat(new AgentEnd("node1", 1).isByItself(strikes)).isTrue();
+    var faults = struck(kind, Optional.of("node1"));
+    assertThat(new AgentEnd("node1", 1).isUnexplained(faults)).isTrue();
   }
 
   @Test
   void whatMeetsAllExplainsItOfEach() {
-    var strikes = struck(FaultKind.ALL_AGENTS_KILLED, Optional.empty());
-    assertThat(new AgentEnd("node3", KILLED).isByItself(strikes)).isFalse();
+    var faults = struck(FaultKind.ALL_AGENTS_KILLED, Optional.empty());
+    assertThat(new AgentEnd("node3", KILLED).isUnexplained(faults)).isFalse();
   }
 
   @Test
   void aStrikeThatWasNotDoneExplainsNothing() {
-    var strikes = struck(FaultKind.AGENT_KILLED, new FaultOutcome.NoTarget("no such process"));
-    assertThat(new AgentEnd("node1", 1).isByItself(strikes)).isTrue();
+    var faults = struck(FaultKind.AGENT_KILLED, new FaultOutcome.NoTarget("no such process"));
+    assertThat(new AgentEnd("node1", 1).isUnexplained(faults)).isTrue();
   }
 
   @ParameterizedTest
   @ValueSource(ints = {3, 134})
   void aCrashOfJavaIsNeverExplained(int status) {
     var end = new AgentEnd("node1", status);
-    assertThat(end.isByItself(struck(FaultKind.AGENT_KILLED, Optional.of("node1")))).isTrue();
+    assertThat(end.isUnexplained(struck(FaultKind.AGENT_KILLED, Optional.of("node1")))).isTrue();
     assertThat(end).hasToString("the agent of node1 ended by itself, with status " + status);
   }
 
   @Test
   void anEndInOrderWasAskedFor() {
-    assertThat(new AgentEnd("node1", 0).isByItself(List.of())).isFalse();
+    assertThat(new AgentEnd("node1", 0).isUnexplained(List.of())).isFalse();
   }
 }

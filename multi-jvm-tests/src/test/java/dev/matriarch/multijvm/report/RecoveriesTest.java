@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Test;
 
 class RecoveriesTest {
   private static FaultReport strike(FaultKind kind) {
-    var strike =
+    var scheduled =
         new ScheduledFault(
-            kind, ScheduledFault.Whom.PRIMARY, Duration.ZERO, Duration.ofSeconds(1), 0);
+            kind, ScheduledFault.TargetRole.PRIMARY, Duration.ZERO, Duration.ofSeconds(1), 0);
     return new FaultReport(
-        strike,
+        scheduled,
         new FaultOutcome.Done(Optional.of("node1"), "", Duration.ZERO, false, () -> {}),
         0,
         1);
@@ -65,7 +65,7 @@ class RecoveriesTest {
   void aFaultThatWasNotDoneHasNoTimes() {
     var skipped =
         new FaultReport(
-            strike(FaultKind.RESTART).strike(), new FaultOutcome.NotSupported("no"), 0, 1);
+            strike(FaultKind.RESTART).scheduled(), new FaultOutcome.NotSupported("no"), 0, 1);
     var round =
         new RoundReport(
             1,

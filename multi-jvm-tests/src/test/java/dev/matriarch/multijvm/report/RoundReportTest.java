@@ -12,10 +12,10 @@ import org.junit.jupiter.api.Test;
 
 class RoundReportTest {
   private static RoundReport report(Optional<String> problem) {
-    var strike =
+    var scheduled =
         new ScheduledFault(
             FaultKind.LINK_DOWN,
-            ScheduledFault.Whom.PRIMARY,
+            ScheduledFault.TargetRole.PRIMARY,
             Duration.ZERO,
             Duration.ofSeconds(3),
             0);
@@ -23,7 +23,7 @@ class RoundReportTest {
         new FaultOutcome.Done(Optional.of("node1"), "node1", Duration.ZERO, false, () -> {});
     return new RoundReport(
         7,
-        List.of(new FaultReport(strike, struck, 0, 1)),
+        List.of(new FaultReport(scheduled, struck, 0, 1)),
         Duration.ofSeconds(2),
         Duration.ofSeconds(1),
         Duration.ofSeconds(90),

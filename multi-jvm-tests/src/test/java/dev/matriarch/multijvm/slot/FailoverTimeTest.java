@@ -38,7 +38,7 @@ class FailoverTimeTest {
                 });
         System.out.printf("failovers in ms: %s without a subscriber, %s with one%n", without, with);
         assertThat(with.get(ROUNDS / 2)).isLessThanOrEqualTo(without.get(ROUNDS / 2) + 200);
-        trial.judge();
+        trial.verify();
         subscriber.assertEquals(cluster.leader());
       }
     }
@@ -56,7 +56,7 @@ class FailoverTimeTest {
       leader.crash();
       cluster.await(
           "a row",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> trial.writes().firstSince(others, crashed).isPresent());
       times.add(
           Duration.ofNanos(

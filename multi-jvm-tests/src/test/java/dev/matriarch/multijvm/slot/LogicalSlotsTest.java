@@ -42,7 +42,7 @@ class LogicalSlotsTest {
           leader.start();
           SlotCluster.switchOver(SlotCluster.awaitReady(cluster, SLOT), leader);
         }
-        trial.judge();
+        trial.verify();
         subscriber.assertEquals(cluster.leader());
       }
     }
@@ -74,7 +74,7 @@ class LogicalSlotsTest {
             () -> trial.writes().firstSince(others, frozen).isPresent());
         leader.crash();
         leader.start();
-        trial.judge();
+        trial.verify();
         subscriber.assertEquals(cluster.leader());
       }
     }
@@ -111,7 +111,7 @@ class LogicalSlotsTest {
         SlotCluster.switchOver(first, cluster.others(first).getFirst());
         var second = SlotCluster.awaitReady(cluster, SLOT);
         changeCatalog(second, subscriber);
-        trial.judge();
+        trial.verify();
         subscriber.assertEquals(second);
 
         var third = SlotCluster.failOver(cluster, second);
@@ -138,7 +138,7 @@ class LogicalSlotsTest {
       try (var trial = Trial.on(cluster)) {
         cluster.await(
             "the mark",
-            TestCluster.PATIENCE,
+            TestCluster.TIMEOUT,
             () -> cluster.leader().rest().get("/config").body().contains("\"created\": true"));
         var subscriber =
             SlotCluster.subscriber(cluster, programs, "create_slot = false, failover = true");
@@ -155,7 +155,7 @@ class LogicalSlotsTest {
         var second = SlotCluster.awaitReady(cluster, SLOT);
         subscriber.awaitRowsOf(SlotCluster.failOver(cluster, second));
         second.start();
-        trial.judge();
+        trial.verify();
         subscriber.assertEquals(cluster.leader());
       }
     }
@@ -176,14 +176,14 @@ class LogicalSlotsTest {
       try (var trial = Trial.on(cluster)) {
         cluster.await(
             "the slot",
-            TestCluster.PATIENCE,
+            TestCluster.TIMEOUT,
             () ->
                 SlotCluster.slot(first, SLOT).path("reason").asText().startsWith("no usable copy"));
         var subscriber =
             SlotCluster.subscriber(cluster, programs, "create_slot = false, failover = true");
         cluster.await(
             "a copy on " + holder,
-            TestCluster.PATIENCE,
+            TestCluster.TIMEOUT,
             () -> {
               first.execute("CHECKPOINT");
               return SlotCluster.slot(without, SLOT).path("ready_on").size() == 1
@@ -196,7 +196,7 @@ class LogicalSlotsTest {
         assertThat(SlotCluster.failOver(cluster, first)).isEqualTo(holder);
         subscriber.awaitRowsOf(holder);
         first.start();
-        trial.judge();
+        trial.verify();
         subscriber.assertEquals(holder);
       }
       SlotCluster.whole(cluster);
@@ -206,7 +206,7 @@ class LogicalSlotsTest {
       assertThat(without.rest().get("/metrics").body()).contains("slot=\"cdc\",state=\"lost\"");
       cluster.await(
           "the former primary to drop its copy",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () ->
               holder.query("SELECT 1 FROM pg_replication_slots WHERE slot_name = 'cdc'").isEmpty());
     }

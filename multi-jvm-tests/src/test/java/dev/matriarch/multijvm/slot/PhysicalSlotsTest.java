@@ -36,10 +36,10 @@ class PhysicalSlotsTest {
       try (var _ = receive.start(log)) {
         cluster.await(
             "pg_receivewal",
-            TestCluster.PATIENCE,
+            TestCluster.TIMEOUT,
             () -> SlotCluster.slot(first, "archive").path("active").asBoolean());
         var file = nextSegment(cluster, first);
-        cluster.await(file, TestCluster.PATIENCE, () -> Files.exists(directory.resolve(file)));
+        cluster.await(file, TestCluster.TIMEOUT, () -> Files.exists(directory.resolve(file)));
         var end =
             first
                 .query("SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = 'archive'")
@@ -50,7 +50,7 @@ class PhysicalSlotsTest {
         for (var standby : cluster.others(first)) {
           cluster.await(
               "the copy to advance",
-              TestCluster.PATIENCE,
+              TestCluster.TIMEOUT,
               () -> !standby.query(advanced).isEmpty());
         }
       }
@@ -59,7 +59,7 @@ class PhysicalSlotsTest {
       var second = SlotCluster.failOver(cluster, first);
       try (var _ = receive.start(log)) {
         var file = nextSegment(cluster, second);
-        cluster.await(file, TestCluster.PATIENCE, () -> Files.exists(directory.resolve(file)));
+        cluster.await(file, TestCluster.TIMEOUT, () -> Files.exists(directory.resolve(file)));
       }
       assertThat(missed).allMatch(it -> Files.exists(directory.resolve(it)));
     }

@@ -30,13 +30,13 @@ final class SlotCluster {
   }
 
   static JvmNode whole(TestCluster cluster) {
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     cluster.awaitQuorum(leader, 2);
     return leader;
   }
 
   static void configure(TestCluster cluster, String json) {
-    var answer = cluster.leader().rest().patch("/config", json, TestCluster.PATIENCE);
+    var answer = cluster.leader().rest().patch("/config", json, TestCluster.TIMEOUT);
     assertThat(answer.ok()).as(answer.body()).isTrue();
   }
 
@@ -57,7 +57,7 @@ final class SlotCluster {
     var leader = whole(cluster);
     Await.until(
         "slot %s to be ready".formatted(name),
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> {
           var slot = slot(leader, name);
           var isReady =
@@ -73,7 +73,7 @@ final class SlotCluster {
 
   static Rest.Answer ask(String request, JvmNode leader, JvmNode candidate) {
     var body = "{\"leader\": \"%s\", \"candidate\": \"%s\"}".formatted(leader, candidate);
-    return leader.rest().post(request, body, TestCluster.PATIENCE);
+    return leader.rest().post(request, body, TestCluster.TIMEOUT);
   }
 
   static void switchOver(JvmNode leader, JvmNode candidate) {
@@ -84,7 +84,7 @@ final class SlotCluster {
   /** Returns the new leader; the old one stays down. */
   static JvmNode failOver(TestCluster cluster, JvmNode leader) {
     leader.crash();
-    return cluster.awaitWhole(cluster.others(leader));
+    return cluster.awaitHealthy(cluster.others(leader));
   }
 
   /** A connection string that finds the primary. */

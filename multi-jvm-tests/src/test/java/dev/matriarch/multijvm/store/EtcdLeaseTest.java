@@ -37,9 +37,9 @@ class EtcdLeaseTest {
   void makeBoth() {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
     assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
-    cluster = TestCluster.atSwitch("etcd-lease", 3);
+    cluster = TestCluster.onVirtualNetwork("etcd-lease", 3);
     etcd = EtcdServers.start(HOSTS, cluster.network()::join, cluster.folder());
-    cluster.leaveLeaseTo(etcd.hosts());
+    cluster.useEtcd(etcd.hosts());
   }
 
   @AfterAll
@@ -64,7 +64,7 @@ class EtcdLeaseTest {
       report("host dead to first row", took);
       assertThat(took).as("nobody leads before the lease is over").isGreaterThan(TTL.dividedBy(2));
       old.start();
-      trial.judge();
+      trial.verify();
       assertThat(cluster.leader()).isNotEqualTo(old);
     }
   }
@@ -76,7 +76,7 @@ class EtcdLeaseTest {
       var guarded = leader.guarded();
       var session = trial.writes().lastOf(leader).orElseThrow().session();
       System.out.println(leader.operate("restart-agent", leader.name(), "--force"));
-      trial.judge();
+      trial.verify();
       assertThat(cluster.leader()).isEqualTo(leader);
       assertThat(leader.guarded()).isEqualTo(guarded);
       assertThat(trial.writes().firstOfLaterSession(session)).isEmpty();
@@ -102,7 +102,7 @@ class EtcdLeaseTest {
       assertThat(answer.body()).isEqualTo("Successfully switched over to \"%s\"", candidate);
       var _ = firstRow(trial, List.of(candidate), asked);
       report("switchover, longest pause of writes", trial.writes().longestGapSince(asked));
-      trial.judge();
+      trial.verify();
       assertThat(cluster.leader()).isEqualTo(candidate);
       assertThat(cluster.timeline()).isEqualTo(timeline + 1);
     }
@@ -118,7 +118,7 @@ class EtcdLeaseTest {
       Await.holdsFor(TTL, leader.rest()::isPrimary, cluster::state); // the new lease is in force
       leader.killAgent();
       leader.start();
-      trial.judge();
+      trial.verify();
       assertThat(cluster.leader()).isEqualTo(leader);
       assertThat(cluster.timeline()).isEqualTo(timeline);
     } finally {
@@ -131,7 +131,7 @@ class EtcdLeaseTest {
   }
 
   private void configure(String settings) {
-    var answer = cluster.awaitWhole().rest().patch("/config", settings, ANSWER);
+    var answer = cluster.awaitHealthy().rest().patch("/config", settings, ANSWER);
     assertThat(answer.status()).as(answer.body()).isEqualTo(200);
   }
 
@@ -159,7 +159,7 @@ class EtcdLeaseTest {
       }
       etcd.awaitLeader(HOSTS);
       Await.holdsFor(TTL.multipliedBy(2), leader.rest()::isPrimary, cluster::state);
-      trial.judge();
+      trial.verify();
       report("all of etcd away, longest pause", trial.writes().longestGapSince(began));
       assertThat(trial.writes().longestGapSince(began)).isLessThan(TTL);
       assertThat(cluster.leader()).isEqualTo(leader);
@@ -193,7 +193,7 @@ class EtcdLeaseTest {
       etcd.awaitLeader(HOSTS);
       cluster.await("it leads again", PATIENCE, leader.rest()::isPrimary);
       configure("{\"pause\": null}");
-      trial.judge();
+      trial.verify();
       assertThat(cluster.leader()).isEqualTo(leader);
       assertThat(cluster.timeline()).isEqualTo(timeline);
     }
@@ -201,7 +201,7 @@ class EtcdLeaseTest {
 
   @Test
   void resumeIsRefusedWhileThePrimaryRunsWithoutItsAgent() {
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     var other = cluster.others(leader).getFirst();
     configure("{\"pause\": true}");
     cluster.await(
@@ -212,7 +212,7 @@ class EtcdLeaseTest {
 
     var refused = other.rest().patch("/config", "{\"pause\": null}", ANSWER);
     leader.start();
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     var accepted = other.rest().patch("/config", "{\"pause\": null}", ANSWER);
 
     assertThat(refused.status()).isEqualTo(409);
@@ -253,7 +253,7 @@ class EtcdLeaseTest {
       } finally {
         etcd.thaw(frozen);
       }
-      trial.judge();
+      trial.verify();
       report("etcd's leader frozen, longest pause", trial.writes().longestGapSince(began));
       assertThat(cluster.leader()).isEqualTo(leader);
       assertThat(cluster.timeline()).isEqualTo(timeline);
@@ -272,7 +272,7 @@ class EtcdLeaseTest {
       } finally {
         HOSTS.forEach(etcd::thaw);
       }
-      trial.judge();
+      trial.verify();
     }
   }
 

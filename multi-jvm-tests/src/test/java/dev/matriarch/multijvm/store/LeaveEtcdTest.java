@@ -33,9 +33,9 @@ class LeaveEtcdTest {
   void makeBoth() {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
     assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
-    cluster = TestCluster.atSwitch("leave-etcd", 3);
+    cluster = TestCluster.onVirtualNetwork("leave-etcd", 3);
     etcd = EtcdServers.start(HOSTS, cluster.network()::join, cluster.folder());
-    cluster.leaveLeaseTo(etcd.hosts());
+    cluster.useEtcd(etcd.hosts());
     cluster.startAll();
   }
 
@@ -63,7 +63,7 @@ class LeaveEtcdTest {
     cluster.hasLeftEtcd();
     HOSTS.forEach(etcd::kill);
     Await.holdsFor(LEASE.plusSeconds(5), leader.rest()::isPrimary, cluster::state);
-    trial.judge();
+    trial.verify();
     assertThat(cluster.leader()).isEqualTo(leader);
     assertThat(cluster.timeline()).isEqualTo(timeline);
 
@@ -73,13 +73,13 @@ class LeaveEtcdTest {
       old.crash();
       cluster.awaitPrimary(cluster.others(old), PATIENCE);
       old.start();
-      after.judge();
+      after.verify();
     }
 
     cluster.nameMembers(etcd.hosts());
     cluster.nodes().forEach(this::beginAnew);
     try (var last = Trial.on(cluster)) {
-      last.judge();
+      last.verify();
     }
   }
 
@@ -99,7 +99,7 @@ class LeaveEtcdTest {
           Duration.ofNanos(System.nanoTime() - died).toMillis());
       leader.start();
       cluster.hasLeftEtcd();
-      trial.judge();
+      trial.verify();
     }
   }
 
@@ -114,7 +114,7 @@ class LeaveEtcdTest {
       hangs.thawAgent();
       isReplaced(leader);
       assertThat(progress(leader)).isEqualTo(BY_ETCD);
-      trial.judge();
+      trial.verify();
     }
     try (var trial = Trial.on(cluster)) {
       var leader = cluster.leader();
@@ -122,7 +122,7 @@ class LeaveEtcdTest {
       isReplaced(leader);
       assertThat(progress(leader)).isEqualTo(LEFT);
       cluster.hasLeftEtcd();
-      trial.judge();
+      trial.verify();
     }
   }
 
@@ -148,13 +148,13 @@ class LeaveEtcdTest {
       misses.start();
       cluster.await("it goes by the members", PATIENCE, () -> progress(misses) == LEFT);
       cluster.hasLeftEtcd();
-      trial.judge();
+      trial.verify();
     }
   }
 
   @Test
   void aMemberThatWasDownWhenTheOthersLeftSaysWhatToWriteIntoItsFile() {
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     var down = cluster.others(leader).getLast();
     assertThat(down.stop(PATIENCE)).isZero();
     cluster.await(
@@ -172,14 +172,14 @@ class LeaveEtcdTest {
       node.start();
       cluster.await("a primary", PATIENCE, () -> cluster.primary(cluster.nodes()).isPresent());
     }
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     try (var trial = Trial.on(cluster)) {
-      trial.judge();
+      trial.verify();
     }
   }
 
   private void commitsWait() {
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     var settings = "{\"synchronous_mode\": \"quorum\", \"ttl\": %d}".formatted(LEASE.toSeconds());
     var answer = leader.rest().patch("/config", settings, PATIENCE);
     assertThat(answer.status()).as(answer.body()).isEqualTo(200);
@@ -223,6 +223,6 @@ class LeaveEtcdTest {
   private void beginAnew(JvmNode node) {
     assertThat(node.stop(PATIENCE)).isZero();
     node.start();
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
   }
 }

@@ -88,7 +88,7 @@ class PatronictlTest {
     var allKeys = "{\"key\": \"AA==\", \"range_end\": \"AA==\"}";
     assertThat(
             new Rest(etcd.places().getFirst())
-                .post("/v3/kv/range", allKeys, TestCluster.PATIENCE)
+                .post("/v3/kv/range", allKeys, TestCluster.TIMEOUT)
                 .body())
         .contains("revision")
         .doesNotContain("kvs");
@@ -198,7 +198,7 @@ class PatronictlTest {
     }
 
     private void await(String what, BooleanSupplier condition) {
-      cluster.await(what, TestCluster.PATIENCE, condition);
+      cluster.await(what, TestCluster.TIMEOUT, condition);
     }
 
     private void awaitReplica() {

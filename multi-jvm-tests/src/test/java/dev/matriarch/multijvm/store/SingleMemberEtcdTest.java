@@ -30,10 +30,10 @@ class SingleMemberEtcdTest {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
     assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
     cluster =
-        TestCluster.atSwitch(
+        TestCluster.onVirtualNetwork(
             "etcd-single", 1, ClusterSettings.small(TTL).with("synchronous_mode", "quorum"));
     etcd = EtcdServers.start(List.of(HOST), cluster.network()::join, cluster.folder());
-    cluster.leaveLeaseTo(etcd.hosts());
+    cluster.useEtcd(etcd.hosts());
     cluster.startAll();
   }
 
@@ -44,20 +44,20 @@ class SingleMemberEtcdTest {
 
   @Test
   void afterACleanStopItDoesNotWaitForItsOldLease() {
-    var node = cluster.awaitWhole();
+    var node = cluster.awaitHealthy();
     awaitLine(node, 0, "no synchronous standby is available");
-    assertThat(node.stop(TestCluster.PATIENCE)).isZero();
+    assertThat(node.stop(TestCluster.TIMEOUT)).isZero();
     var mark = node.logMark();
 
     node.start();
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
 
     assertThat(node.logSince(mark)).noneMatch(it -> it.contains("lease may not have expired"));
   }
 
   @Test
   void thePrimaryOutlastsAFullEtcdAndTheLogAndExplainReportIt() {
-    var node = cluster.awaitWhole();
+    var node = cluster.awaitHealthy();
     var postmaster = node.guarded();
     var mark = node.logMark();
 
@@ -66,12 +66,12 @@ class SingleMemberEtcdTest {
       awaitLine(node, mark, "its database is full");
       cluster.await(
           "the cause in explain",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> node.rest().get("/explain").body().contains("its database is full"));
       var leaseEnd = System.nanoTime() + TTL.toNanos();
       cluster.await(
           "a primary after the end of the last lease that a write confirmed",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> System.nanoTime() > leaseEnd && node.rest().isPrimary());
       assertThat(node.guarded()).isPresent().isEqualTo(postmaster);
     } finally {
@@ -84,7 +84,7 @@ class SingleMemberEtcdTest {
   private void awaitLine(JvmNode node, int mark, String part) {
     cluster.await(
         part,
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> node.logSince(mark).stream().anyMatch(it -> it.contains(part)));
   }
 }

@@ -55,9 +55,9 @@ class SynchronousEtcdTest {
   void makeBoth() {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
     assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
-    cluster = TestCluster.atSwitch("etcd-synchronous", 3);
+    cluster = TestCluster.onVirtualNetwork("etcd-synchronous", 3);
     etcd = EtcdServers.start(HOSTS, cluster.network()::join, cluster.folder());
-    cluster.leaveLeaseTo(etcd.hosts());
+    cluster.useEtcd(etcd.hosts());
   }
 
   @AfterAll
@@ -71,7 +71,7 @@ class SynchronousEtcdTest {
   }
 
   private void set(String settings) {
-    var answer = cluster.awaitWhole().rest().patch("/config", settings, ANSWER);
+    var answer = cluster.awaitHealthy().rest().patch("/config", settings, ANSWER);
     assertThat(answer.status()).as(answer.body()).isEqualTo(200);
   }
 
@@ -83,7 +83,7 @@ class SynchronousEtcdTest {
     set(
         "{\"synchronous_mode\": \"%s\", \"synchronous_mode_strict\": %s}"
             .formatted(mode.yaml, strict));
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     awaitSet(leader, mode);
     return leader;
   }
@@ -187,7 +187,7 @@ class SynchronousEtcdTest {
   }
 
   private void judge(WriteHistory writes) {
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     writes.close();
     assertThat(writes.twoWriters()).as("two primaries at a time").isEmpty();
     assertThat(writes.unexplainedLosses(leader)).as("lost rows").isEmpty();

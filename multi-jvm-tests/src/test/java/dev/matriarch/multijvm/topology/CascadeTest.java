@@ -31,9 +31,9 @@ class CascadeTest {
   @Test
   void theSameHoldsWithEtcd() {
     assumeTrue(Network.isPossible() && EtcdServers.isPossible(), "needs root, iproute2 and etcd");
-    try (var cluster = TestCluster.atSwitch("cascade-etcd", 3, STRICT)) {
+    try (var cluster = TestCluster.onVirtualNetwork("cascade-etcd", 3, STRICT)) {
       var etcd = EtcdServers.start(List.of(4), cluster.network()::join, cluster.folder());
-      cluster.leaveLeaseTo(etcd.hosts());
+      cluster.useEtcd(etcd.hosts());
       loseEachInTurn(cluster);
     }
   }
@@ -52,7 +52,7 @@ class CascadeTest {
       assertThat(cluster.withRole(leader, "quorum_standby")).containsExactly(parent);
       cluster.await(
           "the tree",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> leader.rest().get("/explain").body().contains("it streams from " + parent));
       assertThat(leader.operate("topology")).contains("| + " + parent, "|   + " + child);
 
@@ -66,7 +66,7 @@ class CascadeTest {
       awaitStream(cluster, leader, child);
       cluster.await(
           "the reason",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () ->
               leader
                   .rest()
@@ -79,7 +79,7 @@ class CascadeTest {
       leader.crash();
       trial.awaitRow();
       leader.start();
-      trial.judge();
+      trial.verify();
       marks.forEach((node, mark) ->
           assertThat(node.logSince(mark)).noneMatch(it -> it.contains("creating a replica")));
     }
@@ -91,7 +91,7 @@ class CascadeTest {
             .formatted(standby);
     cluster.await(
         "%s streaming from %s".formatted(standby, source),
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> source.tryQuery(sender).isPresent());
   }
 }

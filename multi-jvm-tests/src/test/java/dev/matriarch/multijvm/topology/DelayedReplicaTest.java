@@ -25,7 +25,7 @@ class DelayedReplicaTest {
   void keepsItsProcessAndItsOldRowsThroughAFailover() {
     try (var cluster = TestCluster.inQuorumMode("delayed", 3)) {
       cluster.startAll();
-      var old = cluster.awaitWhole();
+      var old = cluster.awaitHealthy();
       var next = cluster.others(old).getFirst();
       var delayed = cluster.others(old).getLast();
       old.execute("CREATE TABLE precious AS SELECT generate_series(1, 10)");
@@ -60,7 +60,7 @@ class DelayedReplicaTest {
 
       delayed.edit(DELAYED, PARAMETERS);
       delayed.hangUp();
-      cluster.awaitWhole(List.of(next, delayed));
+      cluster.awaitHealthy(List.of(next, delayed));
       await(cluster, "the deletion", () -> delayed.tryQuery(ROWS).equals(Optional.of("0")));
     }
   }
@@ -73,6 +73,6 @@ class DelayedReplicaTest {
   }
 
   private static void await(TestCluster cluster, String what, BooleanSupplier condition) {
-    cluster.await(what, TestCluster.PATIENCE, condition);
+    cluster.await(what, TestCluster.TIMEOUT, condition);
   }
 }

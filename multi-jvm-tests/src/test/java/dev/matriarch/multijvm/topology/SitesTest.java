@@ -33,7 +33,7 @@ class SitesTest {
 
   @Test
   void twoSitesAndAWitnessLoseNoCommitWithTheLeadersSite() {
-    try (var cluster = TestCluster.atSwitch("sites", 5, STRICT, 1)) {
+    try (var cluster = TestCluster.onVirtualNetwork("sites", 5, STRICT, 1)) {
       start(cluster, "east", "east", "west", "west", "north");
       try (var trial = Trial.on(cluster)) {
         var leader = cluster.leader();
@@ -52,25 +52,25 @@ class SitesTest {
         assertBlocked(cluster, trial, leader);
         remote.forEach(it -> cluster.network().plug(cluster.number(it)));
         trial.awaitRow();
-        assertThat(cluster.awaitWhole()).isEqualTo(leader);
+        assertThat(cluster.awaitHealthy()).isEqualTo(leader);
         awaitSetting(cluster, leader, "ANY 2");
 
         home.forEach(JvmNode::crash);
         home.forEach(it -> UncheckedFiles.delete(it.dataDir()));
-        var next = cluster.awaitPrimary(remote, TestCluster.PATIENCE);
+        var next = cluster.awaitPrimary(remote, TestCluster.TIMEOUT);
         assertBlocked(cluster, trial, next);
         var relaxed =
             next.rest()
                 .patch(
                     "/config",
                     "{\"synchronous_cross_site\": \"prefer_remote\"}",
-                    TestCluster.PATIENCE);
+                    TestCluster.TIMEOUT);
         assertThat(relaxed.ok()).as(relaxed.body()).isTrue();
         trial.awaitRow();
         assertThat(next.operate("list")).contains("Commits are stored on one site only");
 
         cluster.startAll();
-        trial.judge();
+        trial.verify();
         awaitSetting(cluster, next, "ANY 2");
       }
     }
@@ -84,7 +84,7 @@ class SitesTest {
         ClusterSettings.defaults()
             .with("synchronous_mode_strict", "true")
             .with("synchronous_cross_site", "remote_only");
-    try (var cluster = TestCluster.atSwitch("sites-" + roundTripMs, 3, shipped)) {
+    try (var cluster = TestCluster.onVirtualNetwork("sites-" + roundTripMs, 3, shipped)) {
       cluster
           .nodes()
           .forEach(it ->
@@ -94,11 +94,11 @@ class SitesTest {
       cluster.awaitPrimary();
 
       try (var trial = Trial.on(cluster)) {
-        var leader = cluster.awaitWhole();
+        var leader = cluster.awaitHealthy();
         cluster.awaitQuorum(leader, 2);
         cluster.await(
             "the rehearsals",
-            TestCluster.PATIENCE,
+            TestCluster.TIMEOUT,
             () -> !leader.rest().get("/cluster").body().contains("pending"));
         var fault = System.nanoTime();
         cluster.network().unplug(cluster.number(leader));
@@ -111,7 +111,7 @@ class SitesTest {
         cluster.nodes().forEach(it -> cluster.network().endDelay(cluster.number(it)));
         cluster.network().plug(cluster.number(leader));
         leader.start();
-        trial.judge();
+        trial.verify();
       }
     }
   }
@@ -128,7 +128,7 @@ class SitesTest {
     cluster.awaitQuorum(leader, 3);
     cluster.await(
         start,
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> leader.query("SHOW synchronous_standby_names").getFirst().startsWith(start));
   }
 
@@ -136,7 +136,7 @@ class SitesTest {
     var since = System.nanoTime();
     cluster.await(
         "the alert",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> leader.rest().metric("matriarch_second_site_missing").equals(Optional.of(1.0)));
     Await.holdsFor(
         Duration.ofSeconds(2),

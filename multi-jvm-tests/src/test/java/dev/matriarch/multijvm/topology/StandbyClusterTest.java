@@ -39,14 +39,14 @@ class StandbyClusterTest {
         var west = TestCluster.onLoopback("swap-west", 2, following(STRICT, east))) {
       east.startAll();
       west.startAll();
-      var first = east.awaitWhole();
+      var first = east.awaitHealthy();
       var follower = awaitStandby(west, west.nodes());
       assertThat(follower.rest().get("/standby-leader").ok()).isTrue();
       assertThat(follower.rest().get("/leader").ok()).isTrue();
       assertThat(follower.rest().get("/primary").ok()).isFalse();
       assertThat(follower.rest().metric("patroni_standby_leader")).contains(1.0);
       assertThat(follower.operate("list")).contains("Standby Leader");
-      assertThat(follower.rest().post("/check-source", "", TestCluster.PATIENCE).body())
+      assertThat(follower.rest().post("/check-source", "", TestCluster.TIMEOUT).body())
           .contains("still accepts writes");
       assertRefused(
           first,
@@ -82,7 +82,7 @@ class StandbyClusterTest {
     assertThat(to.node(1).operate("promote-cluster", "--force"))
         .contains("accepts no writes", "has all of its WAL", "Success");
     awaitRow(to, writes);
-    to.awaitWhole();
+    to.awaitHealthy();
     awaitStandby(from, from.nodes());
   }
 
@@ -93,14 +93,14 @@ class StandbyClusterTest {
         var other = TestCluster.onLoopback("source-other", 1, ASYNCHRONOUS)) {
       // One after the other: seven agents that start at once starve each other.
       east.startAll();
-      var primary = east.awaitWhole();
+      var primary = east.awaitHealthy();
       west.startAll();
       primary.execute("CREATE TABLE t AS SELECT 1 AS n");
       awaitSum(east, "1");
       awaitSum(west, "1");
       var leader = awaitStandby(west, west.nodes());
       other.startAll();
-      other.awaitWhole();
+      other.awaitHealthy();
       assertRefused(leader, section(other), "belongs to another cluster");
 
       // The standby cluster receives a row that the source's failover loses.
@@ -111,7 +111,7 @@ class StandbyClusterTest {
       primary.execute("INSERT INTO t VALUES (10)");
       awaitSum(west, "11");
       primary.crash();
-      var next = east.awaitWhole(east.others(primary));
+      var next = east.awaitHealthy(east.others(primary));
       next.execute("INSERT INTO t VALUES (100)");
       awaitSum(west, "101");
       assertThat(west.nodes())
@@ -130,11 +130,11 @@ class StandbyClusterTest {
       east.others(primary).forEach(JvmNode::crash);
       west.await(
           "the alarm",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> successor.rest().get("/cluster").body().contains("could not connect to"));
       assertThat(successor.operate("promote-cluster", "--force"))
           .contains("The source is unreachable", "Success");
-      west.awaitWhole().execute("INSERT INTO t VALUES (10000)");
+      west.awaitHealthy().execute("INSERT INTO t VALUES (10000)");
       awaitSum(west, "11101");
     }
   }
@@ -146,7 +146,7 @@ class StandbyClusterTest {
       var eastArchive = archiving(east);
       var westArchive = archiving(west);
       east.startAll();
-      var primary = east.awaitWhole();
+      var primary = east.awaitHealthy();
       primary.execute("CREATE TABLE t AS SELECT 1 AS n");
       var backup = eastArchive.resolve("backup");
       OsProcess.require(
@@ -186,7 +186,7 @@ class StandbyClusterTest {
       var end = primary.query("SELECT pg_last_wal_replay_lsn()").getFirst();
       west.await(
           "the last WAL",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () ->
               west.nodes().stream()
                   .allMatch(it ->
@@ -194,7 +194,7 @@ class StandbyClusterTest {
                           .isPresent()));
       assertThat(west.node(1).operate("list")).contains("in archive recovery");
       assertThat(west.node(1).operate("promote-cluster", "--force")).contains("WAL archive only");
-      var promoted = west.awaitWhole();
+      var promoted = west.awaitHealthy();
       promoted.execute("INSERT INTO t VALUES (100)");
       promoted.query("SELECT pg_switch_wal()");
       awaitSum(east, "111");
@@ -209,7 +209,7 @@ class StandbyClusterTest {
         var west = TestCluster.onLoopback("mixed-west", 2, following(slow, east))) {
       var etcd = west.useOwnEtcd();
       east.startAll();
-      var primary = east.awaitWhole();
+      var primary = east.awaitHealthy();
       primary.execute("CREATE TABLE t AS SELECT 1 AS n");
       var ours = west.node(1);
       var theirs = west.node(2);
@@ -223,7 +223,7 @@ class StandbyClusterTest {
       patroni.start();
       west.await(
           "Patroni as the leader",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> theirs.rest().get("/standby-leader").ok());
       ours.start();
       assertThat(awaitStandby(west, List.of(ours))).isEqualTo(theirs);
@@ -231,7 +231,7 @@ class StandbyClusterTest {
         // An older Patroni does not say that it streams; the leader's next probe finds that out.
         west.await(
             "the leader to see " + next,
-            TestCluster.PATIENCE,
+            TestCluster.TIMEOUT,
             () ->
                 next.equals(ours)
                     || ours.rest()
@@ -241,7 +241,7 @@ class StandbyClusterTest {
         var body =
             "{\"leader\": \"%s\", \"candidate\": \"%s\"}"
                 .formatted(west.others(next).getFirst(), next);
-        assertThat(ours.rest().post("/switchover", body, TestCluster.PATIENCE).body())
+        assertThat(ours.rest().post("/switchover", body, TestCluster.TIMEOUT).body())
             .contains("Successfully");
         primary.execute("INSERT INTO t VALUES (10)");
         awaitSum(west, primary.query("SELECT sum(n) FROM t").getFirst());
@@ -292,7 +292,7 @@ class StandbyClusterTest {
     var before = node.rest().get("/config").body();
     var answer =
         node.rest()
-            .patch("/config", "{\"standby_cluster\": %s}".formatted(section), TestCluster.PATIENCE);
+            .patch("/config", "{\"standby_cluster\": %s}".formatted(section), TestCluster.TIMEOUT);
     assertThat(answer.ok()).isFalse();
     assertThat(answer.body()).contains(reason);
     assertThat(node.rest().get("/config").body()).isEqualTo(before);
@@ -312,7 +312,7 @@ class StandbyClusterTest {
         () -> cluster.nodes().stream().filter(it -> it.rest().get("/standby-leader").ok()).toList();
     cluster.await(
         "a standby cluster that streams",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () ->
             leaders.get().size() == 1
                 && living.stream()
@@ -337,13 +337,13 @@ class StandbyClusterTest {
   private static void awaitRow(TestCluster cluster, WriteHistory writes) {
     var since = System.nanoTime();
     cluster.await(
-        "a row", TestCluster.PATIENCE, () -> writes.firstSince(cluster.nodes(), since).isPresent());
+        "a row", TestCluster.TIMEOUT, () -> writes.firstSince(cluster.nodes(), since).isPresent());
   }
 
   private static void awaitSum(TestCluster cluster, String sum) {
     cluster.await(
         "the sum " + sum,
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () ->
             cluster.nodes().stream()
                 .allMatch(it -> it.tryQuery("SELECT sum(n) FROM t").equals(Optional.of(sum))));

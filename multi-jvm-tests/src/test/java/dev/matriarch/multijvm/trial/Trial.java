@@ -2,7 +2,7 @@ package dev.matriarch.multijvm.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.client.PrimaryQuestion;
+import dev.matriarch.multijvm.client.PrimaryProbe;
 import dev.matriarch.multijvm.client.RoleWatch;
 import dev.matriarch.multijvm.client.WriteHistory;
 import dev.matriarch.multijvm.cluster.TestCluster;
@@ -24,10 +24,10 @@ public final class Trial implements AutoCloseable {
 
   /** Waits until the cluster is healthy, then starts writing and watching. */
   public static Trial on(TestCluster cluster) {
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     var trial =
-        new Trial(cluster, WriteHistory.of(cluster, leader), PrimaryQuestion.watch(cluster));
-    cluster.await("the first row", TestCluster.PATIENCE, () -> !trial.writes.rows().isEmpty());
+        new Trial(cluster, WriteHistory.of(cluster, leader), PrimaryProbe.watch(cluster));
+    cluster.await("the first row", TestCluster.TIMEOUT, () -> !trial.writes.rows().isEmpty());
     return trial;
   }
 
@@ -40,7 +40,7 @@ public final class Trial implements AutoCloseable {
     var since = System.nanoTime();
     cluster.await(
         "an acknowledged row",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> writes.firstSince(cluster.nodes(), since).isPresent());
   }
 
@@ -48,8 +48,8 @@ public final class Trial implements AutoCloseable {
    * Asserts that the cluster recovers, that no row is lost unexpectedly, and that there were never
    * two primaries.
    */
-  public void judge() {
-    var leader = cluster.awaitWhole();
+  public void verify() {
+    var leader = cluster.awaitHealthy();
     close();
     assertThat(watch.having(true)).as("times that a node said to be primary").isNotEmpty();
     assertThat(watch.twoHaving(true)).as("two primaries at a time, by REST").isEmpty();

@@ -28,7 +28,7 @@ class AcceptDataTest {
   void anEarlierCopyReplacesTheDataAlsoOnAMemberThatReturnsLater() throws IOException {
     try (var cluster = TestCluster.inQuorumMode("accept-data", 3)) {
       cluster.startAll();
-      var leader = cluster.awaitWhole();
+      var leader = cluster.awaitHealthy();
       var holder = cluster.others(leader).getFirst();
       var absent = cluster.others(leader).getLast();
       leader.execute("CREATE TABLE t AS SELECT 1 AS n");
@@ -39,7 +39,7 @@ class AcceptDataTest {
       absent.crash();
       cluster.await(
           absent + " to be unreachable",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> holder.rest().get("/cluster").body().contains("not heard"));
 
       assertThatThrownBy(() ->
@@ -66,7 +66,7 @@ class AcceptDataTest {
       holder.execute("INSERT INTO t VALUES (3)");
       absent.start();
 
-      assertThat(cluster.awaitWhole()).isEqualTo(holder);
+      assertThat(cluster.awaitHealthy()).isEqualTo(holder);
       awaitRows(cluster, "1,3");
       assertThat(cluster.timeline()).isGreaterThan(timeline + 1);
       for (var node : cluster.nodes()) {
@@ -83,7 +83,7 @@ class AcceptDataTest {
   void aFurtherMemberWithIdenticalDataIsNotCloned() {
     try (var cluster = TestCluster.onLoopback("accept-data-twice", 3)) {
       cluster.startAll();
-      var leader = cluster.awaitWhole();
+      var leader = cluster.awaitHealthy();
       var second = cluster.others(leader).getFirst();
       leader.execute("CREATE TABLE t AS SELECT 1 AS n");
       var restored = cluster.others(leader).getLast().folder().resolve("restored");
@@ -99,7 +99,7 @@ class AcceptDataTest {
       var mark = second.logMark();
       assertThat(leader.operate("accept-data", accept)).contains("Success");
 
-      cluster.awaitWhole().execute("INSERT INTO t VALUES (3)");
+      cluster.awaitHealthy().execute("INSERT INTO t VALUES (3)");
       awaitRows(cluster, "1,3");
       assertThat(second.logSince(mark)).noneMatch(it -> it.contains("creating a replica"));
     }
@@ -111,22 +111,22 @@ class AcceptDataTest {
   }
 
   private static void pauseAndStop(TestCluster cluster, JvmNode leader, JvmNode holder) {
-    assertThat(leader.rest().patch("/config", "{\"pause\": true}", TestCluster.PATIENCE).ok())
+    assertThat(leader.rest().patch("/config", "{\"pause\": true}", TestCluster.TIMEOUT).ok())
         .isTrue();
     for (var node : List.of(leader, holder)) {
       cluster.await(
           "the pause on " + node,
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> node.rest().self().filter(it -> it.path("pause").asBoolean()).isPresent());
       postgres("pg_ctl", "stop", "-D", node.dataDir().toString());
     }
     cluster.await(
         "the stop to be reported",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () ->
             !holder
                 .rest()
-                .post("/accept-data", "{\"step\": \"check\"}", TestCluster.PATIENCE)
+                .post("/accept-data", "{\"step\": \"check\"}", TestCluster.TIMEOUT)
                 .body()
                 .contains("running as primary"));
   }
@@ -171,7 +171,7 @@ class AcceptDataTest {
   private static void awaitRows(TestCluster cluster, String rows) {
     cluster.await(
         "the rows " + rows + " on all members",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> cluster.nodes().stream().allMatch(it -> it.tryQuery(ROWS).equals(Optional.of(rows))));
   }
 }

@@ -37,10 +37,10 @@ class MajorUpgradeTest {
       var next = linked(cluster, 17);
       cluster.nodes().forEach(it -> it.setPrograms(old));
       cluster.startAll();
-      cluster.awaitQuorum(cluster.awaitWhole(), 2);
+      cluster.awaitQuorum(cluster.awaitHealthy(), 2);
       var leader = cluster.others(cluster.leader()).getFirst();
       leader.operate("switchover", "--candidate", leader.name(), "--force");
-      assertThat(cluster.awaitWhole()).isEqualTo(leader);
+      assertThat(cluster.awaitHealthy()).isEqualTo(leader);
       var timeline = cluster.timeline();
       leader.execute("CREATE TABLE kept (n int PRIMARY KEY)");
       leader.execute("INSERT INTO kept SELECT generate_series(1, 10000)");
@@ -48,7 +48,7 @@ class MajorUpgradeTest {
 
       run(cluster, leader, variables, commands.subList(variables.size(), commands.size()));
 
-      assertThat(cluster.awaitWhole()).isEqualTo(leader);
+      assertThat(cluster.awaitHealthy()).isEqualTo(leader);
       assertThat(cluster.timeline()).isEqualTo(timeline + 1);
       assertThat(leader.operate("history")).contains("the data was replaced");
       cluster.awaitQuorum(leader, 2);
@@ -65,12 +65,12 @@ class MajorUpgradeTest {
       }
 
       leader.crash();
-      var successor = cluster.awaitWhole(cluster.others(leader));
+      var successor = cluster.awaitHealthy(cluster.others(leader));
       assertThat(successor.query(ROWS)).containsExactly("10001");
       leader.start();
-      cluster.awaitWhole();
+      cluster.awaitHealthy();
       leader.operate("switchover", "--candidate", leader.name(), "--force");
-      assertThat(cluster.awaitWhole()).isEqualTo(leader);
+      assertThat(cluster.awaitHealthy()).isEqualTo(leader);
 
       var aside =
           UncheckedFiles.list(leader.folder()).stream()
@@ -82,7 +82,7 @@ class MajorUpgradeTest {
           page[1].replace(".20270314T020000.replaced", aside.getFirst().substring("data".length()));
       run(cluster, leader, variables, commands(back));
 
-      assertThat(cluster.awaitWhole()).isEqualTo(leader);
+      assertThat(cluster.awaitHealthy()).isEqualTo(leader);
       cluster.nodes().forEach(it -> awaitData(cluster, it, 15, "10000"));
     }
   }
@@ -97,7 +97,7 @@ class MajorUpgradeTest {
   private static void awaitData(TestCluster cluster, JvmNode node, int major, String rows) {
     cluster.await(
         rows + " rows on " + node,
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> node.tryQuery(ROWS).equals(Optional.of(rows)));
     assertThat(node.query("SHOW server_version").getFirst()).startsWith(major + ".");
   }

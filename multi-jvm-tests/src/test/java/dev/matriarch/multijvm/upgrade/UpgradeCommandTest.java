@@ -60,7 +60,7 @@ class UpgradeCommandTest {
           .extracting(Path::getParent)
           .containsExactly(kept.folder());
       leader.operate("switchover", "--candidate", linked.name(), "--force");
-      assertThat(cluster.awaitWhole().query("SELECT count(*) FROM t")).containsExactly("10000");
+      assertThat(cluster.awaitHealthy().query("SELECT count(*) FROM t")).containsExactly("10000");
       assertThat(leader.operate("upgrade", "--finish", "--force"))
           .contains("deleted 3 directories");
       assertThat(linked.query("SELECT sum(n) FROM t")).containsExactly("50005000");
@@ -251,7 +251,7 @@ class UpgradeCommandTest {
         node.execute("INSERT INTO t VALUES (4711)");
         upgraded.cluster.await(
             "the change",
-            TestCluster.PATIENCE,
+            TestCluster.TIMEOUT,
             () ->
                 UncheckedFiles.read(node.folder().resolve("changes")).contains("n[integer]:4711"));
       }
@@ -272,7 +272,7 @@ class UpgradeCommandTest {
             TestCluster.onLoopback("upgrade-checksums", 3, UpgradedCluster.strict()), "15", "17")) {
       var leader = upgraded.start();
       var other = upgraded.cluster.others(leader).getLast();
-      other.stop(TestCluster.PATIENCE);
+      other.stop(TestCluster.TIMEOUT);
       upgraded.asOwner(
           PostgresPrograms.of("15").path("pg_checksums"), "--disable", other.dataDir().toString());
       other.start();
@@ -294,13 +294,13 @@ class UpgradeCommandTest {
     upgraded.cluster.leader().execute("ALTER ROLE replicator PASSWORD 'changed'");
     for (var node : upgraded.cluster.nodes()) {
       node.edit("password: " + NodeFile.REPLICATION_PASSWORD, "password: changed");
-      assertThat(node.rest().post("/reload", "", TestCluster.PATIENCE).status()).isEqualTo(202);
+      assertThat(node.rest().post("/reload", "", TestCluster.TIMEOUT).status()).isEqualTo(202);
     }
     upgraded.awaitWhole();
   }
 
   private static void moveWal(UpgradedCluster upgraded, JvmNode node) throws IOException {
-    node.stop(TestCluster.PATIENCE);
+    node.stop(TestCluster.TIMEOUT);
     var wal = Files.move(node.dataDir().resolve("pg_wal"), node.folder().resolve("wal"));
     Files.createSymbolicLink(node.dataDir().resolve("pg_wal"), wal);
     node.start();

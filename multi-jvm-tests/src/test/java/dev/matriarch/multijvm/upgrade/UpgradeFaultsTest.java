@@ -45,7 +45,7 @@ class UpgradeFaultsTest {
     begin(leader, 17);
     awaitActivity(leader, "pg_upgrade");
     assertThat(
-            leader.rest().post("/upgrade", "{\"step\": \"abort\"}", TestCluster.PATIENCE).status())
+            leader.rest().post("/upgrade", "{\"step\": \"abort\"}", TestCluster.TIMEOUT).status())
         .isEqualTo(200);
     requireFailure(leader, "an operator has aborted it");
 
@@ -66,7 +66,7 @@ class UpgradeFaultsTest {
     begin(leader, 17);
     awaitActivity(leader, "pg_upgrade");
     leader.crash();
-    cluster.awaitPrimary(cluster.others(leader), TestCluster.PATIENCE);
+    cluster.awaitPrimary(cluster.others(leader), TestCluster.TIMEOUT);
     upgraded.awaitWrite();
     leader.start();
     requireFailure(leader, "was restarted");
@@ -84,7 +84,7 @@ class UpgradeFaultsTest {
     spinUntil(
         () -> UncheckedFiles.read(linked.stateDir().resolve("voter.json")).contains("generation"));
     first.crash();
-    assertThat(cluster.awaitPrimary(cluster.others(first), TestCluster.PATIENCE)).isEqualTo(linked);
+    assertThat(cluster.awaitPrimary(cluster.others(first), TestCluster.TIMEOUT)).isEqualTo(linked);
     upgraded.awaitWrite();
     first.start();
     leader = requireSuccess(15);
@@ -117,7 +117,7 @@ class UpgradeFaultsTest {
         leader.killAgent();
       } else {
         leader.crash();
-        cluster.awaitPrimary(cluster.others(leader), TestCluster.PATIENCE);
+        cluster.awaitPrimary(cluster.others(leader), TestCluster.TIMEOUT);
       }
       leader.start();
       leader = requireFailure(leader, "was restarted");
@@ -175,7 +175,7 @@ class UpgradeFaultsTest {
     disk.fill();
     cluster.await(
         "the end of the upgrade",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> leader.log().stream().anyMatch(it -> it.contains("to PostgreSQL 17 has stopped")));
 
     disk.makeRoom();
@@ -204,7 +204,7 @@ class UpgradeFaultsTest {
         kept.killAgent();
       }
       cluster.startAll();
-      cluster.awaitPrimary(List.of(kept), TestCluster.PATIENCE);
+      cluster.awaitPrimary(List.of(kept), TestCluster.TIMEOUT);
       assertThat(kept.operate("upgrade")).contains("runs PostgreSQL 15 again");
       leader = upgraded.awaitWhole();
       assertThat(leader.query("SELECT to_regclass('given_up') IS NULL")).containsExactly("t");
@@ -269,7 +269,7 @@ class UpgradeFaultsTest {
   private void request(JvmNode node, String step, JsonNode status) {
     requestMark = node.logMark();
     var body = "{\"step\": \"%s\", \"id\": %s}".formatted(step, status.path("id"));
-    var answer = node.rest().post("/upgrade", body, TestCluster.PATIENCE);
+    var answer = node.rest().post("/upgrade", body, TestCluster.TIMEOUT);
     assertThat(answer.status()).as(answer.body()).isEqualTo(200);
   }
 
@@ -289,7 +289,7 @@ class UpgradeFaultsTest {
   private void begin(JvmNode leader, int to) {
     requestMark = leader.logMark();
     var body = "{\"step\": \"check\", \"confirm\": true, \"to\": %d}".formatted(to);
-    var answer = leader.rest().post("/upgrade", body, TestCluster.PATIENCE);
+    var answer = leader.rest().post("/upgrade", body, TestCluster.TIMEOUT);
     assertThat(answer.status()).as(answer.body()).isEqualTo(200);
   }
 
@@ -318,7 +318,7 @@ class UpgradeFaultsTest {
 
   /** A step may last less than the interval of {@code await}. The wait includes the check. */
   private void spinUntil(BooleanSupplier condition) {
-    var deadline = System.nanoTime() + TestCluster.PATIENCE.multipliedBy(2).toNanos();
+    var deadline = System.nanoTime() + TestCluster.TIMEOUT.multipliedBy(2).toNanos();
     while (!condition.getAsBoolean()) {
       assertThat(System.nanoTime() - deadline).as(cluster::state).isNegative();
       LockSupport.parkNanos(2_000_000);
@@ -328,7 +328,7 @@ class UpgradeFaultsTest {
   private static JsonNode status(JvmNode node) throws IOException {
     return new ObjectMapper()
         .readTree(
-            node.rest().post("/upgrade", "{\"step\": \"status\"}", TestCluster.PATIENCE).body());
+            node.rest().post("/upgrade", "{\"step\": \"status\"}", TestCluster.TIMEOUT).body());
   }
 
   private JvmNode node(String name) {

@@ -49,7 +49,7 @@ class UpgradeSubscriberTest {
       leader.execute("CREATE SUBSCRIPTION s CONNECTION '%s' PUBLICATION p".formatted(publisher));
       cluster.await(
           "the copy of the table",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () ->
               leader
                   .tryQuery("SELECT srsubstate FROM pg_subscription_rel")
@@ -64,7 +64,7 @@ class UpgradeSubscriberTest {
               .start(cluster.logs().resolve("inserts.log"))) {
         cluster.await(
             "the first rows",
-            TestCluster.PATIENCE,
+            TestCluster.TIMEOUT,
             () -> leader.tryQuery("SELECT count(*) > 0 FROM t").equals(Optional.of("t")));
         assertThat(leader.operate("upgrade", "--to", "18", "--force")).contains("Success");
         var _ = onPublisher.apply("CREATE TABLE ended ()");
@@ -74,7 +74,7 @@ class UpgradeSubscriberTest {
       for (var node : cluster.nodes()) {
         cluster.await(
             "the publisher's rows on " + node,
-            TestCluster.PATIENCE,
+            TestCluster.TIMEOUT,
             () -> node.tryQuery(ROWS).equals(Optional.of(onPublisher.apply(ROWS))));
       }
       upgraded.asOwner(programs.path("pg_ctl"), "stop", "--mode=immediate", "--pgdata=" + data);

@@ -65,7 +65,7 @@ final class UpgradedCluster implements AutoCloseable {
   }
 
   JvmNode awaitWhole() {
-    var leader = cluster.awaitWhole();
+    var leader = cluster.awaitHealthy();
     cluster.awaitQuorum(leader, cluster.nodes().size() - 1);
     return leader;
   }
@@ -82,7 +82,7 @@ final class UpgradedCluster implements AutoCloseable {
     var since = System.nanoTime();
     cluster.await(
         "a commit",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> log.acknowledgements().first(it -> it.acknowledged() > since).isPresent());
   }
 
@@ -99,7 +99,7 @@ final class UpgradedCluster implements AutoCloseable {
       assertThat(node.query("SHOW server_version").getFirst()).startsWith(major + ".");
       cluster.await(
           "all commits on " + node,
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> log.lostOn(node.target()).keys().isEmpty());
     }
     if (major >= 14) {
@@ -111,7 +111,7 @@ final class UpgradedCluster implements AutoCloseable {
                 .formatted(end);
         cluster.await(
             "the replay on " + node,
-            TestCluster.PATIENCE,
+            TestCluster.TIMEOUT,
             () -> node.tryQuery(replayed).equals(Optional.of("t")));
         var port = node.place().postgres().replaceFirst(".*:", "");
         asOwner(
@@ -125,7 +125,7 @@ final class UpgradedCluster implements AutoCloseable {
     assertThat(log.acknowledgements().twoWriters()).isEmpty();
     cluster.await(
         "the removal of the scratch files",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> beside(".*\\.upgrade.*").isEmpty());
   }
 

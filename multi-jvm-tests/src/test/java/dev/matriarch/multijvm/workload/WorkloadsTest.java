@@ -64,9 +64,9 @@ class WorkloadsTest {
   @Test
   void everyClientWorksBeforeAndAfterACrashAndWhatItWasToldIsTrue() {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
-    try (var cluster = TestCluster.atSwitch("workloads", 2, SMALL)) {
+    try (var cluster = TestCluster.onVirtualNetwork("workloads", 2, SMALL)) {
       cluster.startAll();
-      cluster.await("a leader", TestCluster.PATIENCE, () -> cluster.isWhole(cluster.nodes()));
+      cluster.await("a leader", TestCluster.TIMEOUT, () -> cluster.isHealthy(cluster.nodes()));
       var leader = cluster.leader();
       var replica = cluster.others(leader).getFirst();
       var history = new History();
@@ -75,7 +75,7 @@ class WorkloadsTest {
         awaitAll(history, leader, replica, 0);
         leader.killPostmaster();
         awaitAll(history, leader, replica, System.nanoTime());
-        ends = workloads.readAll(cluster.leader(), TestCluster.PATIENCE);
+        ends = workloads.readAll(cluster.leader(), TestCluster.TIMEOUT);
       }
       assertThat(Checks.run(history, ends, Mode.OFF)).isEmpty();
       assertThat(withoutTheLast(history, ends)).isNotEmpty();
@@ -87,7 +87,7 @@ class WorkloadsTest {
   private static void awaitAll(History history, JvmNode leader, JvmNode replica, long since) {
     Await.until(
         "operations of all kinds",
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> hasAll(history.snapshot(), leader, replica, since),
         () -> clients(history).toString());
   }

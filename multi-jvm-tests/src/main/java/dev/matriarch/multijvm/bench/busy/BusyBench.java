@@ -103,7 +103,7 @@ public final class BusyBench {
   private JvmNode measure(Disturbance disturbance, int number, JvmNode primary, Router router)
       throws SQLException {
     var hosts = cluster.hosts();
-    hosts.await("HAProxy to route to the primary", TestCluster.PATIENCE, router::isSettled);
+    hosts.await("HAProxy to route to the primary", TestCluster.TIMEOUT, router::isSettled);
     var clients = Optional.of(hosts.network().clients());
     var begun = System.nanoTime();
     try (var direct = session("direct", primary.place().connect(clients));
@@ -158,7 +158,7 @@ public final class BusyBench {
                 .isPresent();
     try {
       Await.until(
-          "a commit", TestCluster.PATIENCE, () -> committed.getAsBoolean() || !session.isRunning());
+          "a commit", TestCluster.TIMEOUT, () -> committed.getAsBoolean() || !session.isRunning());
     } catch (AssertionError hangs) {
       return false;
     }

@@ -33,7 +33,7 @@ public final class BusyCluster implements AutoCloseable {
   /** Creates the hosts; nothing runs on them yet. */
   public BusyCluster(String scenario, Product product, ClusterSettings settings) {
     hosts =
-        TestCluster.atSwitch(
+        TestCluster.onVirtualNetwork(
             "bench-%s-%s".formatted(scenario, product.option()), HOSTS.size(), settings);
   }
 
@@ -81,7 +81,7 @@ public final class BusyCluster implements AutoCloseable {
   private boolean isHealthy() {
     var primaries = hosts.nodes().stream().filter(it -> it.rest().isPrimary()).toList();
     return primaries.size() == 1
-        && (patroni.isEmpty() ? hosts.isWhole(hosts.nodes()) : hasSuccessor(primaries.getFirst()))
+        && (patroni.isEmpty() ? hosts.isHealthy(hosts.nodes()) : hasSuccessor(primaries.getFirst()))
         && primaries.getFirst().tryQuery(STANDBYS_ARE_READY).equals(Optional.of("t"));
   }
 

@@ -125,7 +125,7 @@ final class Disturber implements AutoCloseable {
     try (var load = Pgbench.start(hosts, primary, "public", words.toArray(String[]::new))) {
       Await.until(
           count + " sessions of pgbench",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> !load.runFor(Duration.ZERO) && countSessions() >= count);
       load.runFor(time);
     } finally {
@@ -136,7 +136,7 @@ final class Disturber implements AutoCloseable {
   /** A backend does not notice that its client is gone while it computes. */
   private void endSessions() throws SQLException {
     execute("SELECT pg_terminate_backend(pid) " + OF_PGBENCH);
-    Await.until("the end of pgbench's sessions", TestCluster.PATIENCE, () -> countSessions() == 0);
+    Await.until("the end of pgbench's sessions", TestCluster.TIMEOUT, () -> countSessions() == 0);
   }
 
   private int countSessions() {

@@ -125,7 +125,7 @@ public final class ClientsBench {
   /** Returns the former primary. */
   private JvmNode measure(Event event, int number, Router router) {
     var primary = installation.awaitReady();
-    hosts.await("HAProxy to route to the primary", TestCluster.PATIENCE, router::isSettled);
+    hosts.await("HAProxy to route to the primary", TestCluster.TIMEOUT, router::isSettled);
     var writers = new Writers(hosts, primary);
     Optional<VirtualIp.Watch> watch = Optional.empty();
     long from;
@@ -139,7 +139,7 @@ public final class ClientsBench {
       successor =
           hosts.awaitPrimary(
               event == Event.DEAD_HOST ? hosts.others(primary) : hosts.nodes(),
-              TestCluster.PATIENCE);
+              TestCluster.TIMEOUT);
       writers.awaitCommits();
       Await.pause(MARGIN);
       writers.awaitCommits();
@@ -177,7 +177,7 @@ public final class ClientsBench {
     switch (event) {
       case SWITCHOVER -> switchOver(primary);
       case RESTART -> post(primary, "/restart", "{}");
-      case AGENT_STOP -> primary.stop(TestCluster.PATIENCE);
+      case AGENT_STOP -> primary.stop(TestCluster.TIMEOUT);
       case ROLLING_RESTART -> primary.operate("restart", "--rolling", "--force");
       case LONG_TRANSACTION -> switchOverInVain(primary);
       case DEAD_HOST -> {
@@ -216,7 +216,7 @@ public final class ClientsBench {
   }
 
   private static void post(JvmNode node, String path, String json) {
-    var answer = node.rest().post(path, json, TestCluster.PATIENCE);
+    var answer = node.rest().post(path, json, TestCluster.TIMEOUT);
     if (!answer.ok()) {
       throw new IllegalStateException("POST %s on %s: %s".formatted(path, node, answer));
     }

@@ -63,7 +63,7 @@ final class Writers implements AutoCloseable {
         switch (route) {
           case LIBPQ, PGJDBC, VIRTUAL_IP -> SOCKET_TIMEOUT;
           // A proxy must end the session by itself.
-          case HAPROXY, PGBOUNCER -> TestCluster.PATIENCE;
+          case HAPROXY, PGBOUNCER -> TestCluster.TIMEOUT;
         };
     return new RowWriter.Plan(route.name(), timeout, ROW_PAUSE, RETRY);
   }
@@ -74,7 +74,7 @@ final class Writers implements AutoCloseable {
     all.forEach((route, writer) ->
         hosts.await(
             "a commit through " + route.option(),
-            TestCluster.PATIENCE,
+            TestCluster.TIMEOUT,
             () -> writer.log().firstSince(asked, it -> it.begun() > asked).isPresent()));
   }
 

@@ -24,9 +24,9 @@ public record Evidence(
     List<History.Copied> copied,
     List<FinalState> ends,
     SortedSet<Integer> timelines,
-    Promises promises,
+    Guarantees promises,
     OperationText text) {
-  public static Evidence of(History history, List<FinalState> ends, Promises promises) {
+  public static Evidence of(History history, List<FinalState> ends, Guarantees guarantees) {
     var operations = history.snapshot();
     var timelines = new TreeSet<Integer>();
     operations.stream()
@@ -39,7 +39,7 @@ public record Evidence(
         history.copied(),
         List.copyOf(ends),
         timelines,
-        promises,
+        guarantees,
         OperationText.of(history));
   }
 

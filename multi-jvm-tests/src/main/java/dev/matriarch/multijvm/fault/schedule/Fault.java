@@ -107,10 +107,10 @@ public sealed interface Fault {
   record Wipe(boolean data, boolean votes) implements Fault {}
 
   /** What an operator asks for, through the REST API. */
-  record Request(Order order) implements Fault {}
+  record Request(Action order) implements Fault {}
 
   /** The kinds of operator request. */
-  enum Order {
+  enum Action {
     SWITCHOVER,
     FAILOVER,
     RESTART,

@@ -54,13 +54,13 @@ public enum FaultKind implements Choice {
   DATA_WIPED(new Fault.Wipe(true, false), Aim.ANY, 1, 6),
   VOTES_WIPED(new Fault.Wipe(false, true), Aim.ANY, 1, 6),
   HOST_REPLACED(new Fault.Wipe(true, true), Aim.ANY, 1, 6),
-  SWITCHOVER(new Fault.Request(Fault.Order.SWITCHOVER), Aim.PRIMARY, 1, 4),
-  FAILOVER(new Fault.Request(Fault.Order.FAILOVER), Aim.STANDBY, 1, 4),
-  RESTART(new Fault.Request(Fault.Order.RESTART), Aim.ANY, 1, 4),
-  REINITIALIZE(new Fault.Request(Fault.Order.REINITIALIZE), Aim.STANDBY, 1, 6),
-  RELOAD(new Fault.Request(Fault.Order.RELOAD), Aim.ANY, 1, 2),
-  CONFIGURE(new Fault.Request(Fault.Order.CONFIGURE), Aim.ANY, 1, 3),
-  PAUSE(new Fault.Request(Fault.Order.PAUSE), Aim.ANY, 2, 12),
+  SWITCHOVER(new Fault.Request(Fault.Action.SWITCHOVER), Aim.PRIMARY, 1, 4),
+  FAILOVER(new Fault.Request(Fault.Action.FAILOVER), Aim.STANDBY, 1, 4),
+  RESTART(new Fault.Request(Fault.Action.RESTART), Aim.ANY, 1, 4),
+  REINITIALIZE(new Fault.Request(Fault.Action.REINITIALIZE), Aim.STANDBY, 1, 6),
+  RELOAD(new Fault.Request(Fault.Action.RELOAD), Aim.ANY, 1, 2),
+  CONFIGURE(new Fault.Request(Fault.Action.CONFIGURE), Aim.ANY, 1, 3),
+  PAUSE(new Fault.Request(Fault.Action.PAUSE), Aim.ANY, 2, 12),
   // New kinds come last: the order decides which rounds a seed draws.
   SHORT_AGENT_RESTART(
       signal(Fault.Victim.AGENT, Fault.Name.KILL), Aim.PRIMARY, Duration.ofSeconds(1)),
@@ -140,7 +140,7 @@ public enum FaultKind implements Choice {
       case Fault.PowerLossIn(var work) -> work == Fault.Work.REPLAY;
       case Fault.Links(var shape) -> shape != Fault.Shape.SHATTERED && shape != Fault.Shape.RING;
       // There is no failover during a pause.
-      case Fault.Request(var order) -> order != Fault.Order.PAUSE;
+      case Fault.Request(var action) -> action != Fault.Action.PAUSE;
       case Fault.Signal _, Fault.PowerLoss _, Fault.Disk _, Fault.Clock _, Fault.Wipe _ -> true;
     };
   }
@@ -163,10 +163,10 @@ public enum FaultKind implements Choice {
           victim != Fault.Victim.AGENT && victim != Fault.Victim.HOST;
       case Fault.Disk _, Fault.PowerLossIn _ -> true;
       case Fault.Wipe(_, var votes) -> !votes;
-      case Fault.Request(var order) ->
-          order == Fault.Order.FAILOVER
-              || order == Fault.Order.RESTART
-              || order == Fault.Order.REINITIALIZE;
+      case Fault.Request(var action) ->
+          action == Fault.Action.FAILOVER
+              || action == Fault.Action.RESTART
+              || action == Fault.Action.REINITIALIZE;
       case Fault.PowerLoss _, Fault.Everywhere _, Fault.Links _, Fault.Clock _ -> false;
     };
   }

@@ -27,11 +27,11 @@ public final class Schedule {
    * The faults between two recoveries of the cluster.
    *
    * @param number counted from 1
-   * @param strikes the faults in order of their start
+   * @param faults the faults in order of their start
    */
-  public record Round(int number, List<ScheduledFault> strikes) {
+  public record Round(int number, List<ScheduledFault> faults) {
     public Round {
-      strikes = List.copyOf(strikes);
+      faults = List.copyOf(faults);
     }
 
     @Override
@@ -39,7 +39,7 @@ public final class Schedule {
       return "round %d: %s"
           .formatted(
               number,
-              strikes.stream().map(ScheduledFault::toString).collect(Collectors.joining("; ")));
+              faults.stream().map(ScheduledFault::toString).collect(Collectors.joining("; ")));
     }
   }
 
@@ -90,17 +90,17 @@ public final class Schedule {
   }
 
   private static ScheduledFault strike(FaultKind kind, Duration begin, Random random) {
-    var whom =
+    var targetRole =
         switch (kind.aim()) {
           case ANY ->
-              random.nextBoolean() ? ScheduledFault.Whom.PRIMARY : ScheduledFault.Whom.STANDBY;
-          case PRIMARY -> ScheduledFault.Whom.PRIMARY;
-          case STANDBY -> ScheduledFault.Whom.STANDBY;
-          case ALL -> ScheduledFault.Whom.ALL;
+              random.nextBoolean() ? ScheduledFault.TargetRole.PRIMARY : ScheduledFault.TargetRole.STANDBY;
+          case PRIMARY -> ScheduledFault.TargetRole.PRIMARY;
+          case STANDBY -> ScheduledFault.TargetRole.STANDBY;
+          case ALL -> ScheduledFault.TargetRole.ALL;
         };
     var range = kind.longest().minus(kind.shortest()).toMillis();
     var hold = kind.shortest().plusMillis(random.nextLong(range + 1));
-    return new ScheduledFault(kind, whom, begin, hold, random.nextLong());
+    return new ScheduledFault(kind, targetRole, begin, hold, random.nextLong());
   }
 
   /** Hashes the seed first, because adjacent seeds of {@link Random} give similar first values. */

@@ -6,15 +6,15 @@ import java.util.Locale;
 /**
  * One planned fault of a round.
  *
- * @param whom the target's role, which is resolved to a node at injection
+ * @param target the target's role, which is resolved to a node at injection
  * @param begin the delay after the start of the round
  * @param hold how long it lasts
  * @param chance a random value for the remaining choices, such as which standby or process
  */
 public record ScheduledFault(
-    FaultKind kind, Whom whom, Duration begin, Duration hold, long chance) {
+    FaultKind kind, TargetRole target, Duration begin, Duration hold, long chance) {
   /** The target of a fault. */
-  public enum Whom {
+  public enum TargetRole {
     PRIMARY,
     /** Any other node; a witness too, where that makes sense. */
     STANDBY,
@@ -32,7 +32,7 @@ public record ScheduledFault(
   @Override
   public String toString() {
     return "%s of %s, %s to %s s"
-        .formatted(kind.option(), whom.text(), seconds(begin), seconds(end()));
+        .formatted(kind.option(), target.text(), seconds(begin), seconds(end()));
   }
 
   private static String seconds(Duration time) {

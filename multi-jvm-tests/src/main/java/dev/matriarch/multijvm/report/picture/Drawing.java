@@ -56,7 +56,7 @@ final class Drawing {
   }
 
   private static List<Span> withLook(List<Span> spans, boolean bars) {
-    return spans.stream().filter(it -> bars == (it.look() != Look.VIOLATION)).toList();
+    return spans.stream().filter(it -> bars == (it.style() != SpanStyle.VIOLATION)).toList();
   }
 
   /** The height of everything above the axis. */
@@ -79,18 +79,18 @@ final class Drawing {
   }
 
   private void legend() {
-    var used = EnumSet.noneOf(Look.class);
+    var used = EnumSet.noneOf(SpanStyle.class);
     var roles = timeline.lanes().stream().flatMap(it -> it.roles().stream());
     var bars = timeline.lanes().stream().flatMap(it -> it.faults().stream());
     Stream.of(roles, bars, timeline.faults().stream())
         .flatMap(it -> it)
-        .map(Span::look)
+        .map(Span::style)
         .forEach(used::add);
     var x = LEFT;
-    for (var look : used) {
-      svg.rectangle(x, 32, 11, 11, fill(look), "");
-      svg.text(x + 15, 41, Anchor.START, DARK, look.title());
-      x += 15 + 6 * look.title().length() + 16;
+    for (var spanStyle : used) {
+      svg.rectangle(x, 32, 11, 11, fill(spanStyle), "");
+      svg.text(x + 15, 41, Anchor.START, DARK, spanStyle.title());
+      x += 15 + 6 * spanStyle.title().length() + 16;
     }
     if (densest > 0) {
       var perSecond = densest * 1e9 / (binNanos() * 1.0);
@@ -104,8 +104,8 @@ final class Drawing {
     }
   }
 
-  private static String fill(Look look) {
-    return "fill=\"%s\"".formatted(look.colour());
+  private static String fill(SpanStyle spanStyle) {
+    return "fill=\"%s\"".formatted(spanStyle.colour());
   }
 
   private static String number(double value) {
@@ -126,9 +126,9 @@ final class Drawing {
   private void role(Span span) {
     var x = scale.x(span.from());
     var width = scale.x(span.until()) - x;
-    svg.rectangle(x, y, width, ROLE, fill(span.look()), tooltip(span));
+    svg.rectangle(x, y, width, ROLE, fill(span.style()), tooltip(span));
     if (!span.label().isEmpty() && Bars.labelWidth(span) <= width) {
-      var colour = span.look() == Look.PRIMARY ? WHITE : DARK;
+      var colour = span.style() == SpanStyle.PRIMARY ? WHITE : DARK;
       svg.text(x + 3, y + 12.5, Anchor.START, colour, span.label());
     }
   }
@@ -137,8 +137,8 @@ final class Drawing {
     return String.format(
         Locale.ROOT,
         "%s%s, %.2f s to %.2f s",
-        span.look().title(),
-        span.label().isEmpty() || span.label().equals(span.look().title())
+        span.style().title(),
+        span.label().isEmpty() || span.label().equals(span.style().title())
             ? ""
             : ": " + span.label(),
         (span.from() - timeline.from()) / 1e9,
@@ -187,7 +187,7 @@ final class Drawing {
   private void faults(List<Bars.Bar> bars) {
     for (var bar : bars) {
       var top = y + bar.row() * BAR_STEP + 3;
-      svg.rectangle(bar.x(), top, bar.width(), BAR, fill(bar.span().look()), tooltip(bar.span()));
+      svg.rectangle(bar.x(), top, bar.width(), BAR, fill(bar.span().style()), tooltip(bar.span()));
       if (bar.labelled()) {
         var x = bar.isLabelInside() ? bar.x() : bar.x() + bar.width();
         var colour = bar.isLabelInside() ? WHITE : DARK;

@@ -6,7 +6,7 @@ package dev.matriarch.multijvm.report.picture;
  * @param from its start by {@link System#nanoTime}, and {@code until} its end
  * @param label shown if there is room, and as a tooltip
  */
-public record Span(Look look, long from, long until, String label) {
+public record Span(SpanStyle style, long from, long until, String label) {
   public Span {
     if (until < from) {
       throw new IllegalArgumentException("%s ends %d ns early".formatted(label, from - until));

@@ -55,7 +55,7 @@ class ScheduleTest {
   void everyKindLeadsARoundBeforeAnyDoesSoAgain() {
     var first = rounds(new Schedule(9, ALL, 1), ALL.size());
     assertThat(first)
-        .extracting(it -> it.strikes().getFirst().kind())
+        .extracting(it -> it.faults().getFirst().kind())
         .containsExactlyInAnyOrderElementsOf(ALL);
   }
 
@@ -64,7 +64,7 @@ class ScheduleTest {
     var schedule = new Schedule(9, ALL, 1);
     var kinds =
         rounds(schedule, 2 * ALL.size()).stream()
-            .map(it -> it.strikes().getFirst().kind())
+            .map(it -> it.faults().getFirst().kind())
             .toList();
     assertThat(kinds.subList(ALL.size(), 2 * ALL.size()))
         .isNotEqualTo(kinds.subList(0, ALL.size()))
@@ -75,10 +75,10 @@ class ScheduleTest {
   void strikesOverlapTheFirstOneAndAreAsManyAsAreAllowed() {
     var sizes = new HashSet<Integer>();
     for (var round : rounds(new Schedule(11, ALL, 3), 500)) {
-      sizes.add(round.strikes().size());
-      var first = round.strikes().getFirst();
+      sizes.add(round.faults().size());
+      var first = round.faults().getFirst();
       assertThat(first.begin()).isZero();
-      assertThat(round.strikes())
+      assertThat(round.faults())
           .allSatisfy(it -> assertThat(it.begin()).isBetween(first.begin(), first.end()));
     }
     assertThat(sizes).containsExactlyInAnyOrder(1, 2, 3);
@@ -87,29 +87,29 @@ class ScheduleTest {
   @Test
   void whatLosesDataHappensAlone() {
     assertThat(rounds(new Schedule(12, ALL, 5), 1000))
-        .filteredOn(round -> round.strikes().stream().anyMatch(it -> it.kind().isAlone()))
+        .filteredOn(round -> round.faults().stream().anyMatch(it -> it.kind().isAlone()))
         .isNotEmpty()
-        .allSatisfy(round -> assertThat(round.strikes()).hasSize(1));
+        .allSatisfy(round -> assertThat(round.faults()).hasSize(1));
   }
 
   @Test
   void everyStrikeKeepsToTheRangeAndTheAimOfItsKind() {
     var strikes = new ArrayList<ScheduledFault>();
-    rounds(new Schedule(13, ALL, 3), 500).forEach(it -> strikes.addAll(it.strikes()));
+    rounds(new Schedule(13, ALL, 3), 500).forEach(it -> strikes.addAll(it.faults()));
     assertThat(strikes)
         .allSatisfy(it -> {
           assertThat(it.hold()).isBetween(it.kind().shortest(), it.kind().longest());
-          assertThat(it.whom()).isIn(allowed(it.kind().aim()));
+          assertThat(it.target()).isIn(allowed(it.kind().aim()));
         });
-    assertThat(strikes).extracting(ScheduledFault::whom).contains(ScheduledFault.Whom.values());
+    assertThat(strikes).extracting(ScheduledFault::target).contains(ScheduledFault.TargetRole.values());
   }
 
-  private static List<ScheduledFault.Whom> allowed(FaultKind.Aim aim) {
+  private static List<ScheduledFault.TargetRole> allowed(FaultKind.Aim aim) {
     return switch (aim) {
-      case ANY -> List.of(ScheduledFault.Whom.PRIMARY, ScheduledFault.Whom.STANDBY);
-      case PRIMARY -> List.of(ScheduledFault.Whom.PRIMARY);
-      case STANDBY -> List.of(ScheduledFault.Whom.STANDBY);
-      case ALL -> List.of(ScheduledFault.Whom.ALL);
+      case ANY -> List.of(ScheduledFault.TargetRole.PRIMARY, ScheduledFault.TargetRole.STANDBY);
+      case PRIMARY -> List.of(ScheduledFault.TargetRole.PRIMARY);
+      case STANDBY -> List.of(ScheduledFault.TargetRole.STANDBY);
+      case ALL -> List.of(ScheduledFault.TargetRole.ALL);
     };
   }
 

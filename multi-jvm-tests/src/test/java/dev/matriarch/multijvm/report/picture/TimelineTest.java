@@ -22,8 +22,8 @@ class TimelineTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long BEGIN = 77 * SECOND;
 
-  private static Span span(Look look, double from, double until, String label) {
-    return new Span(look, moment(from), moment(until), label);
+  private static Span span(SpanStyle spanStyle, double from, double until, String label) {
+    return new Span(spanStyle, moment(from), moment(until), label);
   }
 
   private static long moment(double seconds) {
@@ -42,42 +42,42 @@ class TimelineTest {
         new Lane(
             "node1",
             List.of(
-                span(Look.PRIMARY, 0, 14.1, "primary, timeline 1"),
-                span(Look.SILENT, 14.1, 16, ""),
-                span(Look.DOWN, 16, 22, "down"),
-                span(Look.BUSY, 22, 25.5, "rewind"),
-                span(Look.SYNCHRONOUS, 25.5, 60, "synchronous standby")),
-            List.of(span(Look.FAULT, 12, 21.5, "cut off from node2 and node3")),
+                span(SpanStyle.PRIMARY, 0, 14.1, "primary, timeline 1"),
+                span(SpanStyle.SILENT, 14.1, 16, ""),
+                span(SpanStyle.DOWN, 16, 22, "down"),
+                span(SpanStyle.BUSY, 22, 25.5, "rewind"),
+                span(SpanStyle.SYNCHRONOUS, 25.5, 60, "synchronous standby")),
+            List.of(span(SpanStyle.FAULT, 12, 21.5, "cut off from node2 and node3")),
             acknowledgements(0.5, 12, 90));
     var second =
         new Lane(
             "node2",
             List.of(
-                span(Look.SYNCHRONOUS, 0, 12.6, "synchronous standby"),
-                span(Look.PRIMARY, 12.6, 44.2, "primary, timeline 2"),
-                span(Look.BUSY, 44.2, 45, ""),
-                span(Look.SYNCHRONOUS, 45, 60, "synchronous standby")),
+                span(SpanStyle.SYNCHRONOUS, 0, 12.6, "synchronous standby"),
+                span(SpanStyle.PRIMARY, 12.6, 44.2, "primary, timeline 2"),
+                span(SpanStyle.BUSY, 44.2, 45, ""),
+                span(SpanStyle.SYNCHRONOUS, 45, 60, "synchronous standby")),
             List.of(
-                span(Look.COMMAND, 44, 44.4, "switchover to node3"),
-                span(Look.FAULT, 50, 52, "SIGSTOP of the agent")),
+                span(SpanStyle.COMMAND, 44, 44.4, "switchover to node3"),
+                span(SpanStyle.FAULT, 50, 52, "SIGSTOP of the agent")),
             acknowledgements(12.9, 44, 110));
     var third =
         new Lane(
             "node3",
             List.of(
-                span(Look.REPLICA, 0, 30, "replica"),
-                span(Look.DOWN, 30, 36, "down"),
-                span(Look.SYNCHRONOUS, 36, 44.3, "synchronous"),
-                span(Look.PRIMARY, 44.3, 60, "primary, timeline 3")),
+                span(SpanStyle.REPLICA, 0, 30, "replica"),
+                span(SpanStyle.DOWN, 30, 36, "down"),
+                span(SpanStyle.SYNCHRONOUS, 36, 44.3, "synchronous"),
+                span(SpanStyle.PRIMARY, 44.3, 60, "primary, timeline 3")),
             List.of(
-                span(Look.FAULT, 30, 30, "SIGKILL of everything"),
-                span(Look.FAULT, 31, 34, "link down")),
+                span(SpanStyle.FAULT, 30, 30, "SIGKILL of everything"),
+                span(SpanStyle.FAULT, 31, 34, "link down")),
             acknowledgements(44.6, 60, 100));
     return new Timeline(
         "quorum, seed 17, 3 nodes",
         BEGIN,
         moment(60),
-        List.of(span(Look.FAULT, 20, 40, "slow disks"), span(Look.VIOLATION, 13, 13, "two wrote")),
+        List.of(span(SpanStyle.FAULT, 20, 40, "slow disks"), span(SpanStyle.VIOLATION, 13, 13, "two wrote")),
         List.of(first, second, third));
   }
 
@@ -132,8 +132,8 @@ class TimelineTest {
     var lane =
         new Lane(
             "node1",
-            List.of(span(Look.PRIMARY, -5, 20, "")),
-            List.of(span(Look.FAULT, 9, 30, "late")),
+            List.of(span(SpanStyle.PRIMARY, -5, 20, "")),
+            List.of(span(SpanStyle.FAULT, 9, 30, "late")),
             List.of(moment(-1), moment(11)));
     var picture = parse(new Timeline("", BEGIN, moment(10), List.of(), List.of(lane)).svg());
     assertThat(elements(picture, "rect").stream().filter(it -> it.hasAttribute("x")))
@@ -149,12 +149,12 @@ class TimelineTest {
       var faults =
           IntStream.range(0, 400)
               .mapToObj(_ -> random.nextDouble() * 7000)
-              .map(it -> span(Look.FAULT, it, it + random.nextDouble() * 20, "SIGSTOP of agent"))
+              .map(it -> span(SpanStyle.FAULT, it, it + random.nextDouble() * 20, "SIGSTOP of agent"))
               .toList();
       lanes.add(
           new Lane(
               "node" + node,
-              List.of(span(Look.REPLICA, 0, 7200, "replica")),
+              List.of(span(SpanStyle.REPLICA, 0, 7200, "replica")),
               faults,
               acknowledgements(0, 7200, 20)));
     }
@@ -174,7 +174,7 @@ class TimelineTest {
 
   @Test
   void aSpanThatEndsBeforeItBeginsIsRefused() {
-    assertThatThrownBy(() -> span(Look.FAULT, 2, 1, "cut"))
+    assertThatThrownBy(() -> span(SpanStyle.FAULT, 2, 1, "cut"))
         .hasMessageContaining("cut ends 1000000000 ns early");
   }
 

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-class PrimaryQuestionTest {
+class PrimaryProbeTest {
   private final AtomicInteger status = new AtomicInteger(200);
   private final Set<InetSocketAddress> clients = new HashSet<>();
 
@@ -23,7 +23,7 @@ class PrimaryQuestionTest {
   void itIsAskedOverOneConnectionAndOverAnotherOnceThatHasEnded() throws IOException {
     var first = start(0);
     var port = first.getAddress().getPort();
-    try (var question = new PrimaryQuestion(new Place("127.0.0.1", 0, port, 0, Optional.empty()))) {
+    try (var question = new PrimaryProbe(new Place("127.0.0.1", 0, port, 0, Optional.empty()))) {
       assertThat(question.ask()).isTrue();
       status.set(503);
       assertThat(question.ask()).isFalse();

@@ -17,7 +17,7 @@ import java.util.Optional;
  * Polls {@code GET /primary} over a persistent connection, because each new one costs the agent
  * milliseconds of CPU time. Not thread-safe.
  */
-public final class PrimaryQuestion implements RoleWatch.Probe<Boolean> {
+public final class PrimaryProbe implements RoleWatch.Probe<Boolean> {
   /** An answer costs the agent 2 ms of CPU time. The writers poll more often. */
   private static final Duration PAUSE = Duration.ofMillis(48);
 
@@ -28,7 +28,7 @@ public final class PrimaryQuestion implements RoleWatch.Probe<Boolean> {
   private final byte[] request;
   private Optional<Socket> open = Optional.empty();
 
-  PrimaryQuestion(Place place) {
+  PrimaryProbe(Place place) {
     this.place = place;
     this.request =
         "GET /primary HTTP/1.1\r\nHost: %s\r\n\r\n"
@@ -38,7 +38,7 @@ public final class PrimaryQuestion implements RoleWatch.Probe<Boolean> {
 
   /** Asks all agents of a cluster, twenty times a second. */
   public static RoleWatch<Boolean> watch(TestCluster cluster) {
-    return new RoleWatch<>(cluster.nodes(), it -> new PrimaryQuestion(it.place()), _ -> PAUSE);
+    return new RoleWatch<>(cluster.nodes(), it -> new PrimaryProbe(it.place()), _ -> PAUSE);
   }
 
   /** Whether the node reports that it is the primary; false if it does not answer. */

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /** The latest failover or switchover, as the cluster reports it. */
-public final class ToldFailover {
-  private ToldFailover() {}
+public final class ReportedFailover {
+  private ReportedFailover() {}
 
   /** The latest entry in this node's {@code /failovers}. */
   public static JsonNode by(JvmNode node) {
@@ -28,7 +28,7 @@ public final class ToldFailover {
   public static JsonNode of(TestCluster cluster, String kind, JvmNode from, JvmNode to) {
     cluster.await(
         "a complete " + kind,
-        TestCluster.PATIENCE,
+        TestCluster.TIMEOUT,
         () -> by(to).path("state").asText().equals("complete"));
     var told = by(to);
     assertThat(told.path("kind").asText()).as("%s", told).isEqualTo(kind);
@@ -38,7 +38,7 @@ public final class ToldFailover {
     for (var other : cluster.others(to)) {
       cluster.await(
           "%s tells the same as %s".formatted(other, to),
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> by(other).equals(told));
     }
     var cause = told.path("cause").asText();

@@ -4,7 +4,7 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /** What a span shows, which decides its colour. */
-public enum Look {
+public enum SpanStyle {
   PRIMARY("primary", "#2f6db3"),
   SYNCHRONOUS("synchronous standby", "#5aa469"),
   REPLICA("replica", "#a9d2ae"),
@@ -21,12 +21,12 @@ public enum Look {
   VIOLATION("violation", "#000000");
 
   /** The styles that fill a lane; the others are drawn as bars. */
-  static final Set<Look> ROLES = EnumSet.range(PRIMARY, SILENT);
+  static final Set<SpanStyle> ROLES = EnumSet.range(PRIMARY, SILENT);
 
   private final String title;
   private final String colour;
 
-  Look(String title, String colour) {
+  SpanStyle(String title, String colour) {
     this.title = title;
     this.colour = colour;
   }

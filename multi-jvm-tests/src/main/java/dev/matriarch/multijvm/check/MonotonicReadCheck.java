@@ -19,8 +19,8 @@ import java.util.TreeMap;
  * replayed everything again. A primary that restarts on the same timeline recovers all its WAL
  * first, so its reads are also compared across restarts.
  */
-final class AdvanceCheck {
-  private AdvanceCheck() {}
+final class MonotonicReadCheck {
+  private MonotonicReadCheck() {}
 
   /**
    * A group of comparable reads: those of one server start ({@code timeline} is 0), or of a primary
@@ -46,7 +46,7 @@ final class AdvanceCheck {
       }
     }
     return reads.values().stream()
-        .flatMap(it -> CounterCheck.backward(it, AdvanceCheck::count).stream())
+        .flatMap(it -> CounterCheck.backward(it, MonotonicReadCheck::count).stream())
         .distinct()
         .map(it ->
             new Violation(

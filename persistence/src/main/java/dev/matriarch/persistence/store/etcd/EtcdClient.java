@@ -33,7 +33,7 @@ public final class EtcdClient implements AutoCloseable {
   private final Gateway gateway;
   private final Session session;
   private final Members members;
-  private final Epochs epochs = new Epochs();
+  private final RaftTerms raftTerms = new RaftTerms();
   private final List<Watch> watches = new CopyOnWriteArrayList<>();
   private final AtomicBoolean refreshing = new AtomicBoolean();
   private volatile boolean hasResponded;
@@ -62,7 +62,7 @@ public final class EtcdClient implements AutoCloseable {
 
   /** Reads all keys below {@code prefix}, which ends with a slash, at one revision. */
   public JsonNode read(String prefix) throws EtcdException {
-    var answer = ask(READ, new Range(prefix).question());
+    var answer = ask(READ, new Range(prefix).request());
     var newest = 0L;
     for (var key : answer.path("kvs")) {
       newest = Math.max(newest, key.path("mod_revision").asLong());
@@ -75,20 +75,20 @@ public final class EtcdClient implements AutoCloseable {
 
   /** Deletes all keys below {@code prefix}, which ends with a slash. */
   public void deleteAll(String prefix) throws EtcdException {
-    call("/v3/kv/deleterange", new Range(prefix).question(), false);
+    call("/v3/kv/deleterange", new Range(prefix).request(), false);
   }
 
   private JsonNode call(String path, JsonNode question, boolean repeatable) throws EtcdException {
     var failures = new LinkedHashMap<URI, String>();
-    var term = epochs.newest();
+    var term = raftTerms.newest();
     for (var member : members.inOrder()) {
       var untouched = false;
       switch (session.ask(member, path, question, hasResponded ? TIMEOUT : FIRST_TIMEOUT)) {
         case Answer.Done(var content) -> {
           if (path.equals(READ)) {
-            epochs.read(content.path("header"), term);
+            raftTerms.read(content.path("header"), term);
           }
-          var objection = epochs.objection(content.path("header"));
+          var objection = raftTerms.objection(content.path("header"));
           if (objection.isEmpty()) {
             answered(member, failures);
             return content;
@@ -158,7 +158,7 @@ public final class EtcdClient implements AutoCloseable {
         .name("etcd-members")
         .start(() -> {
           try {
-            gateway.lookAtFiles();
+            gateway.reloadTlsFiles();
             if (!settings.throughProxies()) {
               members.learn(ask("/v3/cluster/member/list", AnswerReader.JSON.createObjectNode()));
             }

@@ -69,7 +69,7 @@ final class Gateway implements AutoCloseable {
 
   /** Sends a POST request. {@code token} is empty without authentication. */
   Answer ask(URI member, String path, byte[] question, String token, Duration timeout) {
-    var content = new Question(question);
+    var content = new TrackedBody(question);
     var answer = answer(post(member, path, content, token), timeout, content::isSent);
     return answer instanceof Answer.Unable(var text, _) && !content.isSent()
         ? new Answer.Unable(text, true)
@@ -101,7 +101,7 @@ final class Gateway implements AutoCloseable {
     } catch (UnusableFiles e) {
       return new Answer.Refused(e.sentence);
     } catch (ExecutionException e) {
-      return NetworkTrouble.of(e, "https".equals(request.uri().getScheme()));
+      return NetworkFailure.of(e, "https".equals(request.uri().getScheme()));
     } catch (TimeoutException e) {
       adaptive.expired(timeout);
       return new Answer.Unable(
@@ -121,7 +121,7 @@ final class Gateway implements AutoCloseable {
           await(
               http()
                   .sendAsync(
-                      post(member, path, new Question(question), token),
+                      post(member, path, new TrackedBody(question), token),
                       BodyHandlers.ofInputStream()),
               timeout,
               () -> false);
@@ -137,11 +137,11 @@ final class Gateway implements AutoCloseable {
     }
   }
 
-  private static HttpRequest post(URI member, String path, Question question, String token) {
+  private static HttpRequest post(URI member, String path, TrackedBody trackedBody, String token) {
     var request =
         HttpRequest.newBuilder(URI.create(member + path))
             .header("Content-Type", "application/json")
-            .POST(question);
+            .POST(trackedBody);
     return (token.isEmpty() ? request : request.header("Authorization", token)).build();
   }
 
@@ -178,7 +178,7 @@ final class Gateway implements AutoCloseable {
   }
 
   /** Reloads changed TLS files, and keeps the previous ones while the new ones are unusable. */
-  synchronized void lookAtFiles() {
+  synchronized void reloadTlsFiles() {
     if (client.filter(it -> !it.files().equals(written())).isEmpty()) {
       return;
     }

@@ -10,7 +10,7 @@ import java.util.Base64;
  * @param prefix ends with a slash
  */
 record Range(String prefix) {
-  ObjectNode question() {
+  ObjectNode request() {
     var end = prefix.getBytes(StandardCharsets.UTF_8);
     end[end.length - 1]++;
     return AnswerReader.JSON

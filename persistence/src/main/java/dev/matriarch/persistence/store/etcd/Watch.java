@@ -64,7 +64,7 @@ final class Watch implements AutoCloseable {
     this.members = members;
     this.onChange = onChange;
     question =
-        Session.bytes(AnswerReader.JSON.createObjectNode().set("create_request", range.question()));
+        Session.bytes(AnswerReader.JSON.createObjectNode().set("create_request", range.request()));
   }
 
   void start() {

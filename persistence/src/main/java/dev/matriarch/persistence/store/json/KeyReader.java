@@ -60,13 +60,13 @@ public final class KeyReader {
         entry(StoreKey.INITIALIZE, Optional::of),
         text(StoreKey.LEADER).map(it -> new LeaderKey(it.text(), it.lease(), it.created())),
         members(),
-        entry(StoreKey.CONFIG, it -> Form.object(it).map(Form::map).map(PatroniNumbers::complete)),
+        entry(StoreKey.CONFIG, it -> LenientJson.object(it).map(LenientJson::map).map(PatroniNumbers::complete)),
         entry(StoreKey.FAILOVER, KeyReader::failover),
-        entry(StoreKey.SYNC, it -> Form.object(it).map(KeyReader::sync)),
-        entry(StoreKey.HISTORY, it -> Form.parse(it).flatMap(KeyReader::history)),
-        entry(StoreKey.STATUS, it -> Form.parse(it).flatMap(KeyReader::status)),
-        entry(StoreKey.FAILSAFE, it -> Form.object(it).map(KeyReader::addresses)),
-        entry(StoreKey.MATRIARCH, it -> Form.object(it).flatMap(KeyReader::leaving)));
+        entry(StoreKey.SYNC, it -> LenientJson.object(it).map(KeyReader::sync)),
+        entry(StoreKey.HISTORY, it -> LenientJson.parse(it).flatMap(KeyReader::history)),
+        entry(StoreKey.STATUS, it -> LenientJson.parse(it).flatMap(KeyReader::status)),
+        entry(StoreKey.FAILSAFE, it -> LenientJson.object(it).map(KeyReader::addresses)),
+        entry(StoreKey.MATRIARCH, it -> LenientJson.object(it).flatMap(KeyReader::leaving)));
   }
 
   private Optional<StoredText> text(StoreKey key) {
@@ -93,7 +93,7 @@ public final class KeyReader {
 
   /** The first versions of Patroni wrote {@code leader:member}. */
   private static Optional<FailoverKey> failover(String text) {
-    var json = Form.parse(text);
+    var json = LenientJson.parse(text);
     if (json.isEmpty() && !text.isBlank() && !text.contains("{")) {
       var names =
           Stream.of((text + ": ").split(":", -1))
@@ -102,26 +102,26 @@ public final class KeyReader {
               .toList();
       return Optional.of(new FailoverKey(names.get(0), names.get(1), Optional.empty()));
     }
-    return json.or(() -> Optional.of(text).filter(String::isBlank).map(_ -> Form.JSON.nullNode()))
+    return json.or(() -> Optional.of(text).filter(String::isBlank).map(_ -> LenientJson.JSON.nullNode()))
         .filter(it -> it.isObject() || it.isNull())
         .map(it ->
             new FailoverKey(
-                Form.name(it.path("leader")),
-                Form.name(it.path("member")),
-                Form.text(it.path("scheduled_at"))));
+                LenientJson.name(it.path("leader")),
+                LenientJson.name(it.path("member")),
+                LenientJson.text(it.path("scheduled_at"))));
   }
 
   private static SyncKey sync(JsonNode fields) {
     var standbys = new LinkedHashSet<NodeId>();
     var names = fields.path("sync_standby");
-    Form.text(names).stream()
+    LenientJson.text(names).stream()
         .flatMap(it -> Stream.of(it.split(",")))
         .map(String::strip)
         .filter(it -> !it.isEmpty())
         .map(NodeId::new)
         .forEach(standbys::add);
     return new SyncKey(
-        Form.name(fields.path("leader")), standbys, Form.small(fields.path("quorum")).orElse(0));
+        LenientJson.name(fields.path("leader")), standbys, LenientJson.small(fields.path("quorum")).orElse(0));
   }
 
   /**
@@ -131,8 +131,8 @@ public final class KeyReader {
   private static Optional<List<HistoryRow>> history(JsonNode rows) {
     var result = new ArrayList<HistoryRow>();
     for (var row : rows) {
-      var timeline = Form.small(row.path(0));
-      var fork = Form.position(row.path(1));
+      var timeline = LenientJson.small(row.path(0));
+      var fork = LenientJson.position(row.path(1));
       if (timeline.isEmpty() || fork.isEmpty()) {
         return Optional.empty();
       }
@@ -140,9 +140,9 @@ public final class KeyReader {
           new HistoryRow(
               timeline.get(),
               fork.get(),
-              Form.text(row.path(2)).orElse(""),
-              Form.text(row.path(3)),
-              Form.name(row.path(4))));
+              LenientJson.text(row.path(2)).orElse(""),
+              LenientJson.text(row.path(3)),
+              LenientJson.name(row.path(4))));
     }
     return Optional.of(List.<HistoryRow>copyOf(result)).filter(_ -> rows.isArray());
   }
@@ -150,25 +150,25 @@ public final class KeyReader {
   /** A bare number is the WAL position, as in Patroni's older key {@code optime/leader}. */
   private static Optional<StatusKey> status(JsonNode written) {
     if (!written.isObject()) {
-      return Form.position(written).map(it -> new StatusKey(it, Map.of(), Set.of()));
+      return LenientJson.position(written).map(it -> new StatusKey(it, Map.of(), Set.of()));
     }
     var slots = new LinkedHashMap<String, Lsn>();
     for (var slot : written.path("slots").properties()) {
-      Form.position(slot.getValue()).ifPresent(it -> slots.put(slot.getKey(), it));
+      LenientJson.position(slot.getValue()).ifPresent(it -> slots.put(slot.getKey(), it));
     }
     var retained = new LinkedHashSet<String>();
-    written.path("retain_slots").forEach(it -> Form.text(it).ifPresent(retained::add));
+    written.path("retain_slots").forEach(it -> LenientJson.text(it).ifPresent(retained::add));
     return Optional.of(
         new StatusKey(
-            Form.position(written.path("optime")).orElse(Lsn.ZERO),
+            LenientJson.position(written.path("optime")).orElse(Lsn.ZERO),
             slots,
             retained,
             Optional.of(written.path("matriarch").path("lease"))
                 .filter(JsonNode::isIntegralNumber)
                 .map(it -> Duration.ofSeconds(it.asLong())), // zero: released
             positive(written.path("matriarch").path("timeline")),
-            Form.name(written.path("matriarch").path("unbound")),
-            Form.text(written.path("matriarch").path("reason"))));
+            LenientJson.name(written.path("matriarch").path("unbound")),
+            LenientJson.text(written.path("matriarch").path("reason"))));
   }
 
   private static Optional<Integer> positive(JsonNode number) {
@@ -179,7 +179,7 @@ public final class KeyReader {
     var result = new TreeMap<NodeId, String>();
     for (var member : members.properties()) {
       if (!member.getKey().isBlank()) {
-        Form.text(member.getValue()).ifPresent(it -> result.put(new NodeId(member.getKey()), it));
+        LenientJson.text(member.getValue()).ifPresent(it -> result.put(new NodeId(member.getKey()), it));
       }
     }
     return result;

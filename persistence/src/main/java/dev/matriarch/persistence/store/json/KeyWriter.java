@@ -38,13 +38,13 @@ public final class KeyWriter {
           new Text(member(member.node()), Optional.of(MemberText.write(member)), lease);
       case StoreChange.Withdraw(var member) -> new Text(member(member), Optional.empty(), 0);
       case StoreChange.Initialize(var identifier) -> new Text(StoreKey.INITIALIZE, identifier);
-      case StoreChange.Configure(var config) -> new Text(StoreKey.CONFIG, Form.write(config));
+      case StoreChange.Configure(var config) -> new Text(StoreKey.CONFIG, LenientJson.write(config));
       case StoreChange.PutStatus(var status) -> new Text(StoreKey.STATUS, status(status));
       case StoreChange.PutSync(var sync) -> new Text(StoreKey.SYNC, sync(sync));
       case StoreChange.PutHistory(var history) -> new Text(StoreKey.HISTORY, history(history));
       case StoreChange.PutFailover(var failover) -> new Text(StoreKey.FAILOVER, failover(failover));
       case StoreChange.PutFailsafe(var members) ->
-          new Text(StoreKey.FAILSAFE, Form.write(byName(members)));
+          new Text(StoreKey.FAILSAFE, LenientJson.write(byName(members)));
       case StoreChange.Leave(var leaving) -> new Text(StoreKey.MATRIARCH, leaving(leaving));
       case StoreChange.Delete(var key) -> new Text(key.text(), Optional.empty(), 0);
     };
@@ -56,7 +56,7 @@ public final class KeyWriter {
 
   /** As in Patroni, {@code slots} is omitted if there are none. */
   private static String status(StatusKey status) {
-    var fields = Form.JSON.createObjectNode().put("optime", status.end().bytes());
+    var fields = LenientJson.JSON.createObjectNode().put("optime", status.end().bytes());
     if (!status.slots().isEmpty()) {
       var slots = fields.putObject("slots");
       status.slots().forEach((name, at) -> slots.put(name, at.bytes()));
@@ -74,14 +74,14 @@ public final class KeyWriter {
       var retained = fields.putArray("retain_slots");
       status.retained().forEach(retained::add);
     }
-    return Form.write(fields);
+    return LenientJson.write(fields);
   }
 
   private static String sync(SyncKey sync) {
     var standbys =
         sync.standbys().stream().sorted().map(NodeId::value).collect(Collectors.joining(","));
-    return Form.write(
-        Form.JSON
+    return LenientJson.write(
+        LenientJson.JSON
             .createObjectNode()
             .put("leader", sync.leader().map(NodeId::value).orElse(null))
             .put("sync_standby", standbys.isEmpty() ? null : standbys)
@@ -89,7 +89,7 @@ public final class KeyWriter {
   }
 
   private static String history(List<HistoryRow> history) {
-    var rows = Form.JSON.createArrayNode();
+    var rows = LenientJson.JSON.createArrayNode();
     for (var it : history) {
       var row = rows.addArray().add(it.timeline()).add(it.fork().bytes()).add(it.reason());
       // The columns are positional, so a leader without a time would be read as the time.
@@ -99,19 +99,19 @@ public final class KeyWriter {
             it.leader().ifPresent(leader -> row.add(leader.value()));
           });
     }
-    return Form.write(rows);
+    return LenientJson.write(rows);
   }
 
   private static String failover(FailoverKey order) {
-    var fields = Form.JSON.createObjectNode();
+    var fields = LenientJson.JSON.createObjectNode();
     order.leader().ifPresent(it -> fields.put("leader", it.value()));
     order.member().ifPresent(it -> fields.put("member", it.value()));
     order.scheduledAt().ifPresent(it -> fields.put("scheduled_at", it));
-    return Form.write(fields);
+    return LenientJson.write(fields);
   }
 
   private static String leaving(LeavingKey leaving) {
-    return Form.write(Map.of("leaving", byName(leaving.members())));
+    return LenientJson.write(Map.of("leaving", byName(leaving.members())));
   }
 
   private static <T> Map<String, T> byName(Map<NodeId, T> members) {

@@ -42,7 +42,7 @@ final class MemberText {
   private MemberText() {}
 
   static String write(MemberStatus member) {
-    var fields = Form.JSON.createObjectNode();
+    var fields = LenientJson.JSON.createObjectNode();
     member.postgres().ifPresent(it -> fields.put("conn_url", ConnectionUrl.of(it)));
     fields.put("api_url", member.apiUrl());
     // Patroni has no state for pg_rewind, during which the server counts as stopped.
@@ -59,7 +59,7 @@ final class MemberText {
     member.replicationState().ifPresent(it -> fields.put("replication_state", it));
     member.timeline().ifPresent(it -> fields.put("timeline", it));
     if (!member.tags().values().isEmpty()) {
-      fields.set("tags", Form.JSON.valueToTree(member.tags().values()));
+      fields.set("tags", LenientJson.JSON.valueToTree(member.tags().values()));
     }
     member.tags().site().ifPresent(it -> fields.put("site", it));
     if (member.pendingRestart()) {
@@ -68,12 +68,12 @@ final class MemberText {
     }
     member
         .scheduledRestart()
-        .ifPresent(it -> fields.set("scheduled_restart", Form.JSON.valueToTree(it)));
+        .ifPresent(it -> fields.set("scheduled_restart", LenientJson.JSON.valueToTree(it)));
     if (member.paused()) {
       fields.put("pause", true);
     }
-    fields.set(OURS, Form.JSON.valueToTree(member));
-    return Form.write(fields);
+    fields.set(OURS, LenientJson.JSON.valueToTree(member));
+    return LenientJson.write(fields);
   }
 
   private static void writeReasons(ObjectNode fields, List<PendingParameter> parameters) {
@@ -95,17 +95,17 @@ final class MemberText {
 
   private static JsonNode fields(String text) {
     if (text.startsWith("postgres")) {
-      var fields = Form.JSON.createObjectNode().put("conn_url", text);
+      var fields = LenientJson.JSON.createObjectNode().put("conn_url", text);
       ConnectionUrl.apiUrl(text).ifPresent(it -> fields.put("api_url", it));
       return fields;
     }
-    return Form.object(text).orElseGet(Form.JSON::createObjectNode);
+    return LenientJson.object(text).orElseGet(LenientJson.JSON::createObjectNode);
   }
 
   private static Optional<MemberStatus> ownFormat(NodeId name, JsonNode own) {
     try {
       return own.isObject()
-          ? Optional.of(Form.JSON.treeToValue(own, MemberStatus.class))
+          ? Optional.of(LenientJson.JSON.treeToValue(own, MemberStatus.class))
               .filter(it -> it.node().equals(name))
           : Optional.empty();
     } catch (JsonProcessingException | RuntimeException e) {
@@ -115,13 +115,13 @@ final class MemberText {
   }
 
   private static MemberStatus status(NodeId name, JsonNode fields) {
-    var written = Form.text(fields.path("role")).orElse("");
+    var written = LenientJson.text(fields.path("role")).orElse("");
     var role = role(written);
     var state = state(fields);
-    var newest = Form.position(fields.path("xlog_location"));
-    var replayed = Form.position(fields.path("replay_lsn"));
+    var newest = LenientJson.position(fields.path("xlog_location"));
+    var replayed = LenientJson.position(fields.path("replay_lsn"));
     var received =
-        Stream.of(Form.position(fields.path("receive_lsn")).or(() -> newest), replayed)
+        Stream.of(LenientJson.position(fields.path("receive_lsn")).or(() -> newest), replayed)
             .flatMap(Optional::stream)
             .max(Lsn::compareTo);
     var leads = role == PgRole.PRIMARY;
@@ -130,23 +130,23 @@ final class MemberText {
         leads && !written.equals("promoted") && !fields.has("checkpoint_after_promote");
     return new MemberStatus(
         name,
-        Form.text(fields.path("version")).orElse(""),
-        Form.text(fields.path("api_url")).orElse(""),
+        LenientJson.text(fields.path("version")).orElse(""),
+        LenientJson.text(fields.path("api_url")).orElse(""),
         postgres(fields),
         state,
         role,
         Optional.empty(),
-        Form.small(fields.path("timeline")).filter(it -> it > 0),
+        LenientJson.small(fields.path("timeline")).filter(it -> it > 0),
         newest.filter(_ -> leads),
         received.filter(_ -> !leads),
         replayed.filter(_ -> !leads),
-        Form.text(fields.path("replication_state")).filter(_ -> !leads),
+        LenientJson.text(fields.path("replication_state")).filter(_ -> !leads),
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        new Tags(tags(fields.path("tags")), Form.text(fields.path("site"))),
-        Form.isTrue(fields.path("pending_restart")),
-        Form.isTrue(fields.path("pause")),
+        new Tags(tags(fields.path("tags")), LenientJson.text(fields.path("site"))),
+        LenientJson.isTrue(fields.path("pending_restart")),
+        LenientJson.isTrue(fields.path("pause")),
         state == PgState.RUNNING && (role == PgRole.STANDBY_LEADER || isCheckpointed),
         "",
         Set.of(),
@@ -180,7 +180,7 @@ final class MemberText {
   }
 
   private static PgState state(JsonNode fields) {
-    var text = Form.text(fields.path("state")).orElse("");
+    var text = LenientJson.text(fields.path("state")).orElse("");
     return Arrays.stream(PgState.values())
         .filter(it -> it.text().equals(text))
         .findFirst()
@@ -189,12 +189,12 @@ final class MemberText {
 
   private static Optional<Endpoint> postgres(JsonNode fields) {
     var parts = fields.path("conn_kwargs");
-    return Form.text(fields.path("conn_url"))
+    return LenientJson.text(fields.path("conn_url"))
         .flatMap(ConnectionUrl::read)
         .or(() ->
-            Form.text(parts.path("host"))
+            LenientJson.text(parts.path("host"))
                 .flatMap(
-                    it -> ConnectionUrl.endpoint(it, Form.small(parts.path("port")).orElse(5432))));
+                    it -> ConnectionUrl.endpoint(it, LenientJson.small(parts.path("port")).orElse(5432))));
   }
 
   private static Map<String, Object> tags(JsonNode written) {
@@ -202,10 +202,10 @@ final class MemberText {
     for (var tag : written.properties()) {
       var key = tag.getKey();
       if (TagsSection.FLAGS.contains(key)) {
-        values.put(key, Form.isTrue(tag.getValue()));
+        values.put(key, LenientJson.isTrue(tag.getValue()));
       } else if (PRIORITIES.contains(key)) {
         // Patroni treats a value that is not a number as 1.
-        values.put(key, Form.small(tag.getValue()).orElse(isBelowZero(tag.getValue()) ? 0 : 1));
+        values.put(key, LenientJson.small(tag.getValue()).orElse(isBelowZero(tag.getValue()) ? 0 : 1));
       } else if (tag.getValue().isValueNode() && !tag.getValue().isNull()) {
         values.putAll(Map.of(key, plain(tag.getValue())));
       }
@@ -236,7 +236,7 @@ final class MemberText {
   }
 
   private static Optional<Map<String, Object>> scheduledRestart(JsonNode written) {
-    var shown = Form.map(written);
+    var shown = LenientJson.map(written);
     // Internal to Patroni, which detects an intervening restart with it.
     shown.remove("postmaster_start_time");
     return Optional.of(shown).filter(it -> !it.isEmpty());

@@ -156,7 +156,7 @@ class KeyFormsTest {
   @Test
   void patroniFindsItsOwnFieldsInOurs() {
     var fields =
-        Form.object(text(new StoreChange.Announce(full(PgRole.PRIMARY, false), LEASE)))
+        LenientJson.object(text(new StoreChange.Announce(full(PgRole.PRIMARY, false), LEASE)))
             .orElseThrow();
     assertThat(fields.path("conn_url").asText()).isEqualTo("postgres://10.0.0.2:5432/postgres");
     assertThat(fields.path("version").asText()).isEqualTo("4.1.4");

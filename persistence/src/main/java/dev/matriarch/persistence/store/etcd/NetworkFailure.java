@@ -10,11 +10,11 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 
 /** Describes a network failure for operators. */
-final class NetworkTrouble {
+final class NetworkFailure {
   private static final String CERTIFICATE =
       "; etcd may have rejected the client certificate in etcd3.cert, or may require one";
 
-  private NetworkTrouble() {}
+  private NetworkFailure() {}
 
   /**
    * Classifies a failure. With TLS, a member that rejects the client certificate may close the

@@ -9,11 +9,11 @@ import java.util.concurrent.Flow.Subscriber;
  * A request body that records whether sending has begun. Until then, etcd cannot have applied the
  * request.
  */
-final class Question implements BodyPublisher {
+final class TrackedBody implements BodyPublisher {
   private final BodyPublisher content;
   private volatile boolean sent;
 
-  Question(byte[] content) {
+  TrackedBody(byte[] content) {
     this.content = BodyPublishers.ofByteArray(content);
   }
 

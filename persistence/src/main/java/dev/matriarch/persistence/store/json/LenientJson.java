@@ -18,7 +18,7 @@ import java.util.Optional;
  * Lenient parsing of JSON that people, scripts or older versions have written. A number may be a
  * string, and an invalid value counts as absent.
  */
-final class Form {
+final class LenientJson {
   /**
    * As for messages between agents, unknown fields are ignored and optional ones may be missing.
    */
@@ -34,7 +34,7 @@ final class Form {
   /** Anything can be written into etcd. Deeper values are left out: they would exhaust a stack. */
   private static final int DEPTH_MAX = 100;
 
-  private Form() {}
+  private LenientJson() {}
 
   /** Empty if it is not JSON. */
   static Optional<JsonNode> parse(String text) {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-class EpochsTest {
-  private final Epochs epochs = new Epochs();
+class RaftTermsTest {
+  private final RaftTerms raftTerms = new RaftTerms();
 
   private boolean counts(String cluster, int epoch) {
     var header =
@@ -13,7 +13,7 @@ class EpochsTest {
             .createObjectNode()
             .put("cluster_id", cluster)
             .put("raft_term", String.valueOf(epoch));
-    return epochs.objection(header).isEmpty();
+    return raftTerms.objection(header).isEmpty();
   }
 
   @Test

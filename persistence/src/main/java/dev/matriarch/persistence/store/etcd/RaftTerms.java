@@ -7,7 +7,7 @@ import java.util.Optional;
  * Rejects responses from another etcd cluster than the first one seen, and from an outdated Raft
  * term. A partitioned etcd member keeps answering some requests as if nothing had happened.
  */
-final class Epochs {
+final class RaftTerms {
   private Optional<String> cluster = Optional.empty();
   private long newest;
   private boolean restored;

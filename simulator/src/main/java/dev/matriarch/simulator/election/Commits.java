@@ -72,11 +72,11 @@ final class Commits {
       return;
     }
     Violation.require(
-        !world.wish.wasAlwaysStrict()
+        !world.syncConfig.wasAlwaysStrict()
             || host.postgres.replication.confirming(upTo.get()).findAny().isPresent(),
         () -> host.id + " acknowledges an unreplicated commit in strict mode");
     world.sites.acknowledged(host, upTo.get());
-    if (!world.referee.promisesCommits()) {
+    if (!world.referee.guaranteesCommits()) {
       return;
     }
     var timeline = host.postgres.timeline();
@@ -111,7 +111,7 @@ final class Commits {
    */
   void elected(ElectionHost host, ClusterRecord record) {
     terms.merge(record.timeline(), record.term(), Math::max);
-    if (record.sync().isEmpty() || !world.referee.promisesCommits()) {
+    if (record.sync().isEmpty() || !world.referee.guaranteesCommits()) {
       return;
     }
     var wal =

@@ -43,7 +43,7 @@ final class Disturbances {
     world.hostile = false;
     world.hosts().forEach(ElectionHost::start);
     var recovery = new Recovery(world);
-    recovery.becomesWell("the start");
+    recovery.awaitHealthy("the start");
     passes(CALM_US);
     var leader = recovery.leader().orElseThrow();
     var run = leader.postgres.run();
@@ -59,7 +59,7 @@ final class Disturbances {
           () -> "the primary on %s was stopped although nothing had failed".formatted(leader.id));
       world.marks.reached(Mark.DISTURBANCE_SURVIVED);
     }
-    recovery.becomesWell("the disturbances");
+    recovery.awaitHealthy("the disturbances");
   }
 
   private void passes(long us) {
@@ -75,7 +75,7 @@ final class Disturbances {
 
   /** Returns how long the disturbance lasts. */
   private long disturb(ElectionHost leader) {
-    var host = dice.hits(0.8) ? leader : world.faults.anybody();
+    var host = dice.hits(0.8) ? leader : world.faults.randomHost();
     var kind = dice.of(List.of(Kind.values()));
     var forUs =
         dice.between(

@@ -51,13 +51,13 @@ public final class ElectionWorld extends World<ElectionHost> {
   final Layout layout;
   final Cascades cascades;
   final Sites sites;
-  final SyncWish wish;
+  final SyncConfig syncConfig;
   final Network network = new Network(this);
   final Referee referee = new Referee(this);
   final Commits commits = new Commits(this);
   final LossLedger ledger = new LossLedger(this);
   final Faults faults;
-  final Ambushes ambushes;
+  final TargetedFaults targetedFaults;
   final Pauses pauses = new Pauses(this);
 
   /** The synchronous set that a scenario asks for; empty: it is drawn at random. */
@@ -80,12 +80,12 @@ public final class ElectionWorld extends World<ElectionHost> {
     layout = stage.layout();
     cascades = new Cascades(this, layout);
     sites = new Sites(this, layout);
-    wish = new SyncWish(this, surroundings.policy());
+    syncConfig = new SyncConfig(this, surroundings.policy());
     members = new TreeSet<>(stage.members());
     members.forEach(id -> add(new ElectionHost(this, id, Optional.of(id).equals(stage.witness()))));
     sites.assign();
     faults = new Faults(this);
-    ambushes = new Ambushes(this, faults);
+    targetedFaults = new TargetedFaults(this, faults);
   }
 
   @Override
@@ -98,8 +98,8 @@ public final class ElectionWorld extends World<ElectionHost> {
       return;
     }
     faults.begin();
-    wish.begin();
-    new HandPromotions(this).begin();
+    syncConfig.begin();
+    new ManualPromotions(this).begin();
     new LastResorts(this).begin();
     pauses.begin();
     new MajorityLoss(this).begin();
@@ -115,18 +115,18 @@ public final class ElectionWorld extends World<ElectionHost> {
 
     restores.awaited(new Recovery(this));
     replacements.awaited(new Recovery(this));
-    new Recovery(this).awaited();
+    new Recovery(this).await();
     upgrades.awaited(new Recovery(this));
     if (drills()) {
-      new Recovery(this).becomesWell("the last checks");
+      new Recovery(this).awaitHealthy("the last checks");
       new StandbyDrill(this, new DrilledCluster(this)).run();
-      new Recovery(this).awaited();
+      new Recovery(this).await();
     }
   }
 
   /** A randomly chosen synchronous set may never have enough members for a demotion. */
   private boolean drills() {
-    return layout.standbyDrill() && (!setup.synchronous() || wish.policy().isPresent());
+    return layout.standbyDrill() && (!setup.synchronous() || syncConfig.policy().isPresent());
   }
 
   SortedSet<NodeId> members() {
@@ -135,7 +135,7 @@ public final class ElectionWorld extends World<ElectionHost> {
 
   @Override
   public Map<String, Object> founding() {
-    return config(0, false, wish.first());
+    return config(0, false, syncConfig.first());
   }
 
   /** {@code number} identifies a change, so that the referee can find it again. */
@@ -153,13 +153,13 @@ public final class ElectionWorld extends World<ElectionHost> {
   }
 
   RecordChange.Configure change(boolean pause, long ttlMs) {
-    return new RecordChange.Configure(config(nextId(), pause, wish.configured()), ttlMs);
+    return new RecordChange.Configure(config(nextId(), pause, syncConfig.configured()), ttlMs);
   }
 
   @Override
   protected DynamicSettings settings(Map<String, Object> config) {
     var timing = setup.timing();
-    var policy = config.get("policy") instanceof SyncPolicy configured ? configured : wish.first();
+    var policy = config.get("policy") instanceof SyncPolicy configured ? configured : syncConfig.first();
     if (mutation == Mutation.DEMOTED_WITHOUT_WAITING && StandbyCluster.isIn(config)) {
       policy = SyncPolicy.ASYNCHRONOUS;
     }
@@ -229,7 +229,7 @@ public final class ElectionWorld extends World<ElectionHost> {
 
   @Override
   protected void settingChanges(Host primary) {
-    ambushes.settingChanges(host(primary.id));
+    targetedFaults.settingChanges(host(primary.id));
   }
 
   /** Sends a description of each significant event to {@code line} from now on. */
@@ -237,7 +237,7 @@ public final class ElectionWorld extends World<ElectionHost> {
     var told = new Narration(this, line);
     narration = Optional.of(told);
     trace.onNote(told::noted);
-    time.afterEach(told::looked);
+    time.afterEach(told::printChanges);
     return told;
   }
 
@@ -249,7 +249,7 @@ public final class ElectionWorld extends World<ElectionHost> {
     marks.moved(before.role(), after.role());
     markReader.read(host.id, before, input, step);
     referee.observed(host, before, input, step);
-    ambushes.observed(host, before, step);
+    targetedFaults.observed(host, before, step);
     narration.ifPresent(it -> it.stepped(host, before, input, step));
   }
 

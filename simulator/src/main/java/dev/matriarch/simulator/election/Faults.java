@@ -56,7 +56,7 @@ final class Faults {
     fault(0.5 * diskLossFactor, losses::findStore);
     fault(1.0 * diskLossFactor, losses::wipe);
     fault(0.5 * diskLossFactor, losses::restore);
-    fault(0.3 * diskLossFactor, losses::setBack);
+    fault(0.3 * diskLossFactor, losses::rollBack);
     fault(0.5, this::toggleNofailover);
     fault(0.5, this::failDisk);
     fault(0.5, losses::removeVoter);
@@ -156,13 +156,13 @@ final class Faults {
             .anyMatch(it -> it.isPrefixOf(host.postgres.wal.get()));
   }
 
-  ElectionHost anybody() {
+  ElectionHost randomHost() {
     return dice.of(List.copyOf(world.hosts()));
   }
 
-  ElectionHost leaderOrAnybody() {
+  ElectionHost leaderOrRandomHost() {
     var leader = world.hosts().stream().filter(it -> it.lease().isPresent()).findFirst();
-    return dice.hits(0.6) ? leader.orElseGet(this::anybody) : anybody();
+    return dice.hits(0.6) ? leader.orElseGet(this::randomHost) : randomHost();
   }
 
   void note(ElectionHost host, String text) {
@@ -174,20 +174,20 @@ final class Faults {
   }
 
   private void pause() {
-    var host = leaderOrAnybody();
+    var host = leaderOrRandomHost();
     var forUs = randomDurationUs();
     note(host, "agent hangs for " + forUs + " us");
     host.agent.pause(forUs);
   }
 
   private void crashAgent() {
-    var host = leaderOrAnybody();
+    var host = leaderOrRandomHost();
     var point = dice.of(List.of(ElectionAgent.CrashPoint.values()));
     host.agent.crashSoon(point, dice.between(1_000, dice.hits(0.6) ? 200_000 : 2_000_000));
   }
 
   private void crashHost() {
-    var host = leaderOrAnybody();
+    var host = leaderOrRandomHost();
     if (host.on) {
       var forUs = dice.between(50_000, 4_000_000);
       note(host, "the host is off for " + forUs + " us");
@@ -196,14 +196,14 @@ final class Faults {
   }
 
   private void crashPostgres() {
-    var host = leaderOrAnybody();
+    var host = leaderOrRandomHost();
     note(host, "PostgreSQL crashes");
     host.postgres.died();
   }
 
   /** The disk of the voter state is full for a while. The agent must recover without a restart. */
   private void failDisk() {
-    var host = leaderOrAnybody();
+    var host = leaderOrRandomHost();
     if (host.on && host.agent.isUp()) {
       note(host, "writes of its voter state fail");
       host.diskFails = true;
@@ -214,7 +214,7 @@ final class Faults {
   private void slowDisks() {
     var saveUs = dice.between(5_000, dice.hits(0.7) ? 100_000 : 800_000);
     var forUs = dice.between(1_000_000, 10_000_000);
-    for (var host : dice.hits(0.5) ? world.hosts() : List.of(leaderOrAnybody())) {
+    for (var host : dice.hits(0.5) ? world.hosts() : List.of(leaderOrRandomHost())) {
       note(host, "a save takes " + saveUs + " us");
       host.saveUs = saveUs;
       world.time.after(forUs, () -> host.saveUs = 0);
@@ -222,7 +222,7 @@ final class Faults {
   }
 
   private void toggleNofailover() {
-    var host = anybody();
+    var host = randomHost();
     host.tag("nofailover", host.fileTags.mayLead());
     note(host, host.tags().mayLead() ? "may lead again" : "may not lead");
   }
@@ -233,12 +233,12 @@ final class Faults {
 
   void cut(Set<Network.Link> links, long forUs) {
     world.network.cut(links);
-    world.time.after(forUs, () -> world.network.mend(links));
+    world.time.after(forUs, () -> world.network.heal(links));
   }
 
   /** Partitions one node from the others, in both directions or in only one. */
   private void cutOff() {
-    cutOff(leaderOrAnybody());
+    cutOff(leaderOrRandomHost());
   }
 
   private void cutOff(ElectionHost host) {
@@ -267,7 +267,7 @@ final class Faults {
         }
       }
     }
-    note(anybody(), "links are cut: " + links);
+    note(randomHost(), "links are cut: " + links);
     cut(links);
   }
 
@@ -275,7 +275,7 @@ final class Faults {
    * Freezes and partitions an agent, usually the leader's, so that the others can elect another.
    */
   private void hangAndCutOff() {
-    hangAndCutOff(leaderOrAnybody());
+    hangAndCutOff(leaderOrRandomHost());
   }
 
   void hangAndCutOff(ElectionHost host) {
@@ -284,7 +284,7 @@ final class Faults {
   }
 
   private void slow() {
-    slow(leaderOrAnybody(), dice.between(50_000, 900_000), dice.between(200_000, 3_000_000));
+    slow(leaderOrRandomHost(), dice.between(50_000, 900_000), dice.between(200_000, 3_000_000));
   }
 
   private void slow(ElectionHost host, long byUs, long forUs) {
@@ -298,7 +298,7 @@ final class Faults {
    * another node may already have the lease.
    */
   private void comeBackSlow() {
-    var host = leaderOrAnybody();
+    var host = leaderOrRandomHost();
     var ttlUs = world.setup.ttlMs() * 1000;
     var silentUs = dice.between(ttlUs * 4 / 10, ttlUs * 7 / 10);
     var slowUs = dice.between(ttlUs * 3 / 10, ttlUs * 7 / 10);
@@ -310,7 +310,7 @@ final class Faults {
   }
 
   private void mute() {
-    mute(leaderOrAnybody(), dice.of(KINDS), dice.between(50_000, 1_500_000));
+    mute(leaderOrRandomHost(), dice.of(KINDS), dice.between(50_000, 1_500_000));
   }
 
   void mute(ElectionHost host, Class<? extends ElectionMessage> kind, long forUs) {
@@ -321,7 +321,7 @@ final class Faults {
 
   /** Isolates the leader and restarts all other agents, which forget their grants. */
   private void isolateAndRestartVoters() {
-    isolateAndRestartVoters(leaderOrAnybody());
+    isolateAndRestartVoters(leaderOrRandomHost());
   }
 
   private void isolateAndRestartVoters(ElectionHost leader) {
@@ -339,7 +339,7 @@ final class Faults {
 
   /** Changes {@code ttl}, and isolates the leader right afterward. */
   private void changeTtlThenIsolate() {
-    var leader = leaderOrAnybody();
+    var leader = leaderOrRandomHost();
     if (!leader.agent.isUp()) {
       return;
     }
@@ -357,7 +357,7 @@ final class Faults {
   }
 
   private void configure() {
-    var host = leaderOrAnybody();
+    var host = leaderOrRandomHost();
     var ttl = dice.hits(0.6) ? world.setup.ttlMs() : world.setup.longTtlMs();
     if (host.agent.isUp()) {
       var id = host.agent.ask(world.change(host, ttl));
@@ -371,7 +371,7 @@ final class Faults {
   }
 
   private void switchOver() {
-    var host = leaderOrAnybody();
+    var host = leaderOrRandomHost();
     var request =
         new SwitchoverRequest(
             SwitchoverRequest.Kind.SWITCHOVER, Optional.empty(), randomSuccessor(host));
@@ -393,7 +393,7 @@ final class Faults {
 
   /** Sometimes with a successor that the agent would not choose: the election must cope. */
   private void stopAgent() {
-    var host = leaderOrAnybody();
+    var host = leaderOrRandomHost();
     var named = randomSuccessor(host);
     var forUs = dice.between(1_000, 1_000_000);
     if (host.agent.isUp() && !host.agent.supervisor().node().stop().asked()) {
@@ -415,7 +415,7 @@ final class Faults {
   }
 
   private void restartPostgres() {
-    var host = leaderOrAnybody();
+    var host = leaderOrRandomHost();
     if (!world.replacements.protects(host) && host.agent.isUp() && !host.witness) {
       note(host, "an operator restarts PostgreSQL");
       host.agent
@@ -430,7 +430,7 @@ final class Faults {
 
   /** A standby falls behind, and may then be named as the successor. */
   private void stall() {
-    var host = anybody();
+    var host = randomHost();
     var forUs = dice.between(500_000, 4_000_000);
     note(host, "receives no WAL");
     host.stalled = true;
@@ -438,7 +438,7 @@ final class Faults {
     soon(
         forUs * 3 / 4,
         () -> {
-          var leader = leaderOrAnybody();
+          var leader = leaderOrRandomHost();
           if (leader != host && leader.lease().isPresent()) {
             stepDown(leader, Optional.of(host.id));
           }
@@ -446,7 +446,7 @@ final class Faults {
   }
 
   private void hangCommits() {
-    var host = leaderOrAnybody();
+    var host = leaderOrRandomHost();
     note(host, "commits do not return");
     host.commitsHang = true;
     world.time.after(dice.between(500_000, 5_000_000), () -> host.commitsHang = false);

@@ -29,9 +29,9 @@ final class LastResorts {
         () -> {
           if (world.hostile) {
             if (world.dice.hits(0.5)) {
-              resign(world.faults.leaderOrAnybody());
+              resign(world.faults.leaderOrRandomHost());
             } else {
-              force(world.faults.anybody());
+              force(world.faults.randomHost());
             }
             next();
           }

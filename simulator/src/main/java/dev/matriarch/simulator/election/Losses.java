@@ -57,7 +57,7 @@ final class Losses {
   }
 
   void loseStore() {
-    loseStore(faults.anybody(), dice.between(50_000, 1_000_000));
+    loseStore(faults.randomHost(), dice.between(50_000, 1_000_000));
   }
 
   boolean loseStore(ElectionHost host, long forUs) {
@@ -84,7 +84,7 @@ final class Losses {
   }
 
   void findStore() {
-    findStore(faults.anybody(), dice.between(50_000, 1_000_000));
+    findStore(faults.randomHost(), dice.between(50_000, 1_000_000));
   }
 
   boolean findStore(ElectionHost host, long forUs) {
@@ -103,7 +103,7 @@ final class Losses {
    * changes.
    */
   void removeVoter() {
-    var leader = faults.leaderOrAnybody();
+    var leader = faults.leaderOrRandomHost();
     if (leader.agent.isUp() && world.time.nowUs() >= nextAtUs) {
       nextAtUs = world.time.nowUs() + APART_US;
       var node = dice.of(List.copyOf(world.members()));
@@ -127,7 +127,7 @@ final class Losses {
   }
 
   void wipe() {
-    var host = faults.anybody();
+    var host = faults.randomHost();
     if (mayLoseData(host, Mark.DATA_WIPED)) {
       faults.note(host, "its data are wiped");
       host.crash(dice.between(50_000, 1_000_000));
@@ -140,8 +140,8 @@ final class Losses {
    * is lost.
    */
   void restore() {
-    var leader = faults.leaderOrAnybody();
-    var host = faults.anybody();
+    var leader = faults.leaderOrRandomHost();
+    var host = faults.randomHost();
     if (backup.isEmpty() || host == leader) {
       return;
     }
@@ -165,8 +165,8 @@ final class Losses {
    * excluded. Without a record, the node learns too late that it is a new incarnation. And if it
    * had more WAL than it reported, an archive could restore enough to hide the rollback.
    */
-  void setBack() {
-    var host = faults.anybody();
+  void rollBack() {
+    var host = faults.randomHost();
     var reported =
         host.disk
             .reported()
@@ -184,7 +184,7 @@ final class Losses {
       faults.note(host, "its data are set back");
       host.crash(dice.between(5_000, 100_000));
       host.postgres.setBackTo(reported.get().lsn().bytes() - dice.between(1, FORGOTTEN_MAX));
-      faults.soon(dice.between(0, 600_000), () -> faults.hangAndCutOff(faults.leaderOrAnybody()));
+      faults.soon(dice.between(0, 600_000), () -> faults.hangAndCutOff(faults.leaderOrRandomHost()));
     }
   }
 

@@ -29,7 +29,7 @@ final class MajorityLoss {
 
   private void strike() {
     var survivor = world.dice.of(world.hosts());
-    if (!world.hostile || !canGoOn(survivor)) {
+    if (!world.hostile || !canRecoverOn(survivor)) {
       return;
     }
     world.hostile = false; // the returning hosts must be able to reach the survivor
@@ -65,7 +65,7 @@ final class MajorityLoss {
     return survivor.accepting(new VersionedRecord(new Version(ballot, 1), record)).fenced(false);
   }
 
-  static boolean canGoOn(ElectionHost host) {
+  static boolean canRecoverOn(ElectionHost host) {
     return host.on
         && !host.witness
         && host.postgres.wal.isPresent()

@@ -75,7 +75,7 @@ public final class Narration {
   }
 
   /** Prints the aspects that the last event has changed. */
-  void looked() {
+  void printChanges() {
     for (var host : world.hosts()) {
       var before = Objects.requireNonNull(aspects.get(host.id));
       for (var i = 0; i < before.length; i++) {

@@ -79,7 +79,7 @@ final class Network {
     cut.addAll(links);
   }
 
-  void mend(Set<Link> links) {
+  void heal(Set<Link> links) {
     cut.removeAll(links);
   }
 

@@ -33,13 +33,13 @@ final class Pauses {
         world.dice.exponential(EVERY_US),
         () -> {
           if (world.hostile) {
-            turn(world.faults.leaderOrAnybody());
+            toggle(world.faults.leaderOrRandomHost());
             next();
           }
         });
   }
 
-  void turn(ElectionHost host) {
+  void toggle(ElectionHost host) {
     if (host.agent.isUp()) {
       var pause = !isKnownTo(host);
       host.agent.ask(world.change(pause, world.setup.ttlMs()));
@@ -68,7 +68,7 @@ final class Pauses {
   void end() {
     var leader = world.hosts().stream().filter(it -> it.lease().isPresent()).findFirst();
     if (world.hosts().stream().anyMatch(Pauses::isPause)) {
-      leader.orElseGet(world.faults::anybody).agent.ask(world.change(false, world.setup.ttlMs()));
+      leader.orElseGet(world.faults::randomHost).agent.ask(world.change(false, world.setup.ttlMs()));
       if (leader.isEmpty() && ++failedResumes == FAILED_RESUMES_MAX) {
         world.hosts().forEach(this::stopByHand);
       }

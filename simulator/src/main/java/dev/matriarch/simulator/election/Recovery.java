@@ -26,25 +26,25 @@ final class Recovery {
     this.world = world;
   }
 
-  void awaited() {
+  void await() {
     world.pauses.end();
     world.remedies.apply(this);
-    becomesWell("the faults ended");
+    awaitHealthy("the faults ended");
     var changeBound = world.time.nowUs() + CHANGE_WITHIN_US;
     while (!changed() && world.time.nowUs() < changeBound) {}
     if (world.time.nowUs() >= changeBound) {
       throw new NotWell("a healthy cluster does not commit a configuration change");
     }
-    becomesWell("a configuration change");
+    awaitHealthy("a configuration change");
     if (world.layout.cascades()) {
       world.time.runUntil(world.time.nowUs() + SyncRecovery.AFTERMATH_US, world.referee::check);
-      becomesWell("the aftermath of the faults");
+      awaitHealthy("the aftermath of the faults");
       var leader = leader().orElseThrow();
       world.cascades.awaited(leader, it -> isNeeded(leader, it), world.referee::check);
-      becomesWell("the failure of a parent");
+      awaitHealthy("the failure of a parent");
     }
     if (world.setup.synchronous()) {
-      new SyncRecovery(world, this).awaited();
+      new SyncRecovery(world, this).await();
     }
     // This also covers commits that were acknowledged after the leader's election.
     leader()
@@ -60,8 +60,8 @@ final class Recovery {
    */
   private boolean isNeeded(ElectionHost leader, Host standby) {
     var isBlocked =
-        world.wish.policy().filter(it -> !world.sites.mayCommit(world.sites.placed(it), leader));
-    return (world.setup.synchronous() && world.wish.policy().isEmpty())
+        world.syncConfig.policy().filter(it -> !world.sites.mayCommit(world.sites.placed(it), leader));
+    return (world.setup.synchronous() && world.syncConfig.policy().isEmpty())
         || isBlocked.isPresent()
         || leader
             .disk
@@ -71,9 +71,9 @@ final class Recovery {
             .isPresent();
   }
 
-  void becomesWell(String after) {
+  void awaitHealthy(String after) {
     var bound = world.time.nowUs() + 4 * world.setup.longTtlMs() * 1000 + 10_000_000;
-    awaited(bound - world.time.nowUs(), this::missing)
+    await(bound - world.time.nowUs(), this::missing)
         .ifPresent(it -> {
           throw new NotWell("not healthy after %s: %s".formatted(after, it));
         });
@@ -94,7 +94,7 @@ final class Recovery {
   /**
    * Runs until the check finds no problem or {@code withinUs} has passed; returns the last result.
    */
-  Optional<String> awaited(long withinUs, Supplier<Optional<String>> check) {
+  Optional<String> await(long withinUs, Supplier<Optional<String>> check) {
     var boundUs = world.time.nowUs() + withinUs;
     var missing = check.get();
     while (missing.isPresent() && world.time.nowUs() < boundUs) {

@@ -222,7 +222,7 @@ final class Referee {
       var other = leaders.putIfAbsent(term, host.id);
       if (!(before.role() instanceof ElectionRole.Leading)) {
         var record = it.chosen().record();
-        var setting = world.wish.configured().settingFor(record.sync());
+        var setting = world.syncConfig.configured().settingFor(record.sync());
         host.postgres.elected(record.timeline(), StandbyNames.of(setting, host.id));
         marks(host);
         world.commits.elected(host, it.chosen().record());
@@ -340,7 +340,7 @@ final class Referee {
   }
 
   /** Whether every record that a winner may adopt guarantees that no commit is lost. */
-  boolean promisesCommits() {
+  boolean guaranteesCommits() {
     return !chosen.isEmpty()
         && adoptable().entrySet().stream()
             .allMatch(it ->
@@ -413,7 +413,7 @@ final class Referee {
    * set, all other members may lag too far behind it.
    */
   boolean canSpareData(ElectionHost host) {
-    var isMissed = !promisesCommits() && world.setup.lagMaxBytes() < HandPromotions.MISSED_BYTES;
+    var isMissed = !guaranteesCommits() && world.setup.lagMaxBytes() < ManualPromotions.MISSED_BYTES;
     if (isMissed || !canRepairData(host)) {
       return false;
     }
@@ -429,7 +429,7 @@ final class Referee {
     var sets = new ArrayList<SyncSet>();
     adoptable().values().forEach(it -> it.sync().ifPresent(sets::add));
     world.hosts().forEach(it -> sets.addAll(it.agent.changingSets()));
-    for (var set : sets.stream().map(world.wish::leastOf).toList()) {
+    for (var set : sets.stream().map(world.syncConfig::weakestOf).toList()) {
       // A leader may still add the host from an old observation, which raises the read quorum.
       var needed =
           set.members().contains(host.disk.incarnation()) ? set.readQuorum() : set.members().size();

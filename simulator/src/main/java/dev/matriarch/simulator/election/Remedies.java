@@ -58,7 +58,7 @@ public final class Remedies {
     world.time.runUntil(world.time.nowUs() + SyncRecovery.AFTERMATH_US, world.referee::check);
     for (var step = 0; step < STEPS_MAX && staysLeaderless(recovery); step++) {
       world.hosts().stream()
-          .filter(MajorityLoss::canGoOn)
+          .filter(MajorityLoss::canRecoverOn)
           .max(Comparator.comparing(it -> it.postgres.position()))
           .ifPresent(this::repairOn);
     }
@@ -66,7 +66,7 @@ public final class Remedies {
 
   private static boolean staysLeaderless(Recovery recovery) {
     return recovery
-        .awaited(
+        .await(
             LEADER_TIMEOUT_US,
             () -> Optional.of("no leader").filter(_ -> recovery.leader().isEmpty()))
         .isPresent();

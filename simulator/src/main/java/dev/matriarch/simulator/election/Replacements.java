@@ -92,7 +92,7 @@ public final class Replacements {
     world.upgrades.reverts.awaited(recovery);
     if (isWanted) {
       recovery
-          .awaited(WITHIN_US, () -> Optional.of("the data is not replaced").filter(_ -> isWanted))
+          .await(WITHIN_US, () -> Optional.of("the data is not replaced").filter(_ -> isWanted))
           .ifPresent(it -> {
             throw new NotWell(it);
           });
@@ -206,7 +206,7 @@ public final class Replacements {
     if (world.hostile && dice.hits(0.2)) {
       // Somebody resumes the cluster before the agents have observed the new data.
       first.agent.later(
-          dice.between(0, EVERY_US), () -> world.pauses.turn(world.faults.leaderOrAnybody()));
+          dice.between(0, EVERY_US), () -> world.pauses.toggle(world.faults.leaderOrRandomHost()));
     }
   }
 

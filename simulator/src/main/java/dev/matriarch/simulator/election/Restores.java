@@ -59,7 +59,7 @@ final class Restores {
   /** After the faults have ended. */
   void awaited(Recovery recovery) {
     recovery
-        .awaited(WITHIN_US, () -> current.map(it -> "the restore does not end: " + it.state()))
+        .await(WITHIN_US, () -> current.map(it -> "the restore does not end: " + it.state()))
         .ifPresent(it -> {
           throw new NotWell(it);
         });

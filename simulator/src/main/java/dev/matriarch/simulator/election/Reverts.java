@@ -106,7 +106,7 @@ final class Reverts {
   void awaited(Recovery recovery) {
     if (current.isPresent()) {
       recovery
-          .awaited(WITHIN_US, () -> current.map(it -> "the revert does not end: " + it.steps))
+          .await(WITHIN_US, () -> current.map(it -> "the revert does not end: " + it.steps))
           .ifPresent(it -> {
             throw new NotWell(it);
           });

@@ -104,7 +104,7 @@ final class Sites {
 
   /** The primary has acknowledged the commits up to {@code end}. */
   void acknowledged(ElectionHost primary, long end) {
-    if (rule.equals(Optional.of(CrossSite.REMOTE_ONLY)) && world.wish.wasAlwaysStrict()) {
+    if (rule.equals(Optional.of(CrossSite.REMOTE_ONLY)) && world.syncConfig.wasAlwaysStrict()) {
       Violation.require(
           primary
               .postgres
@@ -185,7 +185,7 @@ final class Sites {
 
   private static void require(Recovery recovery, String otherwise, BooleanSupplier done) {
     recovery
-        .awaited(SETTLES_WITHIN_US, () -> Optional.of(otherwise).filter(_ -> !done.getAsBoolean()))
+        .await(SETTLES_WITHIN_US, () -> Optional.of(otherwise).filter(_ -> !done.getAsBoolean()))
         .ifPresent(it -> {
           throw new NotWell(it);
         });

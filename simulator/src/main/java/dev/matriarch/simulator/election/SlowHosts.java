@@ -35,9 +35,9 @@ final class SlowHosts {
   void run() {
     var ttlMs = world.setup.ttlMs();
     world.hosts().forEach(it -> it.tag("nosync", false)); // a failover needs a synchronous standby
-    if (dice.hits(0.4) && !world.wish.wasAlwaysStrict()) {
+    if (dice.hits(0.4) && !world.syncConfig.wasAlwaysStrict()) {
       ttlMs = 5_000;
-      world.wish.asks(SyncPolicy.ASYNCHRONOUS);
+      world.syncConfig.change(SyncPolicy.ASYNCHRONOUS);
       change(ttlMs);
     }
     var share = dice.of(0.5, 1, 1);
@@ -66,7 +66,7 @@ final class SlowHosts {
       host.fenceMinUs = 0;
     }
     world.network.calm();
-    recovery.becomesWell("the slow period");
+    recovery.awaitHealthy("the slow period");
   }
 
   private void change(long ttlMs) {
@@ -111,7 +111,7 @@ final class SlowHosts {
 
   private void await(String after, String problem, BooleanSupplier isDone) {
     recovery
-        .awaited(
+        .await(
             30_000_000 + 25 * (saveUs + 2 * linkUs),
             () -> Optional.of(problem).filter(_ -> !isDone.getAsBoolean()))
         .ifPresent(it -> {

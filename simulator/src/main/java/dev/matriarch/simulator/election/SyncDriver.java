@@ -56,7 +56,7 @@ final class SyncDriver {
     this.host = host;
     world = host.cluster;
     replication = host.postgres.replication;
-    if (world.setup.synchronous() && world.wish.policy().isEmpty()) {
+    if (world.setup.synchronous() && world.syncConfig.policy().isEmpty()) {
       shown = Optional.of(observe());
       host.agent.later(0, this::drive);
     }
@@ -94,7 +94,7 @@ final class SyncDriver {
   }
 
   private StandbyNames namesFor(Optional<SyncSet> record) {
-    return StandbyNames.of(world.wish.configured().settingFor(record), host.id);
+    return StandbyNames.of(world.syncConfig.configured().settingFor(record), host.id);
   }
 
   private Set<Incarnation> streaming() {

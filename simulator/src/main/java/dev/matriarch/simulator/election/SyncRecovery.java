@@ -34,11 +34,11 @@ final class SyncRecovery {
     this.recovery = recovery;
   }
 
-  void awaited() {
+  void await() {
     // Let the delayed effects of the faults pass.
     world.time.runUntil(world.time.nowUs() + AFTERMATH_US, world.referee::check);
-    recovery.becomesWell("the aftermath of the faults");
-    var policy = world.wish.policy();
+    recovery.awaitHealthy("the aftermath of the faults");
+    var policy = world.syncConfig.policy();
     if (policy.isEmpty()) {
       commitsAreAcknowledged();
       return;
@@ -48,14 +48,14 @@ final class SyncRecovery {
       return;
     }
     settled(policy.get());
-    if (!world.wish.isSynchronous() || isHeld(policy.get())) {
+    if (!world.syncConfig.isSynchronous() || isHeld(policy.get())) {
       return;
     }
     commitsAreAcknowledged();
     var victim = record().sync().flatMap(this::otherMember);
     if (victim.isPresent()) {
       deadMemberLeaves(policy.get(), victim.get());
-      recovery.becomesWell("a member of the synchronous set failed");
+      recovery.awaitHealthy("a member of the synchronous set failed");
       settled(policy.get());
     }
   }
@@ -68,7 +68,7 @@ final class SyncRecovery {
     }
     var standbys = Math.min(policy.nodeCount(), world.sites.eligible(leader).count());
     recovery
-        .awaited(
+        .await(
             SETTLED_WITHIN_US,
             () ->
                 Optional.of("the synchronous set has too few copies")
@@ -83,7 +83,7 @@ final class SyncRecovery {
   private void commitsAreAcknowledged() {
     var before = world.commits.count();
     recovery
-        .awaited(
+        .await(
             COMMIT_WITHIN_US,
             () ->
                 world.commits.count() < before + 3
@@ -96,7 +96,7 @@ final class SyncRecovery {
 
   private void settled(SyncPolicy policy) {
     recovery
-        .awaited(SETTLED_WITHIN_US, () -> unsettled(policy))
+        .await(SETTLED_WITHIN_US, () -> unsettled(policy))
         .ifPresent(it -> {
           throw new NotWell("the synchronous set does not converge to the configuration: " + it);
         });
@@ -202,7 +202,7 @@ final class SyncRecovery {
     var within = SyncPolicy.ALONE_AFTER.toNanos() / 1000 + LEAVES_WITHIN_US;
     // The end of an earlier outage may restart the host meanwhile.
     recovery
-        .awaited(
+        .await(
             within,
             () ->
                 !victim.on && record().sync().filter(it -> it.members().contains(dead)).isPresent()

@@ -90,7 +90,7 @@ final class Upgrades {
   void awaited(Recovery recovery) {
     if (unfinished().isPresent()) {
       recovery
-          .awaited(SETTLED_WITHIN_US, this::unfinished)
+          .await(SETTLED_WITHIN_US, this::unfinished)
           .ifPresent(it -> {
             throw new NotWell(it);
           });

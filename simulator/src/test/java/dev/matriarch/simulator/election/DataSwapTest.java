@@ -16,7 +16,7 @@ class DataSwapTest {
     var notes = new ArrayList<String>();
     world.trace.onNote((_, text) -> notes.add(text));
     world.hosts().forEach(ElectionHost::start);
-    new Recovery(world).becomesWell("the start");
+    new Recovery(world).awaitHealthy("the start");
     var leader = cluster.await(it -> it.lease().isPresent());
     // Without a possible successor, the leader starts its server again.
     world.hosts().stream().filter(it -> it != leader).forEach(it -> it.tag("nofailover", true));

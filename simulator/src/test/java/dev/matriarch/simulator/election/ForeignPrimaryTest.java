@@ -12,7 +12,7 @@ class ForeignPrimaryTest {
     var world = cluster.world;
     world.hosts().forEach(ElectionHost::start);
     var foreign = cluster.leaveFirstLeaderWithAnotherCluster();
-    new Recovery(world).becomesWell("the manual promotion");
+    new Recovery(world).awaitHealthy("the manual promotion");
     var leader = cluster.await(it -> it.lease().isPresent());
 
     new ScenarioVerbs(world).perform("crash " + leader.id);

@@ -165,7 +165,7 @@ final class Scenario {
       } else {
         verbs.perform(event.what());
       }
-      narration.looked();
+      narration.printChanges();
     }
     expectations.ended();
     lines.add("");

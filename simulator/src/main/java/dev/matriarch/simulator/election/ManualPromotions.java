@@ -12,7 +12,7 @@ import java.util.List;
  * those of the cluster must survive. Its WAL is not archived, because a standby that looks for the
  * latest timeline in the archive would follow it.
  */
-final class HandPromotions {
+final class ManualPromotions {
   private static final long EVERY_US = 6_000_000;
 
   /** More WAL than a run writes in a short time. */
@@ -20,7 +20,7 @@ final class HandPromotions {
 
   private final ElectionWorld world;
 
-  HandPromotions(ElectionWorld world) {
+  ManualPromotions(ElectionWorld world) {
     this.world = world;
   }
 

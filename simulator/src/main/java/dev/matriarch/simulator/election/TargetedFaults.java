@@ -19,13 +19,13 @@ import java.util.Set;
  * Injects faults at the worst moments: it watches every step, and reacts to promises, proposals and
  * wins.
  */
-final class Ambushes {
+final class TargetedFaults {
   private final ElectionWorld world;
   private final Faults faults;
   private final Dice dice;
   private final double probability;
 
-  Ambushes(ElectionWorld world, Faults faults) {
+  TargetedFaults(ElectionWorld world, Faults faults) {
     this.world = world;
     this.faults = faults;
     dice = world.dice;
@@ -128,7 +128,7 @@ final class Ambushes {
         dice.between(4_000_000, 4_600_000),
         () -> {
           if (faults.losses.findStore(host, dice.between(10_000, 100_000))) {
-            world.network.mend(apart);
+            world.network.heal(apart);
             faults.cut(between(Set.of(leader.id), others(leader)), 2_000_000);
           }
         });
@@ -161,7 +161,7 @@ final class Ambushes {
     var withStore = dice.hits(0.5) && !needsALostStore();
     var forUs = dice.between(150_000, 450_000);
     faults.note(host, "hears only " + leader.id + " again once it has promised");
-    world.network.mend(between(Set.of(host.id), Set.of(leader.id)));
+    world.network.heal(between(Set.of(host.id), Set.of(leader.id)));
     faults.cut(between(List.of(leader.id, host.id), others(leader, host)), forUs);
     faults.soon(
         1,

@@ -11,14 +11,14 @@ import java.util.OptionalLong;
 /**
  * The operator's configuration of synchronous replication, which changes at random in some runs.
  */
-final class SyncWish {
+final class SyncConfig {
   private static final long CHANGED_EVERY_US = 8_000_000;
 
   private final ElectionWorld world;
   private final Optional<SyncPolicy> first;
   private Optional<SyncPolicy> policy;
 
-  SyncWish(ElectionWorld world, Optional<SyncPolicy> first) {
+  SyncConfig(ElectionWorld world, Optional<SyncPolicy> first) {
     this.world = world;
     this.first = first;
     policy = first;
@@ -36,7 +36,7 @@ final class SyncWish {
         () -> {
           if (world.hostile) {
             var off = world.dice.hits(0.2);
-            asks(off ? SyncPolicy.ASYNCHRONOUS : Surroundings.policy(world.dice));
+            change(off ? SyncPolicy.ASYNCHRONOUS : Surroundings.policy(world.dice));
             world.marks.reached(Mark.SYNCHRONOUS_POLICY_CHANGED);
             world.trace.note(world.members().first(), () -> "*** the operator asks for " + policy);
             changeLater();
@@ -45,7 +45,7 @@ final class SyncWish {
   }
 
   /** Changes the configuration. */
-  void asks(SyncPolicy wanted) {
+  void change(SyncPolicy wanted) {
     policy = Optional.of(wanted);
     world.hosts().stream()
         .filter(it -> it.lease().isPresent())
@@ -81,7 +81,7 @@ final class SyncWish {
    * The weakest form that the planner may give a set before it notices a lost member: it does not
    * wait for unavailable standbys as long as two copies remain.
    */
-  SyncSet leastOf(SyncSet set) {
+  SyncSet weakestOf(SyncSet set) {
     var copies = policy.isPresent() ? 2 : set.copies();
     return copies < set.copies() ? new SyncSet(set.members(), copies) : set;
   }

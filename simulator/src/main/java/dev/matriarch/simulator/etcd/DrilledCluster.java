@@ -35,12 +35,12 @@ record DrilledCluster(StoreWorld world) implements StandbyDrill.Cluster {
   public void isolate(Host host, long forUs) {
     var member = world.host(host.id);
     member.cutOff = true;
-    member.alone = true;
+    member.partitioned = true;
     world.time.after(
         forUs,
         () -> {
           member.cutOff = false;
-          member.alone = false;
+          member.partitioned = false;
         });
   }
 

@@ -118,7 +118,7 @@ final class OwnElection {
     world.time.after(
         world.dice.between(100, 5_000),
         () -> {
-          if ((host == other || host.hears(other)) && other.agent instanceof StoreAgent its) {
+          if ((host == other || host.reaches(other)) && other.agent instanceof StoreAgent its) {
             its.later(0, () -> delivery.accept(its));
           }
         });

@@ -58,7 +58,7 @@ final class PatroniAgent extends StoreMember {
   }
 
   @Override
-  void rang() {}
+  void watchFired() {}
 
   @Override
   PeerAnswer answer() {
@@ -209,7 +209,7 @@ final class PatroniAgent extends StoreMember {
       return;
     }
     var from = world.host(leader);
-    if (cloning || from.postgres.phase != Postgres.Phase.PRIMARY || !host.hears(from)) {
+    if (cloning || from.postgres.phase != Postgres.Phase.PRIMARY || !host.reaches(from)) {
       return;
     }
     var theirs = from.postgres.wal.orElseThrow();
@@ -225,7 +225,7 @@ final class PatroniAgent extends StoreMember {
         world.dice.between(50_000, 600_000),
         () -> {
           cloning = false;
-          if (from.postgres.phase == Postgres.Phase.PRIMARY && host.hears(from)) {
+          if (from.postgres.phase == Postgres.Phase.PRIMARY && host.reaches(from)) {
             postgres.has(from.postgres.wal.orElseThrow());
           }
         });
@@ -283,7 +283,7 @@ final class PatroniAgent extends StoreMember {
     var wanted = keys.failover().value().flatMap(FailoverKey::member);
     var mine = position().map(Position::lsn).orElse(Lsn.ZERO);
     for (var other : world.hosts()) {
-      if (other == host || !host.hears(other) || !other.agent.isUp() || other.agent.paused()) {
+      if (other == host || !host.reaches(other) || !other.agent.isUp() || other.agent.paused()) {
         continue;
       }
       if (!other.agent.isRival()) {

@@ -116,7 +116,7 @@ final class StoreAgent extends StoreMember implements Leadership {
   }
 
   @Override
-  void rang() {
+  void watchFired() {
     later(0, () -> handle(StoreInput.WatchFired::new));
   }
 
@@ -190,7 +190,7 @@ final class StoreAgent extends StoreMember implements Leadership {
 
   private StoreAgent electedLeader() {
     return world.hosts().stream()
-        .filter(host::hears)
+        .filter(host::reaches)
         .flatMap(it -> it.agent instanceof StoreAgent other ? Stream.of(other) : Stream.empty())
         .filter(it -> it.own.hasLeft() && it.leads() && !it.paused())
         .findFirst()

@@ -77,7 +77,7 @@ record StoreCalls(StoreWorld world, StoreHost host, StoreAgent agent) {
           var answers = new HashMap<NodeId, PeerAnswer>();
           asked.stream().filter(this::answers).forEach(it -> answers.put(it.id, it.agent.answer()));
           // If only the agent is dead, its host rejects the connection at once.
-          var isSilent = asked.stream().anyMatch(it -> !host.hears(it) || it.agent.paused());
+          var isSilent = asked.stream().anyMatch(it -> !host.reaches(it) || it.agent.paused());
           if (lives.getAsBoolean()) {
             agent.later(
                 isSilent ? ASK_US : needs,
@@ -95,7 +95,7 @@ record StoreCalls(StoreWorld world, StoreHost host, StoreAgent agent) {
   }
 
   private boolean answers(StoreHost other) {
-    return host.hears(other) && other.agent.isUp() && !other.agent.paused();
+    return host.reaches(other) && other.agent.isUp() && !other.agent.paused();
   }
 
   /** The request may arrive late, and the answer may be lost. */

@@ -116,8 +116,8 @@ final class StoreFaults {
           world.service.silent(dice.between(500_000, dice.hits(0.2) ? 15_000_000 : 2_000_000));
       case 10, 11 -> cutOff(host, dice.between(500_000, 12 * SECOND_US));
       case 12 -> {
-        host.alone = true;
-        world.time.after(dice.between(SECOND_US, 12 * SECOND_US), () -> host.alone = false);
+        host.partitioned = true;
+        world.time.after(dice.between(SECOND_US, 12 * SECOND_US), () -> host.partitioned = false);
       }
       case 13 -> host.postgres.died();
       case 14 -> {
@@ -146,8 +146,8 @@ final class StoreFaults {
         .filter(it -> it.agent.leads())
         .forEach(host -> {
           cutOff(host, lasting);
-          host.alone = true;
-          world.time.after(lasting, () -> host.alone = false);
+          host.partitioned = true;
+          world.time.after(lasting, () -> host.partitioned = false);
         });
   }
 
@@ -249,7 +249,7 @@ final class StoreFaults {
     world.service.heals();
     for (var host : world.hosts()) {
       host.cutOff = false;
-      host.alone = false;
+      host.partitioned = false;
       host.agent.wake();
     }
   }

@@ -13,7 +13,7 @@ final class StoreHost extends Host {
   boolean cutOff;
 
   /** It and the other members cannot reach each other. */
-  boolean alone;
+  boolean partitioned;
 
   private int endpoint;
 
@@ -28,8 +28,8 @@ final class StoreHost extends Host {
     return agent;
   }
 
-  boolean hears(StoreHost other) {
-    return on && other.on && !alone && !other.alone;
+  boolean reaches(StoreHost other) {
+    return on && other.on && !partitioned && !other.partitioned;
   }
 
   /** The etcd server that it uses. */
@@ -37,7 +37,7 @@ final class StoreHost extends Host {
     return endpoint;
   }
 
-  void asksAnother() {
+  void switchServer() {
     endpoint = (endpoint + 1) % StoreService.SERVERS;
   }
 }

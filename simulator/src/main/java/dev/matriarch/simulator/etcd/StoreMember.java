@@ -15,7 +15,7 @@ abstract class StoreMember extends Program {
   }
 
   /** Its etcd watch has fired. */
-  abstract void rang();
+  abstract void watchFired();
 
   /** What it answers to {@code GET /patroni}. */
   abstract PeerAnswer answer();

@@ -176,7 +176,7 @@ final class StoreService {
   }
 
   private static <T> void unanswered(StoreHost from, Consumer<Optional<T>> answer) {
-    from.asksAnother();
+    from.switchServer();
     answer.accept(Optional.empty());
   }
 
@@ -208,7 +208,7 @@ final class StoreService {
             () -> {
               notified.remove(host);
               if (!host.cutOff && !isSilent()) {
-                host.agent.rang();
+                host.agent.watchFired();
               }
             });
       }

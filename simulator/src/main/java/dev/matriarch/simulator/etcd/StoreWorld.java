@@ -109,7 +109,7 @@ public final class StoreWorld extends World<StoreHost> {
 
   @Override
   public boolean linked(NodeId from, NodeId to) {
-    return host(to).hears(host(from));
+    return host(to).reaches(host(from));
   }
 
   @Override

@@ -99,7 +99,7 @@ class MutationTest {
   void aRunDetectsThatARuleIsDisabled(Rulebook.Rule rule) {
     long seed = SEEDS.getOrDefault(rule.off(), 0L);
 
-    var failure = Walk.report(seed, rule.off(), Optional.empty()).failure();
+    var failure = SimulationRun.report(seed, rule.off(), Optional.empty()).failure();
 
     assertThat(failure.filter(it -> rule.off().isNoticedBy(it.kind())))
         .withFailMessage(

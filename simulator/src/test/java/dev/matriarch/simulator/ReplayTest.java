@@ -45,7 +45,7 @@ class ReplayTest {
     var walks = new ArrayList<String>();
     for (var seed = 0; seed < SEEDS; seed++) {
       var events = new ArrayList<String>();
-      var _ = Walk.traced(seed, Mutation.NONE, events::add);
+      var _ = SimulationRun.traced(seed, Mutation.NONE, events::add);
       walks.add("seed %d: %d events, %08x".formatted(seed, events.size(), events.hashCode()));
     }
     return walks;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mark.Marks;
 import dev.matriarch.simulator.mark.Situation;
-import dev.matriarch.simulator.mark.WalkReport;
+import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.util.ArrayList;
 import java.util.Optional;
@@ -36,7 +36,7 @@ public final class Runs {
         seeds,
         "matriarch simulate",
         seed -> {
-          var report = Walk.report(seed, Mutation.NONE, Optional.empty());
+          var report = SimulationRun.report(seed, Mutation.NONE, Optional.empty());
           if (report.failure().isEmpty()) {
             assertThat(report.marks().count(Mark.ELECTED))
                 .as("elections of seed %d", seed)
@@ -51,10 +51,10 @@ public final class Runs {
     return passing(
         seeds,
         "matriarch simulate --store",
-        seed -> Walk.withEtcd(seed, Optional.empty(), Optional.empty()));
+        seed -> SimulationRun.withEtcd(seed, Optional.empty(), Optional.empty()));
   }
 
-  private static Marks passing(LongStream seeds, String command, LongFunction<WalkReport> run) {
+  private static Marks passing(LongStream seeds, String command, LongFunction<RunReport> run) {
     var marks = new Marks();
     var failures = new ArrayList<String>();
     for (var report : seeds.parallel().mapToObj(run).toList()) {

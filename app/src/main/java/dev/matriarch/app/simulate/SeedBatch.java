@@ -2,7 +2,7 @@ package dev.matriarch.app.simulate;
 
 import dev.matriarch.simulator.mark.Marks;
 import dev.matriarch.simulator.mark.Situation;
-import dev.matriarch.simulator.mark.WalkReport;
+import dev.matriarch.simulator.mark.RunReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -44,7 +44,7 @@ final class SeedBatch {
       long wallNs,
       Marks marks,
       Share small,
-      Optional<WalkReport> failure) {
+      Optional<RunReport> failure) {
 
     String render() {
       var minutes = virtualMs / 60_000.0;
@@ -76,7 +76,7 @@ final class SeedBatch {
 
   /** The simulated time and the real time of a subset of the runs. */
   record Share(long virtualMs, long busyNs) {
-    Share with(WalkReport report, long ns) {
+    Share with(RunReport report, long ns) {
       return new Share(virtualMs + report.virtualMs(), busyNs + ns);
     }
 
@@ -99,7 +99,7 @@ final class SeedBatch {
   private long virtualMs;
   private Share small = new Share(0, 0);
   private long progressNs;
-  private Optional<WalkReport> failure = Optional.empty();
+  private Optional<RunReport> failure = Optional.empty();
 
   /**
    * @param progress gets a line each ten seconds
@@ -154,7 +154,7 @@ final class SeedBatch {
         : Optional.of(plan.first() + started++);
   }
 
-  private synchronized void add(WalkReport report, long busyNs) {
+  private synchronized void add(RunReport report, long busyNs) {
     completed++;
     small = report.nodes() == 3 ? small.with(report, busyNs) : small;
     virtualMs += report.virtualMs();

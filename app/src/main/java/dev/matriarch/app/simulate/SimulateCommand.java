@@ -1,6 +1,6 @@
 package dev.matriarch.app.simulate;
 
-import dev.matriarch.simulator.mark.WalkReport;
+import dev.matriarch.simulator.mark.RunReport;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -242,11 +242,11 @@ public final class SimulateCommand implements Callable<Integer> {
     return counts(cluster, report);
   }
 
-  static boolean counts(Simulated cluster, WalkReport report) {
+  static boolean counts(Simulated cluster, RunReport report) {
     return report.failure().filter(it -> cluster.isNoticedBy(it.kind())).isPresent();
   }
 
-  private void explain(PrintWriter out, Simulated cluster, WalkReport report) {
+  private void explain(PrintWriter out, Simulated cluster, RunReport report) {
     report
         .failure()
         .ifPresent(failure -> {
@@ -259,7 +259,7 @@ public final class SimulateCommand implements Callable<Integer> {
         });
   }
 
-  private static String what(WalkReport report, WalkReport.Failure failure) {
+  private static String what(RunReport report, RunReport.Failure failure) {
     var kind =
         switch (failure.kind()) {
           case VIOLATION -> "invariant violated";

@@ -1,12 +1,12 @@
 package dev.matriarch.app.simulate;
 
-import dev.matriarch.simulator.Walk;
+import dev.matriarch.simulator.SimulationRun;
 import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import dev.matriarch.simulator.mark.Feature;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mark.Situation;
 import dev.matriarch.simulator.mark.StoreMark;
-import dev.matriarch.simulator.mark.WalkReport;
+import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.mutation.Rulebook;
 import java.util.Arrays;
@@ -16,13 +16,13 @@ import java.util.function.Consumer;
 
 /** The kind of cluster to simulate, and the rule that is disabled, if any. */
 sealed interface Simulated {
-  WalkReport walk(long seed, Optional<Consumer<String>> story);
+  RunReport walk(long seed, Optional<Consumer<String>> story);
 
   /**
    * Whether this kind of failure counts as detecting the disabled rule. With all rules enabled,
    * every failure counts.
    */
-  boolean isNoticedBy(WalkReport.Kind kind);
+  boolean isNoticedBy(RunReport.Kind kind);
 
   /** The situations that the runs are expected to cover. */
   List<Situation> situations();
@@ -55,12 +55,12 @@ sealed interface Simulated {
   /** A cluster with the built-in election. */
   record WithElection(Mutation off) implements Simulated {
     @Override
-    public WalkReport walk(long seed, Optional<Consumer<String>> story) {
-      return Walk.report(seed, off, story);
+    public RunReport walk(long seed, Optional<Consumer<String>> story) {
+      return SimulationRun.report(seed, off, story);
     }
 
     @Override
-    public boolean isNoticedBy(WalkReport.Kind kind) {
+    public boolean isNoticedBy(RunReport.Kind kind) {
       return off.isNoticedBy(kind);
     }
 
@@ -78,13 +78,13 @@ sealed interface Simulated {
   /** A cluster whose leader lease is in etcd. */
   record WithEtcd(Optional<StoreRule> off) implements Simulated {
     @Override
-    public WalkReport walk(long seed, Optional<Consumer<String>> story) {
-      return Walk.withEtcd(seed, off, story);
+    public RunReport walk(long seed, Optional<Consumer<String>> story) {
+      return SimulationRun.withEtcd(seed, off, story);
     }
 
     @Override
-    public boolean isNoticedBy(WalkReport.Kind kind) {
-      return off.isEmpty() || kind == WalkReport.Kind.VIOLATION;
+    public boolean isNoticedBy(RunReport.Kind kind) {
+      return off.isEmpty() || kind == RunReport.Kind.VIOLATION;
     }
 
     @Override

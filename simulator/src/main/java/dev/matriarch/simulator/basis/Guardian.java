@@ -9,10 +9,10 @@ import java.util.Optional;
  */
 public final class Guardian {
   /** The longest interval between two checks of the clock, in microseconds. */
-  public static final long LOOKS_EVERY_US = 10_000;
+  public static final long POLL_EVERY_US = 10_000;
 
   /** The PostgreSQL that it watches over. */
-  public interface Ward {
+  public interface Server {
     /** The clock of the server's host. */
     HostClock clock();
 
@@ -25,7 +25,7 @@ public final class Guardian {
   private final VirtualTime time;
   private final Dice dice;
   private final Duration margin;
-  private final Ward ward;
+  private final Server server;
   private Optional<Duration> deadline = Optional.empty();
   private boolean looking;
   private long watch;
@@ -33,11 +33,11 @@ public final class Guardian {
   /**
    * @param margin how far before its deadline it begins to stop PostgreSQL
    */
-  public Guardian(VirtualTime time, Dice dice, Duration margin, Ward ward) {
+  public Guardian(VirtualTime time, Dice dice, Duration margin, Server server) {
     this.time = time;
     this.dice = dice;
     this.margin = margin;
-    this.ward = ward;
+    this.server = server;
   }
 
   public boolean armed() {
@@ -46,7 +46,7 @@ public final class Guardian {
 
   /** The time until it stops PostgreSQL; empty without a deadline. */
   public Optional<Duration> left() {
-    return deadline.map(it -> it.minus(margin).minus(ward.clock().at(time.nowUs())));
+    return deadline.map(it -> it.minus(margin).minus(server.clock().at(time.nowUs())));
   }
 
   /** Whether something may become primary now: there is a deadline, and time left before it. */
@@ -55,7 +55,7 @@ public final class Guardian {
   }
 
   /** The agent sets or extends the deadline, on the host's clock. */
-  public void told(Duration until) {
+  public void setDeadline(Duration until) {
     var latest = deadline.filter(it -> it.compareTo(until) > 0).orElse(until);
     deadline = Optional.of(latest);
     if (!looking) {
@@ -75,15 +75,15 @@ public final class Guardian {
     if (deadline.isEmpty() || watch != thisWatch) {
       return;
     }
-    var left = ward.clock().untilUs(deadline.get().minus(margin), time.nowUs());
+    var left = server.clock().untilUs(deadline.get().minus(margin), time.nowUs());
     if (left <= 0) {
       looking = false;
-      if (ward.isStoppable()) {
-        ward.stop();
+      if (server.isStoppable()) {
+        server.stop();
       }
       return;
     }
-    var late = dice.between(0, LOOKS_EVERY_US);
+    var late = dice.between(0, POLL_EVERY_US);
     time.after(left + late, () -> look(thisWatch));
   }
 }

@@ -87,7 +87,7 @@ public abstract class Program {
   }
 
   /** Schedules an external event, which is dropped if the process starts or crashes before it. */
-  public final void inThisLife(long delayUs, Runnable action) {
+  public final void unlessRestarted(long delayUs, Runnable action) {
     var thisEpoch = epoch;
     time.after(
         delayUs,

@@ -16,10 +16,10 @@ public record Wal(String systemIdentifier, List<Branch> branches, long end) {
   /**
    * A timeline.
    *
-   * @param beginning a unique ID of the promotion, which distinguishes timelines with the same
+   * @param promotionId a unique ID of the promotion, which distinguishes timelines with the same
    *     number; PostgreSQL has no such ID
    */
-  public record Branch(int timeline, long from, long beginning) {}
+  public record Branch(int timeline, long from, long promotionId) {}
 
   public Wal {
     branches = List.copyOf(branches);
@@ -57,9 +57,9 @@ public record Wal(String systemIdentifier, List<Branch> branches, long end) {
     return new Wal(systemIdentifier, branches, earlier);
   }
 
-  public Wal promoted(int timeline, long beginning) {
+  public Wal promoted(int timeline, long promotionId) {
     var more = new ArrayList<>(branches);
-    more.add(new Branch(timeline, end, beginning));
+    more.add(new Branch(timeline, end, promotionId));
     return new Wal(systemIdentifier, more, end);
   }
 

@@ -40,7 +40,7 @@ final class Disturbances {
   }
 
   void run() {
-    world.hostile = false;
+    world.injectsFaults = false;
     world.hosts().forEach(ElectionHost::start);
     var recovery = new Recovery(world);
     recovery.awaitHealthy("the start");

@@ -97,7 +97,7 @@ final class ElectionAgent extends Program implements Leadership {
         Optional.of(
             new Parts(new Supervisor(host, this, world.members()), gossip, new SyncDriver(host)));
     world.trace.step(host.id, () -> "agent starts");
-    show(rules.outlook(state, host.now()));
+    show(rules.view(state, host.now()));
     tick();
   }
 
@@ -207,7 +207,7 @@ final class ElectionAgent extends Program implements Leadership {
   }
 
   LeaseView view() {
-    return isSaving() ? shown.lease() : rules.view(state, host.now());
+    return isSaving() ? shown.lease() : rules.leaseView(state, host.now());
   }
 
   private Duration jitter() {
@@ -220,7 +220,7 @@ final class ElectionAgent extends Program implements Leadership {
       probes.tick();
     }
     if (isUp()) {
-      inThisLife(TICK_US, this::tick);
+      unlessRestarted(TICK_US, this::tick);
     }
   }
 
@@ -244,7 +244,7 @@ final class ElectionAgent extends Program implements Leadership {
             && ++idleTicks % 3 != 0;
     var output =
         saves.stepped(
-            step, shown, keepsView ? shown : rules.outlook(state, input.now()), input.now());
+            step, shown, keepsView ? shown : rules.view(state, input.now()), input.now());
     if (output.write().isPresent()
         || (output.queue().waiting().isPresent() && saves.waiting().isEmpty())) {
       unobserved.addLast(new ArrayList<>());

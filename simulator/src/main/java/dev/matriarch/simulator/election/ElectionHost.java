@@ -52,9 +52,9 @@ final class ElectionHost extends Host {
 
   /** Where commits wait for standbys, no rule may rely on a superseded primary stopping. */
   @Override
-  protected boolean isStubborn() {
+  protected boolean ignoresLeaseEnd() {
     return stubborn
-        && cluster.hostile
+        && cluster.injectsFaults
         && disk.record().flatMap(it -> it.sync()).filter(it -> it.copies() > 1).isPresent();
   }
 

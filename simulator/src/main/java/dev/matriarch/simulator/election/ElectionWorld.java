@@ -16,7 +16,7 @@ import dev.matriarch.protocol.sync.Placement;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.MarkReader;
-import dev.matriarch.simulator.mark.WalkReport;
+import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mutation.MutantRules;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.stage.Layout;
@@ -106,10 +106,10 @@ public final class ElectionWorld extends World<ElectionHost> {
     cascades.begin();
     sites.begin();
     time.runUntil(HOSTILE_US, referee::check);
-    if (!mutation.isNoticedBy(WalkReport.Kind.NOT_WELL) && !drills()) {
+    if (!mutation.isNoticedBy(RunReport.Kind.NOT_WELL) && !drills()) {
       return; // a disabled rule shows during the faults
     }
-    hostile = false;
+    injectsFaults = false;
     cascades.end();
     faults.end();
 
@@ -134,7 +134,7 @@ public final class ElectionWorld extends World<ElectionHost> {
   }
 
   @Override
-  public Map<String, Object> founding() {
+  public Map<String, Object> bootstrapConfig() {
     return config(0, false, syncConfig.first());
   }
 
@@ -191,7 +191,7 @@ public final class ElectionWorld extends World<ElectionHost> {
                 : t.fenceTimeout(),
             mutation == Mutation.DRIFT_NOT_SUBTRACTED ? 0 : t.drift());
     return new MutantRules(
-        new ElectionMachine(id, members, timing, new BootstrapConfig(setup.ttlMs(), founding())),
+        new ElectionMachine(id, members, timing, new BootstrapConfig(setup.ttlMs(), bootstrapConfig())),
         mutation);
   }
 

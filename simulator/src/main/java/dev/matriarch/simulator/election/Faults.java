@@ -95,7 +95,7 @@ final class Faults {
     world.time.after(
         dice.exponential(world.setup.faultEveryUs()),
         () -> {
-          if (world.hostile) {
+          if (world.injectsFaults) {
             losses.backUp();
             injectOne();
             next();
@@ -108,7 +108,7 @@ final class Faults {
     world.time.after(
         delayUs,
         () -> {
-          if (world.hostile) {
+          if (world.injectsFaults) {
             action.run();
           }
         });

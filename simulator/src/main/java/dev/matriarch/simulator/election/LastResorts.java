@@ -27,7 +27,7 @@ final class LastResorts {
     world.time.after(
         world.dice.exponential(EVERY_US),
         () -> {
-          if (world.hostile) {
+          if (world.injectsFaults) {
             if (world.dice.hits(0.5)) {
               resign(world.faults.leaderOrRandomHost());
             } else {

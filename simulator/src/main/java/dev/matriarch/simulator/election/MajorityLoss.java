@@ -29,10 +29,10 @@ final class MajorityLoss {
 
   private void strike() {
     var survivor = world.dice.of(world.hosts());
-    if (!world.hostile || !canRecoverOn(survivor)) {
+    if (!world.injectsFaults || !canRecoverOn(survivor)) {
       return;
     }
-    world.hostile = false; // the returning hosts must be able to reach the survivor
+    world.injectsFaults = false; // the returning hosts must be able to reach the survivor
     world.network.calm();
     for (var host : world.hosts()) {
       if (host != survivor) {

@@ -34,7 +34,7 @@ final class ManualPromotions {
     world.time.after(
         world.dice.exponential(EVERY_US),
         () -> {
-          if (world.hostile) {
+          if (world.injectsFaults) {
             var host = world.dice.of(world.hosts());
             if (mayPromote(host)) {
               world.marks.reached(Mark.PROMOTED_BY_HAND);

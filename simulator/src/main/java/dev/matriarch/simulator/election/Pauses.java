@@ -32,7 +32,7 @@ final class Pauses {
     world.time.after(
         world.dice.exponential(EVERY_US),
         () -> {
-          if (world.hostile) {
+          if (world.injectsFaults) {
             toggle(world.faults.leaderOrRandomHost());
             next();
           }

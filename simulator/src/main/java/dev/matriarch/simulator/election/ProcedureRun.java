@@ -151,7 +151,7 @@ abstract class ProcedureRun<S extends Steps<S, W>, W> {
       return;
     }
     // A crash may come before the result is stored.
-    var crashes = world.hostile && dice.hits(crashChance);
+    var crashes = world.injectsFaults && dice.hits(crashChance);
     if (!crashes || dice.hits(0.5)) {
       steps = next;
       host.note(() -> next.isRunning() ? "next step: " + next.activity() : "the procedure stops");
@@ -164,7 +164,7 @@ abstract class ProcedureRun<S extends Steps<S, W>, W> {
   }
 
   final void strike() {
-    if (!world.hostile || !host.on) {
+    if (!world.injectsFaults || !host.on) {
       return;
     }
     host.note(() -> "*** a crash during the procedure");

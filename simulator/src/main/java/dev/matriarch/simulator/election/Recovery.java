@@ -5,7 +5,7 @@ import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.StoreId;
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.world.Host;
@@ -33,7 +33,7 @@ final class Recovery {
     var changeBound = world.time.nowUs() + CHANGE_WITHIN_US;
     while (!changed() && world.time.nowUs() < changeBound) {}
     if (world.time.nowUs() >= changeBound) {
-      throw new NotWell("a healthy cluster does not commit a configuration change");
+      throw new LivenessFailure("a healthy cluster does not commit a configuration change");
     }
     awaitHealthy("a configuration change");
     if (world.layout.cascades()) {
@@ -75,7 +75,7 @@ final class Recovery {
     var bound = world.time.nowUs() + 4 * world.setup.longTtlMs() * 1000 + 10_000_000;
     await(bound - world.time.nowUs(), this::missing)
         .ifPresent(it -> {
-          throw new NotWell("not healthy after %s: %s".formatted(after, it));
+          throw new LivenessFailure("not healthy after %s: %s".formatted(after, it));
         });
   }
 

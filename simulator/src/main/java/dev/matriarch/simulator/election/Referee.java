@@ -78,7 +78,7 @@ final class Referee {
     ElectionHost primary = null;
     ElectionHost holder = null;
     for (var host : world.hosts()) {
-      if (host.postgres.isAnsweredFor()) {
+      if (host.postgres.isManagedPrimary()) {
         Violation.require(primary == null, () -> "two primaries: " + name(host) + " and another");
         primary = host;
       }
@@ -380,7 +380,7 @@ final class Referee {
             .filter(it -> world.members().contains(it.id))
             .filter(it ->
                 it == host
-                    ? it.postgres.isNumbered()
+                    ? it.postgres.hasDataId()
                     : it.disk.record().isPresent() || it.disk.predecessor().isPresent())
             .count();
     return knowing > world.members().size() - (world.members().size() / 2 + 1);
@@ -442,7 +442,7 @@ final class Referee {
 
   /** Whether only the data directory shows that this host has lost an earlier state file. */
   private static boolean isOnlyInData(ElectionHost host) {
-    return host.postgres.isNumbered()
+    return host.postgres.hasDataId()
         && host.disk.record().isEmpty()
         && host.disk.predecessor().isEmpty();
   }

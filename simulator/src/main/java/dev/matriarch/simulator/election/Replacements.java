@@ -7,7 +7,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.ReplacementMark;
@@ -73,7 +73,7 @@ public final class Replacements {
   }
 
   private void want() {
-    if (world.hostile
+    if (world.injectsFaults
         && world.referee.newestChosen().flatMap(ClusterRecord::systemIdentifier).isPresent()) {
       isWanted = true;
       carelessUntilUs = dice.hits(0.4) ? world.time.nowUs() + CARELESS_US : 0;
@@ -94,7 +94,7 @@ public final class Replacements {
       recovery
           .await(WITHIN_US, () -> Optional.of("the data is not replaced").filter(_ -> isWanted))
           .ifPresent(it -> {
-            throw new NotWell(it);
+            throw new LivenessFailure(it);
           });
     }
   }
@@ -127,7 +127,7 @@ public final class Replacements {
     if (!record.elected().equals(Optional.of(done.change().holders().getFirst()))) {
       world.marks.reached(ReplacementMark.SECOND_HOLDER_ELECTED);
     }
-    if (world.hostile) {
+    if (world.injectsFaults) {
       world.marks.reached(ReplacementMark.REPLACED_DURING_FAULTS);
     }
     attempt = Optional.empty();
@@ -154,7 +154,7 @@ public final class Replacements {
       }
       if (carelessUs <= 0) {
         other.postgres.stop(true);
-      } else if (world.hostile && other.lease().isPresent() && !other.guardian.armed()) {
+      } else if (world.injectsFaults && other.lease().isPresent() && !other.guardian.armed()) {
         other.restartAgent(carelessUs);
       }
     }
@@ -203,7 +203,7 @@ public final class Replacements {
     attempt = Optional.of(new Attempt(change, data, isUpgrade));
 
     world.commits.forget(); // the operator has given them up
-    if (world.hostile && dice.hits(0.2)) {
+    if (world.injectsFaults && dice.hits(0.2)) {
       // Somebody resumes the cluster before the agents have observed the new data.
       first.agent.later(
           dice.between(0, EVERY_US), () -> world.pauses.toggle(world.faults.leaderOrRandomHost()));

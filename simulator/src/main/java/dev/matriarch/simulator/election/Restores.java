@@ -6,7 +6,7 @@ import dev.matriarch.protocol.restore.RestoreState;
 import dev.matriarch.protocol.restore.RestoreState.Step;
 import dev.matriarch.protocol.restore.RestoreSteps;
 import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.ReplacementMark;
 import dev.matriarch.simulator.mutation.Mutation;
@@ -61,7 +61,7 @@ final class Restores {
     recovery
         .await(WITHIN_US, () -> current.map(it -> "the restore does not end: " + it.state()))
         .ifPresent(it -> {
-          throw new NotWell(it);
+          throw new LivenessFailure(it);
         });
   }
 
@@ -79,7 +79,7 @@ final class Restores {
                     .equals(Optional.of(it.systemIdentifier())))
             .filter(it -> it.timeline() <= record.orElseThrow().timeline())
             .findFirst();
-    if (!world.hostile) {
+    if (!world.injectsFaults) {
       return;
     }
     if (host.witness || !host.agent.isUp() || archived.isEmpty()) {
@@ -102,7 +102,7 @@ final class Restores {
 
   private void watch(RestoreRun work, boolean wasOutage) {
     var isOutage = work.state().step().isOutage();
-    var isAborted = !world.hostile && !isOutage && !hasMoved(work);
+    var isAborted = !world.injectsFaults && !isOutage && !hasMoved(work);
     if (isAborted
         || (work.isReachable() && !work.steps.isRunning() && dice.hits(0.1) && !goesOn(work))) {
       work.close();

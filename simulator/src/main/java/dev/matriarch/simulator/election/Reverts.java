@@ -5,7 +5,7 @@ import dev.matriarch.protocol.upgrade.RevertSteps;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import dev.matriarch.protocol.upgrade.UpgradeState;
 import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.ReplacementMark;
 import dev.matriarch.simulator.world.Host;
@@ -65,7 +65,7 @@ final class Reverts {
     if (run.isReachable() && !run.steps.isRunning()) {
       var hasFailed = run.steps.state().step() != UpgradeState.Step.REVERTED;
       if (!hasFailed
-          || !world.hostile
+          || !world.injectsFaults
           || !run.node().isPaused()
           || !run.plan.isAccepted(run.view())) {
         run.close();
@@ -108,7 +108,7 @@ final class Reverts {
       recovery
           .await(WITHIN_US, () -> current.map(it -> "the revert does not end: " + it.steps))
           .ifPresent(it -> {
-            throw new NotWell(it);
+            throw new LivenessFailure(it);
           });
     }
   }

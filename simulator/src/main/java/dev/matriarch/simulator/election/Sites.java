@@ -8,7 +8,7 @@ import dev.matriarch.protocol.sync.CrossSite;
 import dev.matriarch.protocol.sync.Placement;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
@@ -187,7 +187,7 @@ final class Sites {
     recovery
         .await(SETTLES_WITHIN_US, () -> Optional.of(otherwise).filter(_ -> !done.getAsBoolean()))
         .ifPresent(it -> {
-          throw new NotWell(it);
+          throw new LivenessFailure(it);
         });
   }
 }

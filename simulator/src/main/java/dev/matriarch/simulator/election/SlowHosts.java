@@ -4,7 +4,7 @@ import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.world.Postgres;
 import java.util.HashSet;
@@ -115,7 +115,7 @@ final class SlowHosts {
             30_000_000 + 25 * (saveUs + 2 * linkUs),
             () -> Optional.of(problem).filter(_ -> !isDone.getAsBoolean()))
         .ifPresent(it -> {
-          throw new NotWell("on slow hosts, after %s: %s".formatted(after, it));
+          throw new LivenessFailure("on slow hosts, after %s: %s".formatted(after, it));
         });
   }
 
@@ -123,7 +123,7 @@ final class SlowHosts {
     var run = leader.postgres.run();
     passes(STAYS_US);
     if (leader.lease().isEmpty() || leader.postgres.run() != run) {
-      throw new NotWell(
+      throw new LivenessFailure(
           "the primary on %s was stopped although hosts were only slow".formatted(leader.id));
     }
   }

@@ -34,7 +34,7 @@ final class SyncConfig {
     world.time.after(
         world.dice.exponential(CHANGED_EVERY_US),
         () -> {
-          if (world.hostile) {
+          if (world.injectsFaults) {
             var off = world.dice.hits(0.2);
             change(off ? SyncPolicy.ASYNCHRONOUS : Surroundings.policy(world.dice));
             world.marks.reached(Mark.SYNCHRONOUS_POLICY_CHANGED);

@@ -151,7 +151,7 @@ final class SyncDriver {
   private void settle(ClusterRecord record, SyncSet set) {
     if (record.sync().equals(target)) {
       target = Optional.empty();
-    } else if (world.dice.hits(0.02) || (!world.hostile && isStuck())) {
+    } else if (world.dice.hits(0.02) || (!world.injectsFaults && isStuck())) {
       target = Optional.empty(); // abandoned: return to the record's setting
     } else if (isProven(set) || world.mutation == Mutation.RECORD_BEFORE_POSTGRES) {
       ask(Optional.of(set));
@@ -195,7 +195,7 @@ final class SyncDriver {
     if (world.wanted.isPresent()) {
       return wanted(record, me, world.wanted.get());
     }
-    if (!world.hostile) {
+    if (!world.injectsFaults) {
       return isStuck() || record.sync().isEmpty() ? recoveryTarget(record, me) : Optional.empty();
     }
     if (!world.dice.hits(0.15)) {

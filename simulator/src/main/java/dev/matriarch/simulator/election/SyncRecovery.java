@@ -7,7 +7,7 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.mark.Mark;
 import java.util.List;
 import java.util.Optional;
@@ -74,7 +74,7 @@ final class SyncRecovery {
                 Optional.of("the synchronous set has too few copies")
                     .filter(_ -> record().sync().filter(it -> it.copies() > standbys).isEmpty()))
         .ifPresent(it -> {
-          throw new NotWell(it);
+          throw new LivenessFailure(it);
         });
     commitsAreAcknowledged();
     world.sites.awaited(policy, recovery, this::commitsAreAcknowledged);
@@ -90,7 +90,7 @@ final class SyncRecovery {
                     ? Optional.of("no commit is acknowledged")
                     : Optional.empty())
         .ifPresent(it -> {
-          throw new NotWell(it + " in a healthy cluster");
+          throw new LivenessFailure(it + " in a healthy cluster");
         });
   }
 
@@ -98,7 +98,7 @@ final class SyncRecovery {
     recovery
         .await(SETTLED_WITHIN_US, () -> unsettled(policy))
         .ifPresent(it -> {
-          throw new NotWell("the synchronous set does not converge to the configuration: " + it);
+          throw new LivenessFailure("the synchronous set does not converge to the configuration: " + it);
         });
   }
 
@@ -176,7 +176,7 @@ final class SyncRecovery {
         .filter(LeaseView.Mine.class::isInstance)
         .map(it -> ((LeaseView.Mine) it).record())
         .findFirst()
-        .orElseThrow(() -> new NotWell("the leader is lost in a healthy cluster"));
+        .orElseThrow(() -> new LivenessFailure("the leader is lost in a healthy cluster"));
   }
 
   private Optional<ElectionHost> otherMember(SyncSet set) {
@@ -211,7 +211,7 @@ final class SyncRecovery {
                             .formatted(dead, within))
                     : Optional.empty())
         .ifPresent(it -> {
-          throw new NotWell(it);
+          throw new LivenessFailure(it);
         });
     world.marks.reached(Mark.DEAD_MEMBER_LEFT);
     commitsAreAcknowledged();

@@ -41,7 +41,7 @@ final class TargetedFaults {
   }
 
   void observed(ElectionHost host, ElectionState before, ElectionStep step) {
-    if (!world.hostile) {
+    if (!world.injectsFaults) {
       return;
     }
     var was = before.role();
@@ -102,7 +102,7 @@ final class TargetedFaults {
 
   /** May isolate a primary while its processes use different synchronous settings. */
   void settingChanges(ElectionHost host) {
-    if (world.hostile && dice.hits(probability / 2)) {
+    if (world.injectsFaults && dice.hits(probability / 2)) {
       faults.soon(dice.between(1, 40_000), () -> faults.hangAndCutOff(host));
     }
   }

@@ -12,7 +12,7 @@ import dev.matriarch.protocol.upgrade.UpgradePlan;
 import dev.matriarch.protocol.upgrade.UpgradePolicy;
 import dev.matriarch.protocol.upgrade.UpgradeState;
 import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.ReplacementMark;
@@ -92,7 +92,7 @@ final class Upgrades {
       recovery
           .await(SETTLED_WITHIN_US, this::unfinished)
           .ifPresent(it -> {
-            throw new NotWell(it);
+            throw new LivenessFailure(it);
           });
     }
   }
@@ -115,7 +115,7 @@ final class Upgrades {
   }
 
   private void attempt() {
-    if (!world.hostile) {
+    if (!world.injectsFaults) {
       return;
     }
     world.time.after(dice.between(500_000, 5_000_000), this::attempt);
@@ -182,7 +182,7 @@ final class Upgrades {
 
   /** The operator keeps trying for as long as the faults last. */
   private void revert(Proposal proposal) {
-    if (world.hostile) {
+    if (world.injectsFaults) {
       if (!reverts.isBusy()) {
         reverts.begin(proposal.plan(), proposal.converted().systemIdentifier(), dice);
       }
@@ -204,7 +204,7 @@ final class Upgrades {
       world.time.after(
           dice.between(0, dice.hits(0.5) ? 20_000 : 400_000),
           () -> {
-            if (world.hostile && victim.on) {
+            if (world.injectsFaults && victim.on) {
               victim.note(() -> "*** the host crashes during the upgrade");
               victim.crash(forUs);
             }

@@ -63,7 +63,7 @@ final class StoreAgent extends StoreMember implements Leadership {
 
   private StoreMachine machine(StoreTiming timing) {
     return new StoreMachine(
-        host.id, timing, new BootstrapConfig(timing.ttl().toMillis(), world.founding()));
+        host.id, timing, new BootstrapConfig(timing.ttl().toMillis(), world.bootstrapConfig()));
   }
 
   @Override

@@ -104,7 +104,7 @@ record StoreCalls(StoreWorld world, StoreHost host, StoreAgent agent) {
     var agreed = new HashSet<NodeId>();
     for (var node : nodes) {
       var other = world.host(node);
-      var late = world.hostile && world.dice.hits(0.1);
+      var late = world.injectsFaults && world.dice.hits(0.1);
       world.time.after(
           late ? world.dice.between(100_000, 4_000_000) : world.dice.between(500, 10_000),
           () -> {

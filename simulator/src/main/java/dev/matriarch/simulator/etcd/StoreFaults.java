@@ -56,7 +56,7 @@ final class StoreFaults {
     }
     world.service.full = false;
     var leader = world.service.model.keys().leader().filter(it -> !it.isLeftMarker());
-    if (leader.isPresent() && world.hostile && dice.hits(0.5)) {
+    if (leader.isPresent() && world.injectsFaults && dice.hits(0.5)) {
       world.service.model.revoke(leader.get().lease());
       cutOff(world.host(new NodeId(leader.get().name())), 5 * SECOND_US);
     }
@@ -71,7 +71,7 @@ final class StoreFaults {
 
   /** Asks every agent to leave etcd, repeatedly while faults are injected. */
   private void leaveStore() {
-    if (!world.hostile) {
+    if (!world.injectsFaults) {
       return;
     }
     for (var host : world.hosts()) {
@@ -90,7 +90,7 @@ final class StoreFaults {
     world.time.after(
         dice.exponential(world.setup.faultEveryUs()),
         () -> {
-          if (world.hostile) {
+          if (world.injectsFaults) {
             inject(dice.of(world.hosts()));
             next();
           }
@@ -195,7 +195,7 @@ final class StoreFaults {
           world.time.after(
               dice.between(SECOND_US, 4 * SECOND_US),
               () -> {
-                if (world.hostile) {
+                if (world.injectsFaults) {
                   world.service.silent(dice.between(SECOND_US, 12 * SECOND_US));
                 }
               });

@@ -7,7 +7,7 @@ import dev.matriarch.protocol.store.key.LeaderKey;
 import dev.matriarch.protocol.store.key.StatusKey;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.Postgres;
 import java.util.List;
@@ -34,7 +34,7 @@ final class StoreRecovery {
     while (missing.isPresent()) {
       if (world.time.nowUs() > bound) {
         if (hasRepeated || !repeatsForcedFailover()) {
-          throw new NotWell("not healthy after the faults ended: " + missing.get());
+          throw new LivenessFailure("not healthy after the faults ended: " + missing.get());
         }
         hasRepeated = true;
         bound = world.time.nowUs() + HEALTHY_WITHIN_US;
@@ -43,7 +43,7 @@ final class StoreRecovery {
       missing = missing();
     }
     if (!isChanged()) {
-      throw new NotWell("a healthy cluster does not commit a configuration change");
+      throw new LivenessFailure("a healthy cluster does not commit a configuration change");
     }
     passes(LOOK_EVERY_US);
     world.referee.compare();

@@ -181,12 +181,12 @@ final class StoreService {
   }
 
   private boolean isLost() {
-    return world.hostile && world.dice.hits(world.setup.lost());
+    return world.injectsFaults && world.dice.hits(world.setup.lost());
   }
 
   private long delay() {
     var dice = world.dice;
-    if (!world.hostile || !dice.hits(0.1)) {
+    if (!world.injectsFaults || !dice.hits(0.1)) {
       return dice.between(500, 10_000);
     }
     return dice.hits(world.setup.late())
@@ -202,7 +202,7 @@ final class StoreService {
     notifiedRevision = model.revision();
     for (var host : world.hosts()) {
       if (notified.add(host)) {
-        var late = world.hostile && world.dice.hits(0.05);
+        var late = world.injectsFaults && world.dice.hits(0.05);
         world.time.after(
             late ? world.dice.between(200_000, 4_000_000) : world.dice.between(1_000, 20_000),
             () -> {
@@ -251,7 +251,7 @@ final class StoreService {
     deposed = Optional.empty();
     endsByDeposed.forEach((lease, end) -> {
       if (world.setup.forgets()
-          && world.hostile
+          && world.injectsFaults
           && end.compareTo(now()) < 0
           && model.ends().containsKey(lease)
           && world.dice.hits(0.5)) {

@@ -79,7 +79,7 @@ public final class StoreWorld extends World<StoreHost> {
     faults.begin();
     cascades.begin();
     time.runUntil(HOSTILE_US, referee::check);
-    hostile = false;
+    injectsFaults = false;
     cascades.end();
     faults.end();
     new StoreRecovery(this).awaited();
@@ -91,7 +91,7 @@ public final class StoreWorld extends World<StoreHost> {
   }
 
   @Override
-  public Map<String, Object> founding() {
+  public Map<String, Object> bootstrapConfig() {
     return failsafe ? Map.of("n", 0, "failsafe_mode", true) : Map.of("n", 0);
   }
 

@@ -35,7 +35,7 @@ final class MutantCandidate {
   }
 
   /** Keeps a candidate campaigning although it has promised another ballot. */
-  static ElectionStep standsOn(ElectionState before, ElectionStep step) {
+  static ElectionStep keepsCampaigning(ElectionState before, ElectionStep step) {
     return before.role() instanceof ElectionRole.Accepting accepting
             && accepting.purpose() instanceof ElectionRole.Purpose.Lead
             && step.state().role() instanceof ElectionRole.Idle

@@ -46,7 +46,7 @@ public final class MutantRules {
     };
   }
 
-  public LeaseView view(ElectionState state, Duration now) {
+  public LeaseView leaseView(ElectionState state, Duration now) {
     var view = machine.leaseView(state, now);
     return mutation == Mutation.STANDS_AGAIN_ON_AN_UNCHOSEN_RECORD
             && view instanceof LeaseView.Mine(var ballot, var until, _)
@@ -55,7 +55,7 @@ public final class MutantRules {
         : view;
   }
 
-  public ElectionView outlook(ElectionState state, Duration now) {
+  public ElectionView view(ElectionState state, Duration now) {
     var it = machine.view(state, now);
     if (mutation == Mutation.ADDRESS_FOR_THE_WHOLE_LEASE
         && it.lease() instanceof LeaseView.Mine mine) {
@@ -68,7 +68,7 @@ public final class MutantRules {
     var fetch = it.orders().fetch().filter(_ -> mutation != Mutation.BETTER_WAL_NOT_FETCHED);
     var orders = new ElectionOrders(it.orders().fenceFor(), fetch, it.orders().incarnation());
     return new ElectionView(
-        view(state, now), orders, it.incarnation(), it.reachableVoters(), it.needsPosition(), it.successorAwaitsWal(), it.lastLeaderPosition());
+        leaseView(state, now), orders, it.incarnation(), it.reachableVoters(), it.needsPosition(), it.successorAwaitsWal(), it.lastLeaderPosition());
   }
 
   public ElectionStep step(ElectionState state, ElectionInput input) {
@@ -170,10 +170,10 @@ public final class MutantRules {
       case ElectionMessage.Prepare it when mutation == Mutation.PROMISED_IN_A_PAUSE ->
           new ElectionMessage.Prepare(it.ballot(), it.primaryOn(), it.fence(), true);
       case ElectionMessage.Release it when mutation == Mutation.END_OF_THE_LEADER_IGNORED ->
-          MutantHeir.endingAt(it, Optional.empty());
+          MutantSuccessor.endingAt(it, Optional.empty());
       case ElectionMessage.Release it
           when mutation == Mutation.INHERITS_FROM_ONE_THAT_WROTE_NOTHING ->
-          MutantHeir.asIfItHadWritten(it, state);
+          MutantSuccessor.asIfItHadWritten(it, state);
       case ElectionMessage.Opinion it when mutation == Mutation.FOUNDED_BESIDE_DATA ->
           MutantCandidate.withoutData(it);
       case ElectionMessage.Beat it when mutation == Mutation.LONGER_TTL_BEFORE_CHOSEN -> {
@@ -218,8 +218,8 @@ public final class MutantRules {
           MutantVoter.before(mutation, state, input);
       case PROMISE_WITHOUT_A_FENCE, PROMOTED_UNDER_A_NEWER_PROMISE ->
           MutantCandidate.before(mutation, state);
-      case INHERITS_FROM_ONE_THAT_WROTE_NOTHING -> MutantHeir.asIfItHadFollowed(state, input);
-      case INHERITS_WITH_LESS_WAL -> MutantHeir.asIfItHadAll(state, input);
+      case INHERITS_FROM_ONE_THAT_WROTE_NOTHING -> MutantSuccessor.asIfItHadFollowed(state, input);
+      case INHERITS_WITH_LESS_WAL -> MutantSuccessor.asIfItHadAll(state, input);
       case SUSPECTS_WHILE_CUT_OFF ->
           MutantState.with(state, state.suspicion().withQuorum(input.now(), false));
       default -> state;
@@ -234,9 +234,9 @@ public final class MutantRules {
           INHERITS_A_PROMISED_TERM ->
           MutantVoter.promiseKept(state, step);
       case PROMOTED_UNDER_A_NEWER_PROMISE ->
-          MutantCandidate.standsOn(state, MutantVoter.promiseKept(state, step));
+          MutantCandidate.keepsCampaigning(state, MutantVoter.promiseKept(state, step));
       case INHERITS_FROM_ONE_THAT_WROTE_NOTHING, INHERITS_WITH_LESS_WAL ->
-          MutantHeir.asItIs(state, input, step);
+          MutantSuccessor.asItIs(state, input, step);
       case WINNER_DOES_NOT_JOIN -> MutantCandidate.staysOutside(state, input, step);
       case OUTGOING_VOTERS_NOT_ASKED -> MutantState.mapped(step, MutantRules::ofNewVotersAlone);
       case PROMISE_NOT_SAVED -> {

@@ -1,6 +1,6 @@
 package dev.matriarch.simulator.mutation;
 
-import dev.matriarch.simulator.mark.WalkReport;
+import dev.matriarch.simulator.mark.RunReport;
 import java.util.Optional;
 
 /** A mutation test: one rule is disabled, and the simulator must detect the resulting failure. */
@@ -532,7 +532,7 @@ public enum Mutation {
    * Whether this kind of failure counts as detecting the mutation. Without a mutation, every kind
    * counts.
    */
-  public boolean isNoticedBy(WalkReport.Kind kind) {
+  public boolean isNoticedBy(RunReport.Kind kind) {
     return switch (kind) {
       case VIOLATION -> true;
       case NOT_WELL -> this == NONE || shows == Shows.NOT_WELL;

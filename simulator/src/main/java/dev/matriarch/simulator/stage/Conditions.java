@@ -22,14 +22,14 @@ import java.util.Set;
  * @param timeScale see {@link dev.matriarch.protocol.lifecycle.NodeMachine}
  * @param drift between the fastest clock and the slowest
  * @param stopMaxUs the longest shutdown of PostgreSQL
- * @param lateLines the probability that an agent hangs before it writes to its guardian
+ * @param lateGuardianOrders the probability that an agent hangs before it writes to its guardian
  * @param replayMaxUs the longest replay at a start, during which the end of the WAL is unknown
  */
 public record Conditions(
     double timeScale,
     double drift,
     long stopMaxUs,
-    double lateLines,
+    double lateGuardianOrders,
     long replayMaxUs,
     boolean archive) {
   /** The source of every simulated standby cluster. */
@@ -42,7 +42,7 @@ public record Conditions(
 
   /** How long before its deadline a guardian begins to stop PostgreSQL, on the host's clock. */
   public Duration margin() {
-    var longestUs = (stopMaxUs + Guardian.LOOKS_EVERY_US) * (1 + drift / 2) + 1000;
+    var longestUs = (stopMaxUs + Guardian.POLL_EVERY_US) * (1 + drift / 2) + 1000;
     return Duration.ofNanos((long) (longestUs * 1000));
   }
 

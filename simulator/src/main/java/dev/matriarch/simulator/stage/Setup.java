@@ -20,7 +20,7 @@ import java.util.Optional;
  * @param modeChanges whether they also turn synchronous mode off
  * @param stubborn the probability that nothing stops a deposed primary
  * @param ownLinks whether PostgreSQL keeps streaming across a partition between the agents
- * @param lateLines the probability that the agent hangs before it writes to its guardian
+ * @param lateGuardianOrders the probability that the agent hangs before it writes to its guardian
  */
 public record Setup(
     int size,
@@ -32,7 +32,7 @@ public record Setup(
     double late,
     double doubled,
     long faultEveryUs,
-    double lateLines,
+    double lateGuardianOrders,
     long lagMaxBytes,
     boolean synchronous,
     boolean modeChanges,

@@ -47,7 +47,7 @@ public record Stage(
         timeScale,
         setup.timing().drift(),
         setup.stopMaxUs(),
-        setup.lateLines(),
+        setup.lateGuardianOrders(),
         surroundings.replayMaxUs(),
         surroundings.archive());
   }

@@ -11,7 +11,7 @@ import java.time.Duration;
  * @param patroni how many members run Patroni
  * @param lost the probability that a request or its response is lost
  * @param late the probability that a request is delayed by seconds
- * @param lateLines the probability that an agent hangs before it writes to its guardian
+ * @param lateGuardianOrders the probability that an agent hangs before it writes to its guardian
  * @param forgets whether etcd may revoke a lease that was just renewed, as some versions did
  */
 public record StoreSetup(
@@ -20,7 +20,7 @@ public record StoreSetup(
     StoreTiming timing,
     double lost,
     double late,
-    double lateLines,
+    double lateGuardianOrders,
     long faultEveryUs,
     long lagMaxBytes,
     boolean forgets) {
@@ -52,6 +52,6 @@ public record StoreSetup(
   }
 
   public Conditions conditions() {
-    return new Conditions(0.5, timing.drift(), 200_000, lateLines / 2, 0, false);
+    return new Conditions(0.5, timing.drift(), 200_000, lateGuardianOrders / 2, 0, false);
   }
 }

@@ -2,7 +2,7 @@ package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
@@ -81,7 +81,7 @@ public final class Cascades {
     world.time.after(
         dice.exponential(CHANGED_EVERY_US),
         () -> {
-          if (world.hostile) {
+          if (world.injectsFaults) {
             change.run();
             repeat(change);
           }
@@ -186,7 +186,7 @@ public final class Cascades {
     var boundUs = world.time.nowUs() + withinUs;
     while (!done.getAsBoolean()) {
       if (world.time.nowUs() >= boundUs) {
-        throw new NotWell(otherwise.get());
+        throw new LivenessFailure(otherwise.get());
       }
       world.time.runUntil(world.time.nowUs() + LOOK_EVERY_US, check);
     }

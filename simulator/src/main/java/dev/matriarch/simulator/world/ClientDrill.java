@@ -4,7 +4,7 @@ import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PoolerReport;
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.ClientMark;
 import java.util.ArrayList;
@@ -84,7 +84,7 @@ record ClientDrill(World<?> world, Clients clients) {
 
   private Optional<Host> primary() {
     return clients.poolers.keySet().stream()
-        .filter(it -> it.postgres.isAnsweredFor() && !it.postgres.stopping)
+        .filter(it -> it.postgres.isManagedPrimary() && !it.postgres.stopping)
         .max(Comparator.comparingInt(it -> it.postgres.timeline()));
   }
 
@@ -120,7 +120,7 @@ record ClientDrill(World<?> world, Clients clients) {
     var boundUs = world.time.nowUs() + PATIENCE_US;
     while (!condition.getAsBoolean()) {
       if (world.time.nowUs() > boundUs) {
-        throw new NotWell("clients do not reach the primary after " + after);
+        throw new LivenessFailure("clients do not reach the primary after " + after);
       }
       world.time.runUntil(world.time.nowUs() + LOOK_EVERY_US, check);
     }

@@ -48,7 +48,7 @@ public final class Clients {
 
   /** After the run, if it has ended with a healthy cluster. */
   public void end() {
-    if (!poolers.isEmpty() && !world.hostile && !world.leavesMembersBehind()) {
+    if (!poolers.isEmpty() && !world.injectsFaults && !world.leavesMembersBehind()) {
       new ClientDrill(world, this).run();
     }
   }
@@ -80,7 +80,7 @@ public final class Clients {
   }
 
   private void strike() {
-    if (!world.hostile) {
+    if (!world.injectsFaults) {
       return;
     }
     var pooler = dice.of(List.copyOf(poolers.values()));

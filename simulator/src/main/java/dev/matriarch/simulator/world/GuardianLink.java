@@ -26,7 +26,7 @@ final class GuardianLink {
 
   /** A new guardian starts a primary unless it is too late; returns whether it does. */
   boolean startsPrimary(Duration until) {
-    host.guardian.told(until);
+    host.guardian.setDeadline(until);
     if (!host.guardian.allows()) {
       host.guardian.disarmed();
       return false;
@@ -45,10 +45,10 @@ final class GuardianLink {
 
   /** Returns the action that sends an order to the guardian. The agent may hang before it runs. */
   Runnable line(GuardianRules.Order order, NodeState node) {
-    var run = host.postgres.life();
+    var run = host.postgres.startCount();
     var madeAt = host.now();
     return () -> {
-      if (host.postgres.runs() && host.postgres.life() == run) {
+      if (host.postgres.runs() && host.postgres.startCount() == run) {
         write(order, node, madeAt);
       }
     };
@@ -69,7 +69,7 @@ final class GuardianLink {
               (world.mutation == Mutation.PROMOTION_WITHOUT_LEAVE && !primary)
                   || (world.mutation == Mutation.RESUMED_UNGUARDED && node.isPaused() && primary);
           if (!isDropped) {
-            host.guardian.told(told);
+            host.guardian.setDeadline(told);
           }
         }
       }

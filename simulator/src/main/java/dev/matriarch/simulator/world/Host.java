@@ -53,7 +53,7 @@ public abstract class Host {
     postgres = new Postgres(this);
   }
 
-  private final class Guarded implements Guardian.Ward {
+  private final class Guarded implements Guardian.Server {
     @Override
     public HostClock clock() {
       return clock;
@@ -61,7 +61,7 @@ public abstract class Host {
 
     @Override
     public boolean isStoppable() {
-      return postgres.runs() && !postgres.stopping && !isStubborn();
+      return postgres.runs() && !postgres.stopping && !ignoresLeaseEnd();
     }
 
     @Override
@@ -84,7 +84,7 @@ public abstract class Host {
   }
 
   /** Whether the end of its lease fails to stop its primary. */
-  protected boolean isStubborn() {
+  protected boolean ignoresLeaseEnd() {
     return false;
   }
 
@@ -125,7 +125,7 @@ public abstract class Host {
     if (agent().isUp()) {
       world.trace.step(id, () -> "the agent dies");
       agent().crash();
-      agent().inThisLife(afterUs, agent()::start);
+      agent().unlessRestarted(afterUs, agent()::start);
     }
   }
 }

@@ -82,7 +82,7 @@ final class Operations {
           current.after(20_000, () -> restartPrimary(timeline, node));
       case Decision.Promote(_, var timeline, _) ->
           current.in(
-              world.delayUs(3_000, world.conditions.lateLines(), 1_500_000),
+              world.delayUs(3_000, world.conditions.lateGuardianOrders(), 1_500_000),
               () -> promote(timeline, node));
       case Decision.StartStandby(var upstream, _) ->
           current.after(30_000, () -> startStandby(upstream, node));
@@ -221,7 +221,7 @@ final class Operations {
     var runsOn =
         isFence
             ? world.mutation == Mutation.PRIMARY_RUNS_ON_WHEN_FENCED
-            : host.isStubborn() && !node.holdsLease();
+            : host.ignoresLeaseEnd() && !node.holdsLease();
     if (runsOn && postgres.phase == Postgres.Phase.PRIMARY) {
       current.in(5 * CurrentOperation.LOOK_EVERY_US, () -> stop(mode));
       return;

@@ -91,7 +91,7 @@ final class PoolerLoop {
   }
 
   private void ambush(PoolerAction.Work after) {
-    if (world.hostile && dice.hits(after instanceof PoolerAction.Pause ? 0.15 : 0.03)) {
+    if (world.injectsFaults && dice.hits(after instanceof PoolerAction.Pause ? 0.15 : 0.03)) {
       var forUs =
           dice.hits(0.3) ? dice.between(14_000_000, 18_000_000) : dice.between(1_000, 2_000_000);
       if (dice.hits(0.5)) {
@@ -120,7 +120,7 @@ final class PoolerLoop {
   private PoolerResult perform(PoolerAction.Work work) {
     var phase = state.pause().phase();
     // A PAUSE that fails may have been sent. KILL is not modeled.
-    if (world.hostile
+    if (world.injectsFaults
         && dice.hits(0.01)
         && !(work instanceof PoolerAction.Evict || work instanceof PoolerAction.Withdraw)) {
       return new PoolerResult.Failed("the console does not answer");

@@ -67,7 +67,7 @@ public final class Postgres {
   private long replayedAtUs;
   private long redo;
   private long run;
-  private long life;
+  private long startCount;
 
   Postgres(Host host) {
     this.host = host;
@@ -81,8 +81,8 @@ public final class Postgres {
   }
 
   /** Changes with each start. */
-  long life() {
-    return life;
+  long startCount() {
+    return startCount;
   }
 
   public boolean runs() {
@@ -103,7 +103,7 @@ public final class Postgres {
   }
 
   /** Whether the data directory has an ID. */
-  public boolean isNumbered() {
+  public boolean hasDataId() {
     return wal.isPresent() && replication.incarnation != 0;
   }
 
@@ -118,7 +118,7 @@ public final class Postgres {
    * Whether it is a primary for which an agent is responsible. After a manual promotion that is so
    * only once the guardian has a deadline.
    */
-  public boolean isAnsweredFor() {
+  public boolean isManagedPrimary() {
     return phase == Phase.PRIMARY && !foreign && (!promotedByHand || host.guardian.armed());
   }
 
@@ -223,7 +223,7 @@ public final class Postgres {
   }
 
   private void start() {
-    life++;
+    startCount++;
     run++;
     shutDown = false;
     var max = world.conditions.replayMaxUs();
@@ -320,11 +320,11 @@ public final class Postgres {
     stopping = true;
     var max = world.conditions.stopMaxUs();
     var dice = world.dice;
-    var thisLife = life;
+    var thisLife = startCount;
     world.time.after(
         dice.hits(0.4) ? max : dice.between(0, dice.hits(0.5) ? 5_000 : max),
         () -> {
-          if (stopping && life == thisLife) {
+          if (stopping && startCount == thisLife) {
             if (inOrder && phase == Phase.PRIMARY) {
               writeShutdownCheckpoint();
               replication.sendRest();

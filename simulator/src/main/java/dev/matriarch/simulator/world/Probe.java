@@ -51,7 +51,7 @@ final class Probe {
     }
     looking = true;
     var postmaster =
-        Optional.of(new Observation.Postmaster(1, postgres.life())).filter(_ -> postgres.runs());
+        Optional.of(new Observation.Postmaster(1, postgres.startCount())).filter(_ -> postgres.runs());
     var observation =
         new Observation(
             epoch,
@@ -158,7 +158,7 @@ final class Probe {
 
   private Observation.Seen up(Wal wal, InstanceStatus.Role role) {
     var senders = postgres.replication.connected().stream().map(this::sender).toList();
-    var started = Instant.ofEpochSecond(postgres.life());
+    var started = Instant.ofEpochSecond(postgres.startCount());
     return new Observation.Seen.Up(
         new InstanceStatus(
             wal.systemIdentifier(),

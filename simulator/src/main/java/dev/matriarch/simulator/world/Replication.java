@@ -105,7 +105,7 @@ public final class Replication {
 
   private void stream(long thisConnection) {
     if (connection == thisConnection) {
-      receive(!world.hostile || world.dice.hits(0.8));
+      receive(!world.injectsFaults || world.dice.hits(0.8));
       world.time.after(
           world.delayUs(STREAM_EVERY_US, 0.05, 6 * STREAM_EVERY_US), () -> stream(thisConnection));
     }
@@ -118,8 +118,8 @@ public final class Replication {
       return;
     }
     heardUs = world.time.nowUs();
-    upstreamLife = from.postgres.life();
-    streamedLife = postgres.life();
+    upstreamLife = from.postgres.startCount();
+    streamedLife = postgres.startCount();
     if (!host.stalled) {
       var theirs = from.postgres.wal.orElseThrow();
       var next = all ? theirs : postgres.wal.orElseThrow().partOf(theirs, world.dice);
@@ -149,7 +149,7 @@ public final class Replication {
   }
 
   boolean hasStreamed() {
-    return streamedLife == postgres.life();
+    return streamedLife == postgres.startCount();
   }
 
   /** The confirmation may arrive late, even after the standby has disconnected. */
@@ -159,7 +159,7 @@ public final class Replication {
     if (primary.phase == Postgres.Phase.PRIMARY
         && primary.replication.confirmed.getOrDefault(as, -1L) < flushed.end()) {
       world.time.after(
-          world.dice.between(200, world.hostile ? 20_000 : 2_000),
+          world.dice.between(200, world.injectsFaults ? 20_000 : 2_000),
           () -> {
             if (primary.run() == run) {
               primary.replication.confirmed.merge(as, flushed.end(), Math::max);
@@ -173,7 +173,7 @@ public final class Replication {
     var standbys = new ArrayList<Replication>();
     for (var other : world.hosts()) {
       var it = other.postgres.replication;
-      if (it.follows(host) && it.upstreamLife == postgres.life() && it.silence().isPresent()) {
+      if (it.follows(host) && it.upstreamLife == postgres.startCount() && it.silence().isPresent()) {
         standbys.add(it);
       }
     }
@@ -195,7 +195,7 @@ public final class Replication {
 
   /** At a clean shutdown. During the faults, a standby may miss the last WAL. */
   void sendRest() {
-    connected().forEach(it -> it.receive(!world.hostile || world.dice.hits(0.8)));
+    connected().forEach(it -> it.receive(!world.injectsFaults || world.dice.hits(0.8)));
   }
 
   /** This server starts to run as primary. */

@@ -3,7 +3,7 @@ package dev.matriarch.simulator.world;
 import dev.matriarch.protocol.slot.AwaitedSlots;
 import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.SlotMark;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
   void awaited() {
     var end = primary().flatMap(it -> it.postgres.wal).map(Wal::end).orElse(0L);
     if (!await(() -> missing(end).isEmpty())) {
-      throw new NotWell("after the faults " + missing(end).orElseThrow());
+      throw new LivenessFailure("after the faults " + missing(end).orElseThrow());
     }
     var primary = primary().orElseThrow();
     var standbys = standbys(primary);
@@ -99,7 +99,7 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
                 && !server(it).hasUsableLogical()
                 && holder.tags().mayLead())
         .ifPresent(it -> {
-          throw new NotWell(
+          throw new LivenessFailure(
               "%s is promoted, although only %s has the logical slot".formatted(it.id, holder.id));
         });
   }
@@ -114,7 +114,7 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
 
   private Optional<Host> primary() {
     return slots.servers().keySet().stream()
-        .filter(it -> it.postgres.isAnsweredFor())
+        .filter(it -> it.postgres.isManagedPrimary())
         .max(Comparator.comparingInt(it -> it.postgres.timeline()));
   }
 

@@ -54,7 +54,7 @@ public final class Slots {
 
   /** After the run, if it has ended with a healthy cluster. */
   public void end() {
-    if (!servers.isEmpty() && !world.hostile) {
+    if (!servers.isEmpty() && !world.injectsFaults) {
       new SlotRecovery(world, this, dice).awaited();
     }
   }
@@ -109,7 +109,7 @@ public final class Slots {
   }
 
   private void serve(Host primary, ServerSlots server) {
-    if (world.hostile && dice.hits(0.05)) {
+    if (world.injectsFaults && dice.hits(0.05)) {
       server.dropIdleSlots();
     }
     if (primary.postgres.foreign) {

@@ -8,7 +8,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.TimelineReservation;
 import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.Mark;
 import java.util.Optional;
@@ -221,7 +221,7 @@ public final class StandbyDrill {
     var boundUs = Math.max(world.time.nowUs(), faultsUntilUs) + WITHIN_US;
     while (!done.getAsBoolean()) {
       if (world.time.nowUs() > boundUs) {
-        throw new NotWell(otherwise);
+        throw new LivenessFailure(otherwise);
       }
       world.time.runUntil(world.time.nowUs() + LOOK_EVERY_US, this::check);
     }

@@ -82,7 +82,7 @@ public final class Supervisor {
     address = world.clients.keeper(host);
     node =
         world.machine.started(
-            new LocalMember(host.id, host.witness, members, world.founding(), address.isPresent()));
+            new LocalMember(host.id, host.witness, members, world.bootstrapConfig(), address.isPresent()));
     guardian = new GuardianLink(host, node.dynamic().ttl());
     probe = new Probe(host, this);
     status = new StatusReport(host, probe);
@@ -257,8 +257,8 @@ public final class Supervisor {
     var line = guardian.line(order, node);
     var isLate =
         order instanceof GuardianRules.Order.StopBefore
-            && world.hostile
-            && world.dice.hits(world.conditions.lateLines() / 5);
+            && world.injectsFaults
+            && world.dice.hits(world.conditions.lateGuardianOrders() / 5);
     if (!isLate) {
       line.run();
       then.run();

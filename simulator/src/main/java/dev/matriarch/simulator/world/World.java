@@ -35,7 +35,7 @@ public abstract class World<H extends Host> {
   public final Clients clients = new Clients(this);
 
   /** False once the faults have ended. */
-  public boolean hostile = true;
+  public boolean injectsFaults = true;
 
   final Archive archive = new Archive(this);
   final NodeMachine machine;
@@ -57,7 +57,7 @@ public abstract class World<H extends Host> {
   public abstract void run();
 
   /** The dynamic configuration of a new cluster. */
-  public abstract Map<String, Object> founding();
+  public abstract Map<String, Object> bootstrapConfig();
 
   protected abstract DynamicSettings settings(Map<String, Object> config);
 
@@ -130,7 +130,7 @@ public abstract class World<H extends Host> {
    * A delay up to {@code usualUs}, or with this probability during the faults up to {@code lateUs}.
    */
   final long delayUs(long usualUs, double probability, long lateUs) {
-    return dice.between(100, hostile && dice.hits(probability) ? lateUs : usualUs);
+    return dice.between(100, injectsFaults && dice.hits(probability) ? lateUs : usualUs);
   }
 
   /** Only the built-in election can replace the data. */

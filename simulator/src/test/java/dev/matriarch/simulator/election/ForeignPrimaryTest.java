@@ -17,7 +17,7 @@ class ForeignPrimaryTest {
 
     new ScenarioVerbs(world).perform("crash " + leader.id);
 
-    assertThat(cluster.await(it -> it.postgres.isAnsweredFor())).isNotIn(leader, foreign);
+    assertThat(cluster.await(it -> it.postgres.isManagedPrimary())).isNotIn(leader, foreign);
     assertThat(foreign.postgres.phase).isEqualTo(Postgres.Phase.PRIMARY);
   }
 }

@@ -195,7 +195,7 @@ class MutationSceneTest {
   private static boolean isPromisedWithAFenceOfBefore(Mutation mutation) {
     var ballot = ballot(6, C);
     var scene = new Scene(mutation).asks(ballot).hearsItsLeader();
-    assertThat(scene.rules.outlook(scene.state, scene.now).orders().fenceFor()).isEmpty();
+    assertThat(scene.rules.view(scene.state, scene.now).orders().fenceFor()).isEmpty();
     scene.reports(Optional.of(ballot)); // a delayed report
     return scene.losesItsLeader().asks(ballot).promisesFenced();
   }

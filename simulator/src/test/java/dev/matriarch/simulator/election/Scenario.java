@@ -54,7 +54,7 @@ final class Scenario {
             members,
             witness);
     world = new ElectionWorld(stage, mutation, Optional.empty());
-    world.hostile = false;
+    world.injectsFaults = false;
     world.network.calm();
     verbs = new ScenarioVerbs(world);
     expectations = new ScenarioExpectations(world, verbs);

@@ -44,7 +44,7 @@ final class ScriptedCluster {
     var stage =
         new Stage(dice, setup, Surroundings.PLAIN, Layout.flat(), members, Optional.empty());
     world = new ElectionWorld(stage, Mutation.NONE, Optional.empty());
-    world.hostile = false;
+    world.injectsFaults = false;
     world.network.calm();
   }
 
@@ -61,7 +61,7 @@ final class ScriptedCluster {
   ElectionHost leaveFirstLeaderWithAnotherCluster() {
     var first = await(it -> it.postgres.primaryOn().isPresent());
     new ScenarioVerbs(world).perform("cut off " + first.id);
-    var second = await(it -> it != first && it.postgres.isAnsweredFor());
+    var second = await(it -> it != first && it.postgres.isManagedPrimary());
     await(it -> it == second && it.disk.record().orElseThrow().systemIdentifier().isPresent());
     world.network.calm();
     await(it -> it == first && it.disk.version().equals(second.disk.version()));

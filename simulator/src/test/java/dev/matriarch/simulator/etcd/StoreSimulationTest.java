@@ -3,12 +3,12 @@ package dev.matriarch.simulator.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.simulator.Runs;
-import dev.matriarch.simulator.Walk;
+import dev.matriarch.simulator.SimulationRun;
 import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import dev.matriarch.simulator.mark.Feature;
 import dev.matriarch.simulator.mark.SlotMark;
 import dev.matriarch.simulator.mark.StoreMark;
-import dev.matriarch.simulator.mark.WalkReport;
+import dev.matriarch.simulator.mark.RunReport;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Map;
@@ -78,9 +78,9 @@ class StoreSimulationTest {
   void aRunDetectsThatARuleIsDisabled(StoreRule rule) {
     long seed = SEEDS.getOrDefault(rule, 0L);
 
-    var failure = Walk.withEtcd(seed, Optional.of(rule), Optional.empty()).failure();
+    var failure = SimulationRun.withEtcd(seed, Optional.of(rule), Optional.empty()).failure();
 
-    assertThat(failure.filter(it -> it.kind() == WalkReport.Kind.VIOLATION))
+    assertThat(failure.filter(it -> it.kind() == RunReport.Kind.VIOLATION))
         .withFailMessage(
             "seed %d no longer detects %s. Find another with: matriarch simulate --store"
                 + " --without %s --seeds 20000 --jobs 2",

@@ -11,8 +11,8 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import java.util.Optional;
 
 /** Mutations in which a successor misreads the outgoing leader's release message. */
-final class MutantHeir {
-  private MutantHeir() {}
+final class MutantSuccessor {
+  private MutantSuccessor() {}
 
   /**
    * Pretends that the outgoing leader had been promoted. An unpromoted leader reports no WAL end,

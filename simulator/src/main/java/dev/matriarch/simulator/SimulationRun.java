@@ -1,12 +1,12 @@
 package dev.matriarch.simulator;
 
-import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.election.ElectionWorld;
 import dev.matriarch.simulator.election.Replacements;
 import dev.matriarch.simulator.etcd.StoreWorld;
 import dev.matriarch.simulator.etcd.mutation.StoreRule;
-import dev.matriarch.simulator.mark.WalkReport;
+import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.stage.Stage;
 import dev.matriarch.simulator.world.Clients;
@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Runs one simulation: the history of a cluster, determined by a seed. */
-public final class Walk {
-  private Walk() {}
+public final class SimulationRun {
+  private SimulationRun() {}
 
   /**
    * Runs a seed with the built-in election.
@@ -27,18 +27,18 @@ public final class Walk {
    * @param off the rule to disable, or {@code NONE}
    * @param story receives a line for each significant event
    */
-  public static WalkReport report(long seed, Mutation off, Optional<Consumer<String>> story) {
+  public static RunReport report(long seed, Mutation off, Optional<Consumer<String>> story) {
     var world = new ElectionWorld(Stage.drawn(seed, off), off, Optional.empty());
     story.ifPresent(it -> world.narrate(it));
     return run(seed, world);
   }
 
   /** With the built-in election; {@code trace} gets a line for each step of each node. */
-  public static WalkReport traced(long seed, Mutation off, Consumer<String> trace) {
+  public static RunReport traced(long seed, Mutation off, Consumer<String> trace) {
     return run(seed, new ElectionWorld(Stage.drawn(seed, off), off, Optional.of(trace)));
   }
 
-  public static WalkReport withEtcd(
+  public static RunReport withEtcd(
       long seed, Optional<StoreRule> off, Optional<Consumer<String>> story) {
     var world = StoreWorld.drawn(seed, off);
     story.ifPresent(out ->
@@ -50,7 +50,7 @@ public final class Walk {
         seed, world, off.isEmpty() && Slots.areIn(seed), off.isEmpty() && Clients.areIn(seed));
   }
 
-  private static WalkReport run(long seed, ElectionWorld world) {
+  private static RunReport run(long seed, ElectionWorld world) {
     if (world.mutation == Mutation.NONE
         ? Replacements.areIn(seed)
         : world.mutation.needsReplacements()) {
@@ -65,8 +65,8 @@ public final class Walk {
         world.mutation == Mutation.NONE ? Clients.areIn(seed) : world.mutation.needsClients());
   }
 
-  private static WalkReport run(long seed, World<?> world, boolean hasSlots, boolean hasClients) {
-    var failure = Optional.<WalkReport.Failure>empty();
+  private static RunReport run(long seed, World<?> world, boolean hasSlots, boolean hasClients) {
+    var failure = Optional.<RunReport.Failure>empty();
     try {
       if (hasSlots) {
         world.slots.begin(seed);
@@ -80,17 +80,17 @@ public final class Walk {
     } catch (RuntimeException e) {
       var kind =
           switch (e) {
-            case Violation _ -> WalkReport.Kind.VIOLATION;
-            case NotWell _ -> WalkReport.Kind.NOT_WELL;
-            default -> WalkReport.Kind.ERROR;
+            case Violation _ -> RunReport.Kind.VIOLATION;
+            case LivenessFailure _ -> RunReport.Kind.NOT_WELL;
+            default -> RunReport.Kind.ERROR;
           };
       var what =
-          kind == WalkReport.Kind.ERROR
+          kind == RunReport.Kind.ERROR
               ? e + " at " + Arrays.stream(e.getStackTrace()).limit(3).toList()
               : String.valueOf(e.getMessage());
-      failure = Optional.of(new WalkReport.Failure(kind, what, world.trace.tail()));
+      failure = Optional.of(new RunReport.Failure(kind, what, world.trace.tail()));
     }
-    return new WalkReport(
+    return new RunReport(
         seed, world.hosts().size(), world.time.nowUs() / 1000, world.marks, failure);
   }
 }

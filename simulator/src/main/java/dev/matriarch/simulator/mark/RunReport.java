@@ -9,7 +9,7 @@ import java.util.Optional;
  * @param marks the coverage points that it reached
  * @param failure empty if it passed
  */
-public record WalkReport(
+public record RunReport(
     long seed, int nodes, long virtualMs, Marks marks, Optional<Failure> failure) {
 
   /** The kind of failure. */

@@ -47,7 +47,7 @@ public record ClusterView(List<Member> members) {
    * @param size the expected number of reachable members
    * @param witnesses how many of those are witnesses
    */
-  public boolean isWhole(int size, int witnesses) {
+  public boolean isHealthy(int size, int witnesses) {
     return members.stream().filter(it -> !it.state().equals("not heard")).count() == size
         && members.stream().filter(Member::leads).count() == 1
         && members.stream().filter(Member::streams).count() == size - witnesses - 1

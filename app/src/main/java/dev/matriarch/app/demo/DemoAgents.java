@@ -42,7 +42,7 @@ final class DemoAgents implements AutoCloseable {
   boolean isWhole() {
     var view = view(nodes);
     var synchronous = view.members().stream().filter(ClusterView.Member::isSynchronous).count();
-    return view.isWhole(nodes.size(), 0)
+    return view.isHealthy(nodes.size(), 0)
         && (synchronous == nodes.size() - 1
             || setting("synchronous_mode").asText("off").equals("off"));
   }

@@ -365,7 +365,7 @@ public final class TestCluster implements AutoCloseable {
     var witnesses = Math.toIntExact(living.stream().filter(JvmNode::isWitness).count());
     var leaders = new HashSet<String>();
     for (var node : living) {
-      var view = view(node).filter(it -> it.isWhole(living.size(), witnesses));
+      var view = view(node).filter(it -> it.isHealthy(living.size(), witnesses));
       if (view.isEmpty()) {
         return false;
       }

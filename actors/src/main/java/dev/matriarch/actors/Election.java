@@ -237,7 +237,12 @@ public final class Election {
         asked.put(id, replyTo);
         yield new ElectionInput.Propose(now(), id, change);
       }
-      case LeadershipRequest.GiveUp(var successor, var walEnd, var because, var occasion, var took) ->
+      case LeadershipRequest.GiveUp(
+              var successor,
+              var walEnd,
+              var because,
+              var occasion,
+              var took) ->
           new ElectionInput.StepDown(now(), successor, walEnd, because, occasion, took, jitter());
       case LeadershipRequest.Resign() -> new ElectionInput.Resign(now());
       case LeadershipRequest.Force(var reason) -> new ElectionInput.Force(now(), reason);

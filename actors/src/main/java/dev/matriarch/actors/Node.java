@@ -287,7 +287,10 @@ public final class Node {
         context.messageAdapter(Supervisor.Stopped.class, it -> new PostgresLeft(it.runsOn()));
     supervisor.tell(new Supervisor.Stop(down));
     return new NodeShutdown(
-            context, this::leads, heard -> pass(new Supervisor.MembersChanged(heard)), () -> anotherLeads)
+            context,
+            this::leads,
+            heard -> pass(new Supervisor.MembersChanged(heard)),
+            () -> anotherLeads)
         .begin(parts.source().get());
   }
 }

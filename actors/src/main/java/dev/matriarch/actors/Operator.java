@@ -385,8 +385,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     var late = RemovalPolicy.answer(member, new Verdict.Unknown("no response"));
     var id = waiting(reply, late, patience());
     propose(
-        new RecordChange.RemoveVoter(member),
-        it -> answered(id, RemovalPolicy.answer(member, it)));
+        new RecordChange.RemoveVoter(member), it -> answered(id, RemovalPolicy.answer(member, it)));
   }
 
   private long waiting(String what, ActorRef<OperatorAnswer> replyTo) {

@@ -303,7 +303,12 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       case NodeEffect.ChangeSyncSet(var set) ->
           election.tell(
               new LeadershipRequest.Change(new RecordChange.SetSyncSet(set), syncVerdicts));
-      case NodeEffect.ReleaseLease(var successor, var walEnd, var because, var occasion, var took) ->
+      case NodeEffect.ReleaseLease(
+              var successor,
+              var walEnd,
+              var because,
+              var occasion,
+              var took) ->
           election.tell(new LeadershipRequest.GiveUp(successor, walEnd, because, occasion, took));
       case NodeEffect.ProposeUpgrade(var change) ->
           election.tell(new LeadershipRequest.Change(change, upgradeVerdicts));

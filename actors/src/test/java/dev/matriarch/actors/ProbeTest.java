@@ -113,7 +113,8 @@ class ProbeTest {
     backends.forEach(it -> signal("STOP", it));
     try {
       assertThat(look())
-          .isInstanceOfSatisfying(Seen.Unresponsive.class, it -> assertThat(it.asPrimary()).isTrue());
+          .isInstanceOfSatisfying(
+              Seen.Unresponsive.class, it -> assertThat(it.asPrimary()).isTrue());
       var first = ++epoch;
       probe.tell(new Probe.Look(first, Optional.empty(), Optional.empty()));
       for (var i = 0; i < 50; i++) {

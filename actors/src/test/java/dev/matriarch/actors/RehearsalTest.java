@@ -90,7 +90,10 @@ class RehearsalTest {
 
   /** As the leader sees it. */
   private static Rehearsal reported() {
-    return a.view().statusIfReachable(hostB.name()).flatMap(it -> it.rehearsal()).orElse(Rehearsal.PENDING);
+    return a.view()
+        .statusIfReachable(hostB.name())
+        .flatMap(it -> it.rehearsal())
+        .orElse(Rehearsal.PENDING);
   }
 
   private static Rehearsal rehearse() {

@@ -165,7 +165,8 @@ class WritePathTest {
       a.decides("its processes are stuck in the kernel");
       disk.thaw();
       assertThat(commit.get(30, TimeUnit.SECONDS)).as("an acknowledgement").isEqualTo(-1);
-      TestHost.eventually("all has ended", () -> !RunningPostmaster.isStuckInKernel(hostA.dataDir()));
+      TestHost.eventually(
+          "all has ended", () -> !RunningPostmaster.isStuckInKernel(hostA.dataDir()));
     }
   }
 

@@ -83,7 +83,8 @@ final class MemberFile implements Supplier<AgentSettings> {
   void refreshEtcdExit() {
     var now = inForce.get();
     try {
-      new LeavingFile(now.file().cluster().dataDir()).discardFailedAttempt(now.file().store().isPresent());
+      new LeavingFile(now.file().cluster().dataDir())
+          .discardFailedAttempt(now.file().store().isPresent());
     } catch (IOException e) {
       LOG.error(
           "could not remove the voter state of an abandoned attempt to leave etcd: {}",

@@ -85,10 +85,16 @@ class AccessControlTest {
     var accessControl = gate(true, Optional.empty(), "10.9.9.9");
 
     assertThat(
-            accessControl.deniedToLeader(caller("10.0.0.2"), Optional.empty()).toCompletableFuture().join())
+            accessControl
+                .deniedToLeader(caller("10.0.0.2"), Optional.empty())
+                .toCompletableFuture()
+                .join())
         .isEmpty();
     assertThat(
-            accessControl.deniedToLeader(caller("10.0.0.3"), Optional.empty()).toCompletableFuture().join())
+            accessControl
+                .deniedToLeader(caller("10.0.0.3"), Optional.empty())
+                .toCompletableFuture()
+                .join())
         .isEqualTo(DENIED);
   }
 }

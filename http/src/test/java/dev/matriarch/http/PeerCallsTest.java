@@ -143,7 +143,8 @@ class PeerCallsTest {
     try (var client = new ApiClient()) {
       var calls = new PeerCalls(client, () -> Optional.of(new Login("u", "p")));
 
-      assertThat(calls.requestFailsafe(Map.of(new NodeId("b"), api), note)).containsOnly(new NodeId("b"));
+      assertThat(calls.requestFailsafe(Map.of(new NodeId("b"), api), note))
+          .containsOnly(new NodeId("b"));
       assertThat(calls.requestFailsafe(Map.of(new NodeId("b"), api), note)).isEmpty();
       assertThat(seen.getFirst())
           .isEqualTo(

@@ -61,7 +61,10 @@ class AgentRestartTest {
       assertThat(leader.agentPid()).isEqualTo(pid);
     } finally {
       var _ =
-          CLUSTER.awaitHealthy().rest().patch("/config", "{\"primary_race_backoff\": null}", ANSWER);
+          CLUSTER
+              .awaitHealthy()
+              .rest()
+              .patch("/config", "{\"primary_race_backoff\": null}", ANSWER);
     }
     var standby = CLUSTER.others(leader).getFirst();
     assertThat(leader.operate("restart-agent", standby.name(), "--force"))

@@ -32,7 +32,9 @@ class FailureDetectionTest {
   @BeforeAll
   static void connect() {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
-    made = Optional.of(TestCluster.onVirtualNetwork("failure-detection", 3, ClusterSettings.defaults()));
+    made =
+        Optional.of(
+            TestCluster.onVirtualNetwork("failure-detection", 3, ClusterSettings.defaults()));
   }
 
   @BeforeEach

@@ -26,7 +26,8 @@ class LaggingStandbyTest {
   @Test
   void nobodyLeadsUntilTheLostLeaderIsBackAndTheStandbySaysWhy() {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
-    try (var cluster = TestCluster.onVirtualNetwork("lagging-standby", 3, ClusterSettings.small(TTL), 1)) {
+    try (var cluster =
+        TestCluster.onVirtualNetwork("lagging-standby", 3, ClusterSettings.small(TTL), 1)) {
       cluster.startAll();
       try (var trial = Trial.on(cluster)) {
         var old = cluster.leader();

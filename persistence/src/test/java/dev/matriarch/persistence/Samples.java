@@ -37,7 +37,8 @@ public final class Samples {
   /** Every component in use, with numbers and names that are hard to write down. */
   public static VoterState full() {
     var store = new StoreId("0b4f7f3e-7a5c-4a58-8d2e-3f1a6c9b2d10");
-    var voters = VoterSet.withUnknownStores(List.of(GAMMA, BETA, ALPHA)).with(new Voter(ALPHA, store));
+    var voters =
+        VoterSet.withUnknownStores(List.of(GAMMA, BETA, ALPHA)).with(new Voter(ALPHA, store));
     var sync =
         new SyncSet(
             Set.of(new Incarnation(BETA, Long.MIN_VALUE), new Incarnation(ALPHA, Long.MAX_VALUE)),

@@ -3,12 +3,12 @@ package dev.matriarch.postgres;
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.config.settings.BootstrapMethod.Recovery;
 import dev.matriarch.postgres.conf.ConfLocation;
-import dev.matriarch.postgres.conf.RestoredRecoverySettings;
 import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.conf.RestoredRecoverySettings;
 import dev.matriarch.postgres.connection.PgConnection;
-import dev.matriarch.postgres.data.SuperuserReset;
 import dev.matriarch.postgres.data.BootstrapCommand;
 import dev.matriarch.postgres.data.InitDb;
+import dev.matriarch.postgres.data.SuperuserReset;
 import dev.matriarch.postgres.data.TargetRecovery;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.file.RebuildMark;
@@ -149,7 +149,8 @@ record ClusterBootstrap(PostgresHost host) {
   }
 
   /** Finds predictable failures before a restore that may take hours. */
-  private Optional<String> obstacle(Tools tools, BootstrapMethod.Command method) throws IOException {
+  private Optional<String> obstacle(Tools tools, BootstrapMethod.Command method)
+      throws IOException {
     var where = "bootstrap." + method.name();
     if (method.words().isEmpty()) {
       return Optional.of(where + ".command is not set, so the cluster cannot be bootstrapped");

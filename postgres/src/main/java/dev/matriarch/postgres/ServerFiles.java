@@ -5,7 +5,6 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.conf.AgentAccess;
-import dev.matriarch.postgres.conf.SettingLookup;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.CrashSyncMethod;
 import dev.matriarch.postgres.conf.HbaDefaults;
@@ -13,6 +12,7 @@ import dev.matriarch.postgres.conf.MemberAddresses;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.RestoreCommand;
 import dev.matriarch.postgres.conf.RuntimeDirectories;
+import dev.matriarch.postgres.conf.SettingLookup;
 import dev.matriarch.postgres.conf.StandbyLimits;
 import dev.matriarch.postgres.conf.SynchronizedSlots;
 import dev.matriarch.postgres.connection.PgConnection;
@@ -344,7 +344,8 @@ public record ServerFiles(
         && Quantity.truth(parameters.getOrDefault("sync_replication_slots", "")).orElse(false)) {
       logins.add(AgentAccess.Login.sql(settings.replication()));
     }
-    var sockets = new SettingLookup(tools.binaries(), tools.user(), conf, "unix_socket_directories");
+    var sockets =
+        new SettingLookup(tools.binaries(), tools.user(), conf, "unix_socket_directories");
     var tls = new SettingLookup(tools.binaries(), tools.user(), conf, "ssl");
     return new AgentAccess.Needs(
         settings.superuser(),

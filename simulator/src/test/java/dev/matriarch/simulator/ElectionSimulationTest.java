@@ -36,7 +36,8 @@ class ElectionSimulationTest {
   void theRemainingSeedsPassAndReachEverySituation() {
     var only = Long.getLong("sim.seed");
     if (only != null) {
-      assertThat(SimulationRun.traced(only, Mutation.NONE, System.out::println).failure()).isEmpty();
+      assertThat(SimulationRun.traced(only, Mutation.NONE, System.out::println).failure())
+          .isEmpty();
       return;
     }
     var range = System.getProperty("sim.seeds", Runs.FIRST_SEEDS + "-" + LAST_SEED).split("-", 2);

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mark.Marks;
-import dev.matriarch.simulator.mark.Situation;
 import dev.matriarch.simulator.mark.RunReport;
+import dev.matriarch.simulator.mark.Situation;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.util.ArrayList;
 import java.util.Optional;

@@ -139,7 +139,8 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
             context,
             store,
             with.node().operator(),
-            revision -> self.tell(new Ended(now -> new StoreInput.FailoverRequestEnded(now, revision))));
+            revision ->
+                self.tell(new Ended(now -> new StoreInput.FailoverRequestEnded(now, revision))));
     presence = new MemberPresence(with.silent());
     slots = new PatroniSlots(machine.self(), with.node().view());
     var scheduler = context.getSystem().scheduler();

@@ -51,7 +51,8 @@ final class WorkLines {
         };
     var text = decision.text(self.value());
     // The reason for giving up is stored, in the words of the first release.
-    return new Line(level, decision instanceof Decision.ReleaseLease ? DisplayText.cause(text) : text);
+    return new Line(
+        level, decision instanceof Decision.ReleaseLease ? DisplayText.cause(text) : text);
   }
 
   static Line ended(OperationResult result) {

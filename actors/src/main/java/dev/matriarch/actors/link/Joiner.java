@@ -91,7 +91,9 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
     var lives = new TreeMap<NodeId, FormationView.ActorSystemInstance>();
     members.forEach((node, status) -> {
       if (!node.equals(self) && configured.containsKey(node)) {
-        lives.put(node, new FormationView.ActorSystemInstance(status.transport(), status.transportPeers()));
+        lives.put(
+            node,
+            new FormationView.ActorSystemInstance(status.transport(), status.transportPeers()));
       }
     });
     if (!lives.equals(others)) {

@@ -193,7 +193,8 @@ public final class Operations {
       case Decision.CompareWal(var leader, _) ->
           Upstream.of(node, leader)
               .map(it -> comparison.with(it, node.timeline(), node))
-              .orElseGet(() -> plain(Operation.JUDGE, () -> OperationResult.addressUnknown(leader)));
+              .orElseGet(
+                  () -> plain(Operation.JUDGE, () -> OperationResult.addressUnknown(leader)));
       case Decision.Rewind(var leader, _) -> rewind(node, leader, dynamic);
       case Decision.Clone(var behind, var ofLeader, _) -> {
         var rebuild = rebuild();
@@ -346,8 +347,8 @@ public final class Operations {
                     it,
                     fetch.upTo(),
                     () -> orders.get().fetch().equals(Optional.of(fetch))))
-            .orElseGet(
-                () -> OperationResult.of(Operation.FETCH, OperationResult.addressUnknown(fetch.from())));
+            .orElseGet(() ->
+                OperationResult.of(Operation.FETCH, OperationResult.addressUnknown(fetch.from())));
   }
 
   private OperationResult takeIncarnation(long number) {
@@ -355,7 +356,9 @@ public final class Operations {
     return new OperationResult(
         Operation.TAKE_INCARNATION,
         written,
-        written instanceof Outcome.Done ? new Learned.DataIdAssigned(number) : new Learned.Nothing());
+        written instanceof Outcome.Done
+            ? new Learned.DataIdAssigned(number)
+            : new Learned.Nothing());
   }
 
   private static Supplier<OperationResult> plain(Operation operation, Supplier<Outcome> work) {
@@ -427,7 +430,8 @@ public final class Operations {
                     node.term(),
                     HostClock.now()))
             .map(it -> rewound(it, against))
-            .orElseGet(() -> OperationResult.of(Operation.REWIND, OperationResult.addressUnknown(source)));
+            .orElseGet(
+                () -> OperationResult.of(Operation.REWIND, OperationResult.addressUnknown(source)));
   }
 
   static OperationResult rewound(Rewind.Result result, OperationResult.Against against) {

@@ -180,7 +180,8 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
   /** The failure of a clone that would not fit beside the old data directory. */
   Optional<OperationResult> refusal(OperationResult.Against against) {
     try {
-      var stillNeeded = new OperationResult.Learned.WalCompared(Rejoin.CLONE, against, Optional.empty());
+      var stillNeeded =
+          new OperationResult.Learned.WalCompared(Rejoin.CLONE, against, Optional.empty());
       return CopySpace.of(host.dataDir())
           .flatMap(CopySpace::shortage)
           .map(it -> new OperationResult(Operation.CLONE, new Outcome.Failed(it), stillNeeded));

@@ -50,7 +50,8 @@ record WalComparison(PostgresHost host) {
           var result =
               result(compared(local, upstream, timeline, canRewind, isStandbyLeader), against);
           var follows =
-              result.learned() instanceof Learned.WalCompared walCompared && walCompared.rejoin() == Rejoin.FOLLOW;
+              result.learned() instanceof Learned.WalCompared walCompared
+                  && walCompared.rejoin() == Rejoin.FOLLOW;
           yield running
               .filter(_ -> follows)
               .flatMap(_ -> removed(upstream).gap())

@@ -101,7 +101,8 @@ record ClusterCheck(
   private SortedMap<NodeId, String> checkMembers(NodeView view)
       throws SQLException, InterruptedException {
     var plugins = Optional.of(new LogicalConsumers(host, plan).plugins());
-    var reachable = view.allMembers().stream().filter(it -> view.statusIfReachable(it).isPresent()).toList();
+    var reachable =
+        view.allMembers().stream().filter(it -> view.statusIfReachable(it).isPresent()).toList();
     try (var checks =
         UpgradeLinks.Parallel.start(
             reachable,

@@ -41,7 +41,8 @@ public record UpgradeLinks(
           }
           return given.text();
         } catch (TimeoutException | ExecutionException _) {
-          if (HostClock.now().compareTo(deadline) > 0 || cluster.view().statusIfReachable(member).isEmpty()) {
+          if (HostClock.now().compareTo(deadline) > 0
+              || cluster.view().statusIfReachable(member).isEmpty()) {
             throw new StepFailure(
                 "the agent does not respond. If it has an earlier version, upgrade it first.");
           }

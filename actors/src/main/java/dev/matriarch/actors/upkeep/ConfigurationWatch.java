@@ -69,7 +69,9 @@ public final class ConfigurationWatch {
 
   private void check(Subject subject, Duration now) {
     var modified =
-        ConfLocation.of(subject.own()).files().stream().map(it -> it.toFile().lastModified()).toList();
+        ConfLocation.of(subject.own()).files().stream()
+            .map(it -> it.toFile().lastModified())
+            .toList();
     var before = last.get().map(Reviewed::found).orElse(List.of());
     var every = before.isEmpty() ? REVIEW_EVERY : REVIEW_PROBLEMS_EVERY;
     if (last.get()

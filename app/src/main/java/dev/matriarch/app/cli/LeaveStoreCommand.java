@@ -47,7 +47,8 @@ public final class LeaveStoreCommand extends ChangeCommand {
     try (var agents = agents()) {
       var cluster = agents.cluster();
       MemberListing.print(cluster, out());
-      var silent = cluster.members().stream().filter(Member::isUnreachable).map(Member::name).toList();
+      var silent =
+          cluster.members().stream().filter(Member::isUnreachable).map(Member::name).toList();
       if (!silent.isEmpty()) {
         throw new CliFailure(
             "unreachable members: %s. All members must be running to leave etcd."

@@ -6,8 +6,8 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterReport;
 import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.client.ScheduleOption;
 import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.app.cli.client.ScheduleOption;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.cli.restart.MemberNames;
 import dev.matriarch.app.cli.restart.MemberRestart;
@@ -81,7 +81,9 @@ public final class RestartCommand extends ChangeCommand {
     }
     var waiting =
         new Waiting(
-            out(), Optional.of(timeout.map(RestartCommand::duration).orElse(MemberRestart.DEFAULT_TIMEOUT)));
+            out(),
+            Optional.of(
+                timeout.map(RestartCommand::duration).orElse(MemberRestart.DEFAULT_TIMEOUT)));
     try (var agents = agents()) {
       var cluster = agents.cluster();
       MemberListing.print(cluster, dialect(), out());

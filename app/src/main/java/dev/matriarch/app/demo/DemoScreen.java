@@ -104,7 +104,8 @@ final class DemoScreen {
   /** The web UI of a reachable member. If that member fails, the page switches to another one. */
   private static URI page(DemoCluster cluster, Optional<ClusterReport> report) {
     return cluster.nodes().stream()
-        .filter(it -> report.flatMap(all -> member(all, it)).filter(Member::isUnreachable).isEmpty())
+        .filter(
+            it -> report.flatMap(all -> member(all, it)).filter(Member::isUnreachable).isEmpty())
         .findFirst()
         .orElse(cluster.nodes().getFirst())
         .rest()

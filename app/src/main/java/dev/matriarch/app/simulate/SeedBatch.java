@@ -1,8 +1,8 @@
 package dev.matriarch.app.simulate;
 
 import dev.matriarch.simulator.mark.Marks;
-import dev.matriarch.simulator.mark.Situation;
 import dev.matriarch.simulator.mark.RunReport;
+import dev.matriarch.simulator.mark.Situation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -32,7 +32,8 @@ final class SeedBatch {
    * The totals of all runs.
    *
    * @param runs the number of runs
-   * @param notRecovered the runs that failed in a way that does not count as detecting the disabled rule
+   * @param notRecovered the runs that failed in a way that does not count as detecting the disabled
+   *     rule
    * @param small the times of the three-member clusters alone
    * @param failure the report of the lowest seed that failed
    */

@@ -4,9 +4,9 @@ import dev.matriarch.simulator.SimulationRun;
 import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import dev.matriarch.simulator.mark.Feature;
 import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mark.Situation;
 import dev.matriarch.simulator.mark.StoreMark;
-import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.mutation.Rulebook;
 import java.util.Arrays;
@@ -45,7 +45,8 @@ sealed interface Simulated {
   static List<Rule> rules(boolean store) {
     return store
         ? Arrays.stream(StoreRule.values())
-            .map(it -> new Rule(it.text(), it.sentence(), it.isRare(), new WithEtcd(Optional.of(it))))
+            .map(it ->
+                new Rule(it.text(), it.sentence(), it.isRare(), new WithEtcd(Optional.of(it))))
             .toList()
         : Rulebook.all().stream()
             .map(it -> new Rule(it.name(), it.sentence(), it.isRare(), new WithElection(it.off())))

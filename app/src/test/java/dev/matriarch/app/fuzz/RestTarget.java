@@ -3,8 +3,8 @@ package dev.matriarch.app.fuzz;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
-import dev.matriarch.http.control.ControlApi;
 import dev.matriarch.http.control.AuditEntry;
+import dev.matriarch.http.control.ControlApi;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Identity;

@@ -53,7 +53,8 @@ public final class TagsSection {
         .removeIf(tag ->
             tag.getValue().equals(false)
                 && FLAGS.contains(tag.getKey())
-                && !(PRIORITY_TAGS.containsKey(tag.getKey()) && section.mentions(PRIORITY_TAGS.get(tag.getKey()))));
+                && !(PRIORITY_TAGS.containsKey(tag.getKey())
+                    && section.mentions(PRIORITY_TAGS.get(tag.getKey()))));
 
     checkSize(JsonSize.of(values), findings);
     return new Tags(values, site(root));

@@ -1,7 +1,7 @@
 package dev.matriarch.config.source;
 
-import dev.matriarch.config.yaml.NearestKey;
 import dev.matriarch.config.yaml.MisplacedKey;
+import dev.matriarch.config.yaml.NearestKey;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

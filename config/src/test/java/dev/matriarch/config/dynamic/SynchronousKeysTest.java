@@ -101,7 +101,8 @@ class SynchronousKeysTest {
 
     assertThat(reading.settings().synchronous())
         .isEqualTo(
-            new SyncPolicy(SyncMode.QUORUM, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD));
+            new SyncPolicy(
+                SyncMode.QUORUM, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD));
     assertThat(reading.warnings())
         .containsExactlyInAnyOrder(
             "synchronous_mode is not off, on or quorum: quorum is used instead, as the safe choice",

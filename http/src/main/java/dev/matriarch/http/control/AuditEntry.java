@@ -11,7 +11,8 @@ import java.util.stream.Collectors;
  * @param who the authenticated user, if any
  * @param from the client's address
  */
-public record AuditEntry(String request, Optional<String> who, String from, Optional<String> reason) {
+public record AuditEntry(
+    String request, Optional<String> who, String from, Optional<String> reason) {
 
   private static final int LENGTH_MAX = 300;
 

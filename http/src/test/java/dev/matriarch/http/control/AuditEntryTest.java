@@ -14,14 +14,16 @@ class AuditEntryTest {
                 .text())
         .isEqualTo(
             "POST /restart requested from 10.0.0.7 (authenticated as admin); reason: new kernel");
-    assertThat(new AuditEntry("POST /reload", Optional.empty(), "10.0.0.7", Optional.empty()).text())
+    assertThat(
+            new AuditEntry("POST /reload", Optional.empty(), "10.0.0.7", Optional.empty()).text())
         .isEqualTo("POST /reload requested from 10.0.0.7 (not authenticated)");
   }
 
   @Test
   void aReasonStandsInTheBodyOrIsAParameter() {
     assertThat(AuditEntry.reason("/restart", "", "{\"reason\": \"a\"}")).contains("a");
-    assertThat(AuditEntry.reason("/restart", "reason=b%20c", "{\"reason\": \"a\"}")).contains("b c");
+    assertThat(AuditEntry.reason("/restart", "reason=b%20c", "{\"reason\": \"a\"}"))
+        .contains("b c");
     assertThat(AuditEntry.reason("/restart", "", "{\"reason\": null}")).isEmpty();
     assertThat(AuditEntry.reason("/restart", "", "")).isEmpty();
     assertThat(AuditEntry.reason("/restart", "", "no JSON")).isEmpty();

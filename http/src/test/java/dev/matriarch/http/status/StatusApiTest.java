@@ -229,7 +229,10 @@ class StatusApiTest {
     var second = entry(4, 2, "0/3000060", "db2", "the leader handed over");
     var released = Optional.of(new FailoverSummary(true, 1, "complete", Map.of()));
     var picture =
-        Views.leader().history(List.of(first, second.withSummary(released))).picture().orElseThrow();
+        Views.leader()
+            .history(List.of(first, second.withSummary(released)))
+            .picture()
+            .orElseThrow();
     assertThat(Json.write(Overview.of(Views.IDENTITY, picture.view(), picture.now())))
         .contains("\"cause\": \"the leader handed over\"")
         .contains("\"cause_text\": \"the leader stepped down\"", "\"kind_text\": \"switchover\"");

@@ -97,7 +97,8 @@ final class Round implements AutoCloseable {
     figures.put(Figure.WHOLE, millis(whole));
     figures.keySet().retainAll(scenario.figures());
     var mark = marks.getOrDefault(leader.name(), 0);
-    var phases = failovers == 0 ? Map.<String, Double>of() : Phases.reportedBy(leader, mark, wallClock);
+    var phases =
+        failovers == 0 ? Map.<String, Double>of() : Phases.reportedBy(leader, mark, wallClock);
     return new Outcome.Measured(old.name(), leader.name(), figures, phases);
   }
 

@@ -113,7 +113,8 @@ final class Session implements AutoCloseable {
     if (cluster.isEmpty()) {
       awaitEndIfEnding();
       clusters++;
-      cluster = Optional.of(TestCluster.onVirtualNetwork("bench-" + clusters, bench.nodes(), settings));
+      cluster =
+          Optional.of(TestCluster.onVirtualNetwork("bench-" + clusters, bench.nodes(), settings));
     }
     return cluster.get();
   }

@@ -9,8 +9,8 @@ import dev.matriarch.multijvm.history.History;
 import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.report.picture.Lane;
-import dev.matriarch.multijvm.report.picture.SpanStyle;
 import dev.matriarch.multijvm.report.picture.Span;
+import dev.matriarch.multijvm.report.picture.SpanStyle;
 import dev.matriarch.multijvm.report.picture.Timeline;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -156,7 +156,8 @@ public final class Report {
   private static List<Span> spans(Stream<FaultReport> strikes) {
     return strikes
         .filter(FaultReport::isDone)
-        .map(it -> new Span(look(it.scheduled()), it.begun(), it.ended(), it.scheduled().kind().option()))
+        .map(it ->
+            new Span(look(it.scheduled()), it.begun(), it.ended(), it.scheduled().kind().option()))
         .toList();
   }
 

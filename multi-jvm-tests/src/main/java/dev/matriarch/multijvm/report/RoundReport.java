@@ -51,7 +51,8 @@ public record RoundReport(
       case 1 -> {
         var scheduled = done.getFirst().scheduled();
         yield "%s of %s"
-            .formatted(scheduled.kind().option(), scheduled.target().name().toLowerCase(Locale.ROOT));
+            .formatted(
+                scheduled.kind().option(), scheduled.target().name().toLowerCase(Locale.ROOT));
       }
       default -> done.size() + " at a time";
     };

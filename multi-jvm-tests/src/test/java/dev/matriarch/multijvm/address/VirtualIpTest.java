@@ -96,9 +96,7 @@ class VirtualIpTest {
         cluster.others(leader).forEach(JvmNode::freezeAgent);
         leader.freezeAgent();
         cluster.await(
-            "the removal",
-            TIMEOUT,
-            () -> ip.holders(IPV4).isEmpty() && ip.holders(IPV6).isEmpty());
+            "the removal", TIMEOUT, () -> ip.holders(IPV4).isEmpty() && ip.holders(IPV6).isEmpty());
         leader.thawAgent();
         cluster.others(leader).forEach(JvmNode::thawAgent);
         cluster.await("the return", Duration.ofSeconds(1), () -> ip.isOn(cluster.number(leader)));
@@ -212,8 +210,7 @@ class VirtualIpTest {
 
   private void switchOverAndPowerOff() {
     var first = awaitLeader();
-    var answer =
-        first.rest().post("/switchover", "{\"leader\": \"%s\"}".formatted(first), TIMEOUT);
+    var answer = first.rest().post("/switchover", "{\"leader\": \"%s\"}".formatted(first), TIMEOUT);
     assertThat(answer.ok()).as(answer.body()).isTrue();
     awaitWrites(cluster.awaitPrimary(cluster.others(first), TIMEOUT));
     failOver(this::powerOff, _ -> {});

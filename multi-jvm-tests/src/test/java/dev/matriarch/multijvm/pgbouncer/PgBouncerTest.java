@@ -62,7 +62,8 @@ class PgBouncerTest {
   @ValueSource(strings = {"1.18", "1.24", "newest"})
   void withTlsAndEachKindOfClientAndAfterADeadHost(String version) throws SQLException {
     var program = Unpacked.path("pgbouncer", version).toString();
-    try (var cluster = TestCluster.onVirtualNetwork("pgbouncer-" + version, 3, TestCluster.quorumMode())) {
+    try (var cluster =
+        TestCluster.onVirtualNetwork("pgbouncer-" + version, 3, TestCluster.quorumMode())) {
       var poolers = PgBouncers.configure(cluster, program).withTls();
       var pooled = new PooledCluster(cluster, poolers);
       var through = cluster.others(pooled.ready()).getFirst();

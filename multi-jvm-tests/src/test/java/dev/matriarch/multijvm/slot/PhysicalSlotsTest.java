@@ -49,9 +49,7 @@ class PhysicalSlotsTest {
                 .formatted(end);
         for (var standby : cluster.others(first)) {
           cluster.await(
-              "the copy to advance",
-              TestCluster.TIMEOUT,
-              () -> !standby.query(advanced).isEmpty());
+              "the copy to advance", TestCluster.TIMEOUT, () -> !standby.query(advanced).isEmpty());
         }
       }
       var missed = Stream.generate(() -> nextSegment(cluster, first)).limit(SEGMENTS).toList();

@@ -25,8 +25,7 @@ public final class Trial implements AutoCloseable {
   /** Waits until the cluster is healthy, then starts writing and watching. */
   public static Trial on(TestCluster cluster) {
     var leader = cluster.awaitHealthy();
-    var trial =
-        new Trial(cluster, WriteHistory.of(cluster, leader), PrimaryProbe.watch(cluster));
+    var trial = new Trial(cluster, WriteHistory.of(cluster, leader), PrimaryProbe.watch(cluster));
     cluster.await("the first row", TestCluster.TIMEOUT, () -> !trial.writes.rows().isEmpty());
     return trial;
   }

@@ -170,11 +170,7 @@ public record Rewind(
     argv.add(
         "--source-server="
             + Conninfo.of(
-                    source.server(),
-                    source.role(),
-                    PgConnection.SHORT_JOB,
-                    passFile,
-                    Conninfo.COPY)
+                    source.server(), source.role(), PgConnection.SHORT_JOB, passFile, Conninfo.COPY)
                 .with(SessionSettings.forQueries(new ServerTraits(major)))
                 .format("postgres"));
     configFile.ifPresent(file -> argv.add("--config-file=" + file));

@@ -137,7 +137,10 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
       }
       replay.observe(state.replayed(), System.nanoTime());
       var isLate = System.nanoTime() >= replayUntil;
-      if (receivers == 0 && isLate && !state.replayIsHeld() && replay.isAdvancing(System.nanoTime())) {
+      if (receivers == 0
+          && isLate
+          && !state.replayIsHeld()
+          && replay.isAdvancing(System.nanoTime())) {
         var end = receivedEnd(before);
         if (end.isPresent()) {
           return new Attempt.Fenced(new End(end.get(), false));

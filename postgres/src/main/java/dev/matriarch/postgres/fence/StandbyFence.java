@@ -109,7 +109,8 @@ public final class StandbyFence implements AutoCloseable {
      * @param atRecordBoundary whether no partial record was received after that position
      * @param detail for the log: why it was not fenced in place, or where the position comes from
      */
-    record Fenced(Position position, boolean atRecordBoundary, How how, String detail, Duration took)
+    record Fenced(
+        Position position, boolean atRecordBoundary, How how, String detail, Duration took)
         implements Result {}
 
     /**

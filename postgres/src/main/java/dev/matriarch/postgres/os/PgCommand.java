@@ -42,8 +42,8 @@ public record PgCommand(
     /**
      * The program has exited.
      *
-     * @param outputTail the last lines of stderr. For a failure without any, those of stdout, or {@link
-     *     PgCommand#SILENT}
+     * @param outputTail the last lines of stderr. For a failure without any, those of stdout, or
+     *     {@link PgCommand#SILENT}
      */
     record Exited(int code, String stdout, String outputTail) implements Result {}
 

@@ -124,7 +124,8 @@ public record DrainingStop(
         }
         reportOnceWritten();
         if (reported || checkpointed || unreadable) {
-          ServerProcesses.terminateRejectingBackends(postmaster); // they delay nothing before this point
+          ServerProcesses.terminateRejectingBackends(
+              postmaster); // they delay nothing before this point
         }
         if (System.nanoTime() >= nextPoll) {
           poll();

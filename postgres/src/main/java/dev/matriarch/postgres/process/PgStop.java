@@ -13,8 +13,8 @@ import java.util.Locale;
 
 /**
  * Stops the server. Killed processes that are stuck on a hung disk count as stopped, because they
- * execute no more code ({@link ProcessId#isStuckInKernel}). An interrupt ends the wait, but the shutdown
- * continues.
+ * execute no more code ({@link ProcessId#isStuckInKernel}). An interrupt ends the wait, but the
+ * shutdown continues.
  *
  * @param timeout after this an immediate stop kills the remaining processes, and a fast stop fails
  *     while the server keeps shutting down

@@ -193,7 +193,8 @@ public final class ServerProcesses {
 
   /**
    * The remaining server processes, including the postmaster, if all were killed and are stuck in
-   * the kernel ({@link ProcessId#isStuckInKernel}). Empty if none remain, or if any could still run.
+   * the kernel ({@link ProcessId#isStuckInKernel}). Empty if none remain, or if any could still
+   * run.
    */
   static List<ProcessId> stuckInKernel(Path dataDir) {
     var postmaster = RunningPostmaster.find(dataDir).map(RunningPostmaster::process);
@@ -247,7 +248,8 @@ public final class ServerProcesses {
       var waited = System.nanoTime() - began;
       if (left.isEmpty()
           || waited >= timeout.toNanos()
-          || (waited >= STUCK_AFTER.toNanos() && left.stream().allMatch(ProcessId::isStuckInKernel))) {
+          || (waited >= STUCK_AFTER.toNanos()
+              && left.stream().allMatch(ProcessId::isStuckInKernel))) {
         return left;
       }
       LockSupport.parkNanos(POLL_NANOS);

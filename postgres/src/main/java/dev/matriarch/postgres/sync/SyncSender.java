@@ -17,7 +17,8 @@ import java.util.Optional;
 /**
  * One WAL sender, from {@code pg_stat_replication}.
  *
- * @param backendStart its {@code backend_start}, which identifies the process together with {@code pid}
+ * @param backendStart its {@code backend_start}, which identifies the process together with {@code
+ *     pid}
  * @param priority its {@code sync_priority}; 0 if its own copy of the setting does not name it
  * @param throughSlot whether it holds a physical slot, which admits no second connection
  * @param replied when the standby sent its last reply, by the standby's clock

@@ -54,11 +54,12 @@ public final class SyncSettingRollout {
    * The time limits of a rollout.
    *
    * @param timeout for verifying each value
-   * @param terminateSendersAfter after this time an unverified WAL sender is terminated, so that its
-   *     standby reconnects; less than {@code timeout}
+   * @param terminateSendersAfter after this time an unverified WAL sender is terminated, so that
+   *     its standby reconnects; less than {@code timeout}
    * @param checkpointTimeout for a checkpoint, which is slow on a busy server
    */
-  public record Timing(Duration timeout, Duration terminateSendersAfter, Duration checkpointTimeout) {
+  public record Timing(
+      Duration timeout, Duration terminateSendersAfter, Duration checkpointTimeout) {
     public static final Timing DEFAULT =
         new Timing(Duration.ofSeconds(5), Duration.ofSeconds(2), Duration.ofMinutes(30));
 

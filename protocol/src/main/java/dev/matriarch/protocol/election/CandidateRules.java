@@ -133,7 +133,9 @@ final class CandidateRules {
   }
 
   static void prepare(
-      Transition turn, ElectionRole.Purpose purpose, Optional<ElectionRole.PreviousLease> previousLease) {
+      Transition turn,
+      ElectionRole.Purpose purpose,
+      Optional<ElectionRole.PreviousLease> previousLease) {
     prepare(turn, purpose, turn.isSynchronous(), previousLease);
   }
 
@@ -155,7 +157,8 @@ final class CandidateRules {
     var ballot = nextBallot(turn);
     turn.observeTerm(ballot.term());
     turn.role =
-        new ElectionRole.Preparing(ballot, purpose, turn.now, Map.of(), Map.of(), fence, previousLease);
+        new ElectionRole.Preparing(
+            ballot, purpose, turn.now, Map.of(), Map.of(), fence, previousLease);
     turn.sendToAll(prepareMessage(turn, ballot, purpose, fence));
   }
 
@@ -226,7 +229,8 @@ final class CandidateRules {
           turn,
           preparing.purpose(),
           preparing.previousLease(),
-          PauseRules.whyResumeTimedOut(turn, preparing).orElse("a majority of the members did not vote"));
+          PauseRules.whyResumeTimedOut(turn, preparing)
+              .orElse("a majority of the members did not vote"));
       return;
     }
     var askAgain = new HashMap<>(preparing.askAgainAt());
@@ -256,7 +260,9 @@ final class CandidateRules {
   static void backOff(Transition turn, String reason) {
     var step = turn.timing().rankStep();
     var delay =
-        isIncumbent(turn, turn.voter.record()) ? turn.jitter : step.plus(turn.jitter.multipliedBy(4));
+        isIncumbent(turn, turn.voter.record())
+            ? turn.jitter
+            : step.plus(turn.jitter.multipliedBy(4));
     turn.becomeFollower(turn.now.plus(delay), reason);
   }
 

@@ -25,8 +25,7 @@ final class ChangeRules {
    */
   private static boolean needsLeader(RecordChange change) {
     return switch (change) {
-      case RecordChange.SetSyncSet _, RecordChange.RemoveVoter _, RecordChange.Identify _ ->
-          true;
+      case RecordChange.SetSyncSet _, RecordChange.RemoveVoter _, RecordChange.Identify _ -> true;
       case RecordChange.Forked _,
           RecordChange.Measured _,
           RecordChange.Configure _,

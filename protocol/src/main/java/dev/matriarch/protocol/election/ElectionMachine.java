@@ -241,8 +241,7 @@ public record ElectionMachine(
   }
 
   private boolean needsPosition(ElectionState state, Duration now) {
-    if (state.role() instanceof ElectionRole.Preparing
-        && state.local().primaryOn().isPresent()) {
+    if (state.role() instanceof ElectionRole.Preparing && state.local().primaryOn().isPresent()) {
       return true;
     }
     var silence = now.minus(state.leaderContact().lastAt());
@@ -266,7 +265,8 @@ public record ElectionMachine(
    */
   public boolean mayHaveLostRecord(ElectionState state) {
     return state.local().hasData().orElse(false)
-        && IncarnationRules.mayHaveLostRecord(new Transition(this, state, Duration.ZERO, Duration.ZERO));
+        && IncarnationRules.mayHaveLostRecord(
+            new Transition(this, state, Duration.ZERO, Duration.ZERO));
   }
 
   /** Leadership as this node knows it at {@code now}. */
@@ -275,8 +275,10 @@ public record ElectionMachine(
       case ElectionRole.Leading leading when leading.lease().isLive(now) ->
           new LeaseView.Mine(
               leading.lease().ballot(), leading.lease().until(), leading.chosen().record());
-      case ElectionRole.Preparing preparing -> duringReelection(state, preparing.previousLease(), now);
-      case ElectionRole.Accepting accepting -> duringReelection(state, accepting.previousLease(), now);
+      case ElectionRole.Preparing preparing ->
+          duringReelection(state, preparing.previousLease(), now);
+      case ElectionRole.Accepting accepting ->
+          duringReelection(state, accepting.previousLease(), now);
       case ElectionRole.Leading _ -> new LeaseView.Vacant(state.voter().record());
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
           follower(state, now);
@@ -291,7 +293,8 @@ public record ElectionMachine(
   private LeaseView duringReelection(
       ElectionState state, Optional<ElectionRole.PreviousLease> previousLease, Duration now) {
     var runsOn = state.local().primaryOn();
-    return previousLease.filter(it -> it.lease().isLive(now))
+    return previousLease
+        .filter(it -> it.lease().isLive(now))
         .filter(it -> runsOn.equals(Optional.of(it.chosen().record().timeline())))
         .<LeaseView>map(
             it -> new LeaseView.Mine(it.lease().ballot(), it.lease().until(), it.chosen().record()))

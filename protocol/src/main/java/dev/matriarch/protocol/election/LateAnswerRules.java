@@ -22,7 +22,9 @@ final class LateAnswerRules {
       Optional<ElectionRole.PreviousLease> previousLease,
       String reason) {
     var staysOpen =
-        purpose instanceof ElectionRole.Purpose.Lead lead && !lead.acceptsLoss() && previousLease.isEmpty();
+        purpose instanceof ElectionRole.Purpose.Lead lead
+            && !lead.acceptsLoss()
+            && previousLease.isEmpty();
     turn.latency = turn.latency.withTimedOut(Optional.of(turn.role).filter(_ -> staysOpen));
     CandidateRules.backOff(turn, reason);
   }

@@ -211,7 +211,8 @@ final class LeaderRules {
         && leading.lease().ballot().equals(refused.refused())
         && refused.retryAfterMs() == 0
         && !isPromoting(turn, leading)) {
-      var previousLease = Optional.of(new ElectionRole.PreviousLease(leading.lease(), leading.chosen()));
+      var previousLease =
+          Optional.of(new ElectionRole.PreviousLease(leading.lease(), leading.chosen()));
       turn.becomeFollower(turn.now, "a member has voted in a newer election");
       CandidateRules.prepare(
           turn, ElectionRole.Purpose.Lead.because("a voter had promised another"), previousLease);

@@ -10,7 +10,9 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Who campaigns when after a leader has named a successor. {@link Succession} defines the order. */
+/**
+ * Who campaigns when after a leader has named a successor. {@link Succession} defines the order.
+ */
 final class SuccessionRules {
   private SuccessionRules() {}
 
@@ -41,8 +43,8 @@ final class SuccessionRules {
     return turn.leaderContact
         .succession()
         .filter(it -> !it.successor().equals(turn.self()))
-        .filter(
-            it -> !LatencyRules.isOver(turn, it.at().plus(it.campaignDelay(turn.self(), turn.timing()))))
+        .filter(it ->
+            !LatencyRules.isOver(turn, it.at().plus(it.campaignDelay(turn.self(), turn.timing()))))
         .isPresent();
   }
 
@@ -140,8 +142,9 @@ final class SuccessionRules {
       turn.leaderContact
           .succession()
           .filter(it -> it.successor().equals(preVote.from()))
-          .ifPresent(
-              it -> turn.leaderContact = turn.leaderContact.releasedBy(Optional.of(it.renewedAt(turn.now))));
+          .ifPresent(it ->
+              turn.leaderContact =
+                  turn.leaderContact.releasedBy(Optional.of(it.renewedAt(turn.now))));
     }
   }
 
@@ -156,8 +159,7 @@ final class SuccessionRules {
    * Whether {@code other} ranks higher. A leader that has stepped down wins ties in WAL position.
    */
   static boolean outranks(Transition turn, Candidacy other, Candidacy mine) {
-    return other.outranks(mine)
-        && !(isOldLeader(turn) && other.position().equals(mine.position()));
+    return other.outranks(mine) && !(isOldLeader(turn) && other.position().equals(mine.position()));
   }
 
   /**

@@ -5,8 +5,8 @@ import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.Evidence;
 import dev.matriarch.protocol.election.state.Grant;
-import dev.matriarch.protocol.election.state.Succession;
 import dev.matriarch.protocol.election.state.LeaderContact;
+import dev.matriarch.protocol.election.state.Succession;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.Ballot;
@@ -124,7 +124,8 @@ final class VoterRules {
     switch (turn.role) {
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
           backOff(
-              turn, SuccessionRules.voterBackOff(turn, ballot, turn.timing().rankStep().multipliedBy(3)));
+              turn,
+              SuccessionRules.voterBackOff(turn, ballot, turn.timing().rankStep().multipliedBy(3)));
       case ElectionRole.Preparing _, ElectionRole.Accepting _, ElectionRole.Leading _ -> {}
     }
   }
@@ -204,7 +205,9 @@ final class VoterRules {
     if (!candidate.equals(turn.self())) {
       stepAside(turn);
       turn.leaderContact =
-          isNewBallot ? turn.leaderContact.withNewLeader(turn.now) : renewedContact(turn, Optional.empty());
+          isNewBallot
+              ? turn.leaderContact.withNewLeader(turn.now)
+              : renewedContact(turn, Optional.empty());
       var primary = !isNewBallot && turn.suspicion.evidence() != Evidence.NO_PRIMARY;
       turn.suspicion = turn.suspicion.cleared(turn.now, primary);
     }

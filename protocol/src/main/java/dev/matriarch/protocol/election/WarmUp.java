@@ -245,8 +245,8 @@ public final class WarmUp {
   private Optional<NodeId> leader() {
     return cluster.entrySet().stream()
         .filter(it -> !it.getValue().down)
-        .filter(
-            it -> it.getValue().machine.leaseView(it.getValue().state, now) instanceof LeaseView.Mine)
+        .filter(it ->
+            it.getValue().machine.leaseView(it.getValue().state, now) instanceof LeaseView.Mine)
         .map(Map.Entry::getKey)
         .findFirst();
   }

@@ -93,7 +93,10 @@ final class WinRules {
                   reason -> turn.becomeFollower(turn.now, reason),
                   () ->
                       propose(
-                          turn, request.change().apply(adopted.withoutLeader(preparing.ballot().term()))));
+                          turn,
+                          request
+                              .change()
+                              .apply(adopted.withoutLeader(preparing.ballot().term()))));
       case ElectionRole.Purpose.Lead lead -> {
         switch (FirstRecord.of(turn, adopted, promises.values(), preparing.ballot(), lead)) {
           case WinCheck.Wins(var record) -> propose(turn, record);
@@ -148,7 +151,8 @@ final class WinRules {
     var delay =
         turn.timing()
             .roundTimeout()
-            .multipliedBy(SuccessionRules.isCampaigningSuccessor(turn) ? 2 : 1) // voters wait longer too
+            .multipliedBy(
+                SuccessionRules.isCampaigningSuccessor(turn) ? 2 : 1) // voters wait longer too
             .plus(turn.timing().rankStep().multipliedBy(3))
             .plus(LatencyRules.extra(turn))
             .plus(turn.jitter);
@@ -181,7 +185,8 @@ final class WinRules {
 
   private static void propose(Transition turn, ClusterRecord record) {
     var preparing = (ElectionRole.Preparing) turn.role;
-    var value = propose(turn, preparing.ballot(), record, preparing.purpose(), preparing.previousLease());
+    var value =
+        propose(turn, preparing.ballot(), record, preparing.purpose(), preparing.previousLease());
     turn.sendToAll(new ElectionMessage.Accept(value));
   }
 
@@ -264,12 +269,17 @@ final class WinRules {
   }
 
   private static void becomeLeader(
-      Transition turn, ElectionRole.Proposal chosen, Optional<ElectionRole.PreviousLease> previousLease) {
+      Transition turn,
+      ElectionRole.Proposal chosen,
+      Optional<ElectionRole.PreviousLease> previousLease) {
     FenceRules.unfence(turn);
     var value = chosen.value();
     var until = chosen.sentAt().plus(turn.lease(value.record().ttlMs()));
     var latest =
-        previousLease.map(it -> it.lease().until()).filter(it -> it.compareTo(until) > 0).orElse(until);
+        previousLease
+            .map(it -> it.lease().until())
+            .filter(it -> it.compareTo(until) > 0)
+            .orElse(until);
     // Slow saves may have used the lease up. The first heartbeat needs no save, and gets a whole
     // one.
     var isUsedUp =

@@ -29,7 +29,9 @@ public final class ClusterEvents {
     }
     leadership(before, after).ifPresent(events::add);
     for (var node : nodes) {
-      after.statusIfReachable(node).ifPresent(it -> events.addAll(member(before.statusIfReachable(node), it)));
+      after
+          .statusIfReachable(node)
+          .ifPresent(it -> events.addAll(member(before.statusIfReachable(node), it)));
     }
     settings(before.settings(), after.settings()).ifPresent(events::add);
     return events;

@@ -67,7 +67,8 @@ public record HealthAssessment(Severity weight, String headline, List<Concern> c
 
   /** The texts of other warnings are too long for a headline. */
   private static String degradation(NodeView view, List<Concern> concerns) {
-    var unreachable = view.allMembers().stream().filter(it -> view.statusIfReachable(it).isEmpty()).toList();
+    var unreachable =
+        view.allMembers().stream().filter(it -> view.statusIfReachable(it).isEmpty()).toList();
     var warnings = concerns.stream().filter(it -> it.weight() == Severity.WARNING).count();
     return switch (unreachable.size()) {
       case 0 -> warnings == 1 ? "1 warning" : warnings + " warnings";

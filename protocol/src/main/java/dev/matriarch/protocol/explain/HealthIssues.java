@@ -82,8 +82,8 @@ final class HealthIssues {
     status
         .filter(it -> it.role() != PgRole.STANDBY_LEADER || !ExplanationFacts.runs(it))
         .flatMap(MemberStatus::trouble)
-        .ifPresent(
-            it -> trouble(Severity.ALARM, status.get(), it, "Check its disk and its PostgreSQL log"));
+        .ifPresent(it ->
+            trouble(Severity.ALARM, status.get(), it, "Check its disk and its PostgreSQL log"));
     LeaderLoss.of(cluster.view(), cluster.limits(), cluster.now())
         .filter(it -> it.successor().isEmpty() && !cluster.view().pause())
         .ifPresent(it ->
@@ -121,7 +121,9 @@ final class HealthIssues {
         .filter(it -> !it.holds())
         .ifPresent(it ->
             add(
-                cluster.limits().synchronous().requiresTwoSites() ? Severity.ALARM : Severity.WARNING,
+                cluster.limits().synchronous().requiresTwoSites()
+                    ? Severity.ALARM
+                    : Severity.WARNING,
                 it.because(),
                 "Check the other sites and the links to them"));
     var sites = SiteReasons.of(cluster);

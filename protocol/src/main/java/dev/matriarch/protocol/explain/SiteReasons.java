@@ -102,7 +102,8 @@ public final class SiteReasons {
             .filter(it ->
                 it.members().stream()
                     .map(Incarnation::node)
-                    .anyMatch(node -> placement.isRemote(node) && view.statusIfReachable(node).isPresent()));
+                    .anyMatch(node ->
+                        placement.isRemote(node) && view.statusIfReachable(node).isPresent()));
     if (set.isPresent()) {
       return Verdict.yes("Each commit is stored on two sites");
     }

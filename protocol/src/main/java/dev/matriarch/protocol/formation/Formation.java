@@ -57,8 +57,8 @@ public final class Formation {
         view.others().entrySet().stream()
             .filter(it -> it.getValue().isJoined())
             .max(
-                Comparator.comparingInt(
-                        (Map.Entry<NodeId, ActorSystemInstance> it) -> clusterSize(view, it.getValue()))
+                Comparator.comparingInt((Map.Entry<NodeId, ActorSystemInstance> it) ->
+                        clusterSize(view, it.getValue()))
                     .thenComparing(Map.Entry::getKey, Comparator.reverseOrder()));
     if (joined.isPresent()) {
       return new Action.Join(joined.get().getKey());

@@ -86,7 +86,10 @@ final class CommitRules {
       turn.warn(
           "no commit has succeeded for %d ms: %s"
               .formatted(health.notCommittedFor().toMillis(), cause(turn.node()).why()));
-    } else if (wasLate && half.isPositive() && health.wasHealthy() && health.failingFor().isZero()) {
+    } else if (wasLate
+        && half.isPositive()
+        && health.wasHealthy()
+        && health.failingFor().isZero()) {
       turn.info("commits are succeeding again");
     }
   }

@@ -152,7 +152,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
               case Instance.Promoting(var timeline) -> Optional.of(timeline);
               case Instance.Starting _, Instance.Unresponsive _ ->
                   lastTimeline().filter(_ -> instance.runsAsPrimary());
-              case Instance.Unobserved _ -> lastTimeline().filter(_ -> node.postgres().wasPrimary());
+              case Instance.Unobserved _ ->
+                  lastTimeline().filter(_ -> node.postgres().wasPrimary());
             });
   }
 
@@ -172,7 +173,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
       case Instance.Stopped _ -> node.postgres().shutDownAt().filter(_ -> synchronous);
       case Instance.Primary(_, var position) -> Optional.of(position);
       // Without a position, no standby follows before the promotion has ended.
-      case Instance.Promoting _ -> before.position().filter(_ -> !synchronous || fence.atRecordBoundary());
+      case Instance.Promoting _ ->
+          before.position().filter(_ -> !synchronous || fence.atRecordBoundary());
       case Instance.Unobserved _, Instance.Starting _, Instance.Unresponsive _ ->
           sealed ? fence.measured() : before.position();
       case Instance.Standby(_, var position, var read, _, _, _) ->

@@ -97,7 +97,8 @@ final class HoldRules {
     return node.holdsLease()
         && node.reported().role() == PgRole.PRIMARY
         && node.reported().state() == PgState.RUNNING
-        && (writes instanceof WritePathVerdict.Fine || writes instanceof WritePathVerdict.AwaitDiskCheck)
+        && (writes instanceof WritePathVerdict.Fine
+            || writes instanceof WritePathVerdict.AwaitDiskCheck)
         && Stream.concat(
                 node.clients().poolers().stream(),
                 node.members().all().values().stream()

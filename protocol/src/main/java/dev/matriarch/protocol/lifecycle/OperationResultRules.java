@@ -146,7 +146,8 @@ final class OperationResultRules {
       }
       case OperationResult.Learned.Refused(var why) ->
           turn.eligibility = turn.eligibility.refused(why, turn.endOfBackOff());
-      case OperationResult.Learned.DataIdAssigned(var id) -> turn.postgres = turn.postgres.numbered(id);
+      case OperationResult.Learned.DataIdAssigned(var id) ->
+          turn.postgres = turn.postgres.numbered(id);
     }
   }
 }

@@ -53,7 +53,9 @@ final class OperationRules {
             switch (turn.writes.verdict()) {
               case WritePathVerdict.StepDown _ -> StopMode.FAILING;
               case WritePathVerdict.Restart _ -> StopMode.DRAINING;
-              case WritePathVerdict.Fine _, WritePathVerdict.AwaitDiskCheck _, WritePathVerdict.RemainLeader _ ->
+              case WritePathVerdict.Fine _,
+                  WritePathVerdict.AwaitDiskCheck _,
+                  WritePathVerdict.RemainLeader _ ->
                   StopMode.FAST;
             });
   }

@@ -13,11 +13,11 @@ import dev.matriarch.protocol.postgres.Instance.Killed;
 import dev.matriarch.protocol.postgres.Instance.Primary;
 import dev.matriarch.protocol.postgres.Instance.Promoting;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
-import dev.matriarch.protocol.postgres.Instance.Unresponsive;
 import dev.matriarch.protocol.postgres.Instance.Standby;
 import dev.matriarch.protocol.postgres.Instance.Starting;
 import dev.matriarch.protocol.postgres.Instance.Stopped;
 import dev.matriarch.protocol.postgres.Instance.Unobserved;
+import dev.matriarch.protocol.postgres.Instance.Unresponsive;
 import dev.matriarch.protocol.postgres.Instance.Unusable;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.timeline.Divergence;
@@ -120,7 +120,8 @@ final class FollowerRules {
     var source = goal.source().member();
     var record = goal.record();
     var followsAnother =
-        record.sync().isEmpty() && view.configuredUpstream().filter(it -> !it.equals(source)).isPresent();
+        record.sync().isEmpty()
+            && view.configuredUpstream().filter(it -> !it.equals(source)).isPresent();
     return (view.fenceState() != HaView.FenceState.OPEN || followsAnother)
             && goal.source().addressed()
             && view.hasDataId()

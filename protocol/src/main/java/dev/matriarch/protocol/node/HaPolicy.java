@@ -19,11 +19,11 @@ import dev.matriarch.protocol.postgres.Instance.Killed;
 import dev.matriarch.protocol.postgres.Instance.Primary;
 import dev.matriarch.protocol.postgres.Instance.Promoting;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
-import dev.matriarch.protocol.postgres.Instance.Unresponsive;
 import dev.matriarch.protocol.postgres.Instance.Standby;
 import dev.matriarch.protocol.postgres.Instance.Starting;
 import dev.matriarch.protocol.postgres.Instance.Stopped;
 import dev.matriarch.protocol.postgres.Instance.Unobserved;
+import dev.matriarch.protocol.postgres.Instance.Unresponsive;
 import dev.matriarch.protocol.postgres.Instance.Unusable;
 import dev.matriarch.protocol.record.ClusterRecord;
 import java.util.Optional;
@@ -49,8 +49,10 @@ public final class HaPolicy {
   private HaPolicy() {}
 
   public static Decision decide(HaView view) {
-    var intended = MaintenanceRules.restrict(view, WritePathRules.withCommitProblem(view, intended(view)));
-    if (isUnstoppable(view) && (intended instanceof Stop || view.instance() instanceof Unobserved)) {
+    var intended =
+        MaintenanceRules.restrict(view, WritePathRules.withCommitProblem(view, intended(view)));
+    if (isUnstoppable(view)
+        && (intended instanceof Stop || view.instance() instanceof Unobserved)) {
       return new Decision.Resign("PostgreSQL could not be stopped, even with SIGKILL");
     }
     var decision =
@@ -204,7 +206,8 @@ public final class HaPolicy {
   private static Decision stopping(HaView view) {
     var because = Departure.STOPPING;
     return switch (view.instance()) {
-      case Starting _, Promoting _, Primary _, Standby _, Unresponsive _ -> new Stop(false, because);
+      case Starting _, Promoting _, Primary _, Standby _, Unresponsive _ ->
+          new Stop(false, because);
       case Unobserved _ -> new Stay(because);
       case Absent _, Empty _, Unusable _, Stopped _, Killed _ ->
           view.lease() instanceof LeaseView.Mine

@@ -129,7 +129,8 @@ public final class MaintenanceRules {
   /** Whether the agent may exit and leave PostgreSQL running. */
   public static boolean leavesRunning(HaView view) {
     var isBound =
-        view.lease() instanceof LeaseView.Mine && view.guardianDeadline() instanceof GuardianDeadline.In;
+        view.lease() instanceof LeaseView.Mine
+            && view.guardianDeadline() instanceof GuardianDeadline.In;
     return view.pause().isPresent() && view.busy().isEmpty() && !isBound;
   }
 }

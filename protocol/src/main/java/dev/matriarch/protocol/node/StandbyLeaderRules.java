@@ -14,11 +14,11 @@ import dev.matriarch.protocol.postgres.Instance.Killed;
 import dev.matriarch.protocol.postgres.Instance.Primary;
 import dev.matriarch.protocol.postgres.Instance.Promoting;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
-import dev.matriarch.protocol.postgres.Instance.Unresponsive;
 import dev.matriarch.protocol.postgres.Instance.Standby;
 import dev.matriarch.protocol.postgres.Instance.Starting;
 import dev.matriarch.protocol.postgres.Instance.Stopped;
 import dev.matriarch.protocol.postgres.Instance.Unobserved;
+import dev.matriarch.protocol.postgres.Instance.Unresponsive;
 import dev.matriarch.protocol.postgres.Instance.Unusable;
 import dev.matriarch.protocol.record.TimelineReservation;
 import dev.matriarch.protocol.timeline.Rejoin;
@@ -93,7 +93,8 @@ final class StandbyLeaderRules {
       return new Stay(DEMOTING + ": waiting for the synchronous standbys to receive all WAL");
     }
     return TimelineReservation.isUsedUp(record, timeline)
-        ? new ReleaseLease(Optional.of(view.self()), "an election reserves a timeline for a promotion")
+        ? new ReleaseLease(
+            Optional.of(view.self()), "an election reserves a timeline for a promotion")
         : following(view, goal.source().id(), standby);
   }
 

@@ -12,11 +12,11 @@ import dev.matriarch.protocol.postgres.Instance.Empty;
 import dev.matriarch.protocol.postgres.Instance.Killed;
 import dev.matriarch.protocol.postgres.Instance.Primary;
 import dev.matriarch.protocol.postgres.Instance.Promoting;
-import dev.matriarch.protocol.postgres.Instance.Unresponsive;
 import dev.matriarch.protocol.postgres.Instance.Standby;
 import dev.matriarch.protocol.postgres.Instance.Starting;
 import dev.matriarch.protocol.postgres.Instance.Stopped;
 import dev.matriarch.protocol.postgres.Instance.Unobserved;
+import dev.matriarch.protocol.postgres.Instance.Unresponsive;
 import dev.matriarch.protocol.postgres.Instance.Unusable;
 import dev.matriarch.protocol.record.Ballot;
 import java.util.Optional;
@@ -40,8 +40,11 @@ public final class WalFenceRules {
               Optional.empty(), because + ", and the local WAL position is needed");
       case Primary _, Promoting _ -> new Stop(true, because);
       case Starting(_, var primary) ->
-          primary || view.fenceState() == FenceState.OPEN ? new Stop(true, because) : new Stay(because);
-      case Unresponsive(_, var primary, _) -> primary ? new Stop(true, because) : standby(view, because);
+          primary || view.fenceState() == FenceState.OPEN
+              ? new Stop(true, because)
+              : new Stay(because);
+      case Unresponsive(_, var primary, _) ->
+          primary ? new Stop(true, because) : standby(view, because);
       case Standby _ -> standby(view, because);
     };
   }
@@ -72,7 +75,14 @@ public final class WalFenceRules {
   private static boolean holdsData(Instance instance) {
     return switch (instance) {
       case Stopped _, Primary _, Standby _ -> true;
-      case Unobserved _, Absent _, Empty _, Unusable _, Killed _, Starting _, Promoting _, Unresponsive _ ->
+      case Unobserved _,
+          Absent _,
+          Empty _,
+          Unusable _,
+          Killed _,
+          Starting _,
+          Promoting _,
+          Unresponsive _ ->
           false;
     };
   }
@@ -99,7 +109,8 @@ public final class WalFenceRules {
    *
    * @param busy the running operation
    */
-  public static boolean isFenced(Instance instance, FenceState fenceState, Optional<Operation> busy) {
+  public static boolean isFenced(
+      Instance instance, FenceState fenceState, Optional<Operation> busy) {
     return busy.map(operation ->
             switch (operation.wal()) {
               case WRITTEN, FLOWS -> false;

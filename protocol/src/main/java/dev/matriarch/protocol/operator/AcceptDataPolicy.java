@@ -46,7 +46,8 @@ public final class AcceptDataPolicy {
     // The holder checks its own server directly; its status may still show pg_upgrade's.
     view.allMembers().stream()
         .filter(it -> !it.equals(view.self().node()))
-        .filter(it -> view.statusIfReachable(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
+        .filter(it ->
+            view.statusIfReachable(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
         .map("PostgreSQL is running as primary on %s. Stop it with pg_ctl."::formatted)
         .forEach(problems::add);
     return problems;
@@ -59,7 +60,8 @@ public final class AcceptDataPolicy {
       return problems;
     }
     var record = view.record().orElseThrow();
-    var reachable = view.allMembers().stream().filter(it -> view.statusIfReachable(it).isPresent()).toList();
+    var reachable =
+        view.allMembers().stream().filter(it -> view.statusIfReachable(it).isPresent()).toList();
     if (!record.isMajority(Set.copyOf(reachable))) {
       problems.add("a majority of the members is unreachable. Start their agents.");
     }
@@ -77,7 +79,8 @@ public final class AcceptDataPolicy {
     var self = view.self().node();
     return view.leader()
         .filter(it -> !it.equals(self))
-        .filter(it -> view.statusIfReachable(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
+        .filter(it ->
+            view.statusIfReachable(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
         .map(it ->
             new SwitchoverRequest(
                 SwitchoverRequest.Kind.SWITCHOVER, Optional.of(it), Optional.of(self)));

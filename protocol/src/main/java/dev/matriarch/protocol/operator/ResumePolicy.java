@@ -34,7 +34,8 @@ public final class ResumePolicy {
     return keys.leader()
         .flatMap(leader ->
             keys.members().entrySet().stream()
-                .filter(it -> it.getValue().runsMatriarch() && it.getKey().value().equals(leader.name()))
+                .filter(it ->
+                    it.getValue().runsMatriarch() && it.getKey().value().equals(leader.name()))
                 .map(Map.Entry::getKey)
                 .findAny());
   }

@@ -35,7 +35,14 @@ public sealed interface Instance {
       case Primary _ -> true;
       case Starting(_, var asPrimary) -> asPrimary;
       case Unresponsive(_, var asPrimary, _) -> asPrimary;
-      case Unobserved _, Absent _, Empty _, Unusable _, Stopped _, Killed _, Promoting _, Standby _ ->
+      case Unobserved _,
+          Absent _,
+          Empty _,
+          Unusable _,
+          Stopped _,
+          Killed _,
+          Promoting _,
+          Standby _ ->
           false;
     };
   }

@@ -120,8 +120,8 @@ public record Observation(
     /**
      * The server answers queries.
      *
-     * @param needsHigherLimits replay is paused, because parameters such as {@code max_connections} are
-     *     lower than on the primary
+     * @param needsHigherLimits replay is paused, because parameters such as {@code max_connections}
+     *     are lower than on the primary
      */
     record Up(InstanceStatus status, boolean needsHigherLimits) implements Seen {}
 

@@ -48,7 +48,8 @@ public sealed interface RecordChange {
    * Records the exact fork point after a promotion.
    *
    * @param at ISO 8601 with zone
-   * @param ancestors PostgreSQL's timeline history: each ancestor and its switch point; empty if unknown
+   * @param ancestors PostgreSQL's timeline history: each ancestor and its switch point; empty if
+   *     unknown
    */
   record Forked(int timeline, Lsn fork, String at, SortedMap<Integer, Lsn> ancestors)
       implements RecordChange {
@@ -105,8 +106,8 @@ public sealed interface RecordChange {
    * Replaces the dynamic configuration.
    *
    * @param ttlMs the length of the lease that it sets, in milliseconds
-   * @param expected the expected current configuration, so that a concurrent change is not overwritten;
-   *     empty to replace any
+   * @param expected the expected current configuration, so that a concurrent change is not
+   *     overwritten; empty to replace any
    */
   record Configure(Map<String, Object> config, long ttlMs, Optional<Map<String, Object>> expected)
       implements RecordChange {
@@ -257,7 +258,10 @@ public sealed interface RecordChange {
     }
   }
 
-  /** Removes a voter permanently. This begins a joint consensus, which {@link LeaveJointConsensus} ends. */
+  /**
+   * Removes a voter permanently. This begins a joint consensus, which {@link LeaveJointConsensus}
+   * ends.
+   */
   record RemoveVoter(NodeId node) implements RecordChange {
     @Override
     public ClusterRecord apply(ClusterRecord record) {
@@ -266,8 +270,8 @@ public sealed interface RecordChange {
   }
 
   /**
-   * Adds a voter or replaces its store ID. This begins a joint consensus, which {@link LeaveJointConsensus}
-   * ends.
+   * Adds a voter or replaces its store ID. This begins a joint consensus, which {@link
+   * LeaveJointConsensus} ends.
    */
   record AddVoter(Voter voter) implements RecordChange {
     @Override

@@ -38,7 +38,9 @@ public record SlotOverview(
         view.settings(),
         view.leader(),
         view.record().flatMap(ClusterRecord::sync),
-        view.members().keySet().stream().flatMap(it -> view.statusIfReachable(it).stream()).toList(),
+        view.members().keySet().stream()
+            .flatMap(it -> view.statusIfReachable(it).stream())
+            .toList(),
         view.allMembers());
   }
 

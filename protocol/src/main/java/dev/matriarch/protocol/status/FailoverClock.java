@@ -23,7 +23,8 @@ import java.util.TreeMap;
  * @param attempt lasts from the suspicion until there is a leader, including failed rounds
  * @param won the failover that this node won in the last step
  */
-public record FailoverClock(Duration leaderSeenAt, Optional<Attempt> attempt, Optional<Failover> won) {
+public record FailoverClock(
+    Duration leaderSeenAt, Optional<Attempt> attempt, Optional<Failover> won) {
 
   /**
    * The times of this node's campaign so far.
@@ -117,8 +118,7 @@ public record FailoverClock(Duration leaderSeenAt, Optional<Attempt> attempt, Op
     var since = after.rounds() > before.rounds() ? Optional.of(now) : it.preVotingSince();
     var ended =
         since.isPresent()
-            && (after.role() instanceof ElectionRole.Waiting
-                || ballot(after.role()).isPresent());
+            && (after.role() instanceof ElectionRole.Waiting || ballot(after.role()).isPresent());
     return new Attempt(
         it.since(),
         it.released(),
@@ -192,7 +192,8 @@ public record FailoverClock(Duration leaderSeenAt, Optional<Attempt> attempt, Op
     it.stopTook().ifPresent(took -> phases.put(FailoverPhase.STOPPED, took));
     phases.put(FailoverPhase.SUSPECTED, it.suspectedAt().minus(it.since()));
     it.preVote().ifPresent(canvass -> phases.put(FailoverPhase.CANVASSED, canvass));
-    var waited = it.campaignedAt().minus(it.suspectedAt()).minus(it.preVote().orElse(Duration.ZERO));
+    var waited =
+        it.campaignedAt().minus(it.suspectedAt()).minus(it.preVote().orElse(Duration.ZERO));
     if (waited.isPositive()) {
       phases.put(FailoverPhase.WAITED, waited);
     }

@@ -10,5 +10,6 @@ import java.util.Optional;
  * @param trouble the problem, as text for operators
  */
 public record WritePathStatus(Duration failingFor, Optional<String> trouble) {
-  public static final WritePathStatus HEALTHY = new WritePathStatus(Duration.ZERO, Optional.empty());
+  public static final WritePathStatus HEALTHY =
+      new WritePathStatus(Duration.ZERO, Optional.empty());
 }

@@ -183,7 +183,9 @@ final class CandidateCheck {
   }
 
   private boolean hadLeader() {
-    return isBootstrapped() || view.memory().lastLeader().isPresent() || keys.status().modified() > 0;
+    return isBootstrapped()
+        || view.memory().lastLeader().isPresent()
+        || keys.status().modified() > 0;
   }
 
   /**
@@ -266,11 +268,13 @@ final class CandidateCheck {
     return site.isPresent()
         && siteOf(other).equals(site)
         && !siteOf(view.self()).equals(site)
-        && view.now().compareTo(memory.leaseExpiry(Duration.ZERO).plus(SITE_PREFERENCE_TIMEOUT)) < 0;
+        && view.now().compareTo(memory.leaseExpiry(Duration.ZERO).plus(SITE_PREFERENCE_TIMEOUT))
+            < 0;
   }
 
   private Optional<String> siteOf(NodeId member) {
-    return Optional.ofNullable(view.memory().knownMembers().get(member)).flatMap(it -> it.tags().site());
+    return Optional.ofNullable(view.memory().knownMembers().get(member))
+        .flatMap(it -> it.tags().site());
   }
 
   /** Positive if the other member has more WAL of the cluster's current history than this one. */

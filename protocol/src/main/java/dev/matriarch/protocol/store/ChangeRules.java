@@ -65,7 +65,9 @@ final class ChangeRules {
       }
       case RecordChange.Replace _, RecordChange.Upgrade _, RecordChange.Confirm _ ->
           end(turn, new Verdict.Refused(RecordChange.Replace.NOT_WITH_ETCD));
-      case RecordChange.RemoveVoter _, RecordChange.AddVoter _, RecordChange.LeaveJointConsensus _ ->
+      case RecordChange.RemoveVoter _,
+          RecordChange.AddVoter _,
+          RecordChange.LeaveJointConsensus _ ->
           end(turn, new Verdict.Refused("the cluster uses etcd, so its members have no votes"));
     }
   }

@@ -159,7 +159,8 @@ final class FailsafeRules {
       return FailsafeAnswer.LEADS;
     }
     return switch (state.role()) {
-      case StoreRole.Acquiring _, StoreRole.Leading _, StoreRole.Releasing _ -> FailsafeAnswer.LEADS;
+      case StoreRole.Acquiring _, StoreRole.Leading _, StoreRole.Releasing _ ->
+          FailsafeAnswer.LEADS;
       case StoreRole.Following _, StoreRole.Asking _, StoreRole.Forcing _ ->
           state.memory().map(StoreMemory::keys).filter(it -> !isOn(it)).isPresent()
               ? FailsafeAnswer.OFF

@@ -105,7 +105,8 @@ final class LeaderKeyRules {
     turn.role = new StoreRole.Following(false);
     if (turn.keys().flatMap(StoreKeys::leader).isEmpty() && turn.lease.isPresent()) {
       // If a leader was active after the query was sent, the answers miss its commits. Ask again.
-      var isStale = turn.memory.orElseThrow().leaderSeenAt().compareTo(turn.dueAt(StoreCall.ASK)) > 0;
+      var isStale =
+          turn.memory.orElseThrow().leaderSeenAt().compareTo(turn.dueAt(StoreCall.ASK)) > 0;
       judge(turn, Optional.of(answers).filter(_ -> !isStale));
     }
   }
@@ -242,12 +243,14 @@ final class LeaderKeyRules {
       return;
     }
     var next = isLost ? tenure.under(lease).since(0) : tenure.under(lease);
-    turn.role = new StoreRole.Leading(tenure, leading.until(), leading.renewal(), Optional.of(next));
+    turn.role =
+        new StoreRole.Leading(tenure, leading.until(), leading.renewal(), Optional.of(next));
     turn.write(
         StoreCall.LEAD,
         isLost
             ? acquisition(turn, next)
-            : new StoreWrite(turn.leaderConditions(turn.ownKey().orElseThrow()), leading(turn, next)));
+            : new StoreWrite(
+                turn.leaderConditions(turn.ownKey().orElseThrow()), leading(turn, next)));
   }
 
   static void written(StoreTurn turn, StoreWrite.Outcome outcome) {
@@ -270,10 +273,7 @@ final class LeaderKeyRules {
           turn.retryLater(StoreCall.LEAD);
         }
       }
-      case StoreRole.Following _,
-          StoreRole.Asking _,
-          StoreRole.Leading _,
-          StoreRole.Forcing _ -> {}
+      case StoreRole.Following _, StoreRole.Asking _, StoreRole.Leading _, StoreRole.Forcing _ -> {}
     }
   }
 
@@ -293,7 +293,10 @@ final class LeaderKeyRules {
   }
 
   private static void onReacquired(
-      StoreTurn turn, StoreRole.Leading leading, StoreRole.Tenure next, StoreWrite.Outcome outcome) {
+      StoreTurn turn,
+      StoreRole.Leading leading,
+      StoreRole.Tenure next,
+      StoreWrite.Outcome outcome) {
     if (outcome instanceof StoreWrite.Outcome.Done(var revision, _)) {
       lead(turn, begun(next, revision), leading.until());
     } else {
@@ -347,7 +350,10 @@ final class LeaderKeyRules {
       }
       case StoreRole.Forcing _ when !turn.calls.contains(StoreCall.LEAD) ->
           turn.follow(turn.now, "an operator requested a failover to this member");
-      case StoreRole.Following _, StoreRole.Asking _, StoreRole.Acquiring _, StoreRole.Forcing _ -> {}
+      case StoreRole.Following _,
+          StoreRole.Asking _,
+          StoreRole.Acquiring _,
+          StoreRole.Forcing _ -> {}
     }
   }
 

@@ -74,13 +74,15 @@ final class LeaseRules {
         && tenure.lease() == lease.get().id()) {
       var next =
           new StoreRole.Renewal(
-              sentAt.plus(turn.timing().lease(usableTtl(turn, lease.get()))), lease.get().raftTerm());
+              sentAt.plus(turn.timing().lease(usableTtl(turn, lease.get()))),
+              lease.get().raftTerm());
       turn.role = new StoreRole.Leading(tenure, until, Optional.of(next), retake);
       turn.write(
           StoreCall.LEASE,
           new StoreWrite(
               turn.leaderConditions(tenure),
-              List.of(new StoreChange.PutStatus(StoreRecord.report(turn, tenure, Optional.empty())))));
+              List.of(
+                  new StoreChange.PutStatus(StoreRecord.report(turn, tenure, Optional.empty())))));
     }
   }
 

@@ -59,7 +59,8 @@ final class OrderRules {
             && !CandidateCheck.backsOff(memory, state.local(), machine.timing(), now);
     return mustFence
         ? Optional.of(
-            StoreRecord.ballot(memory.lastLeader().map(LeaderKey::created).orElse(0L), machine.self()))
+            StoreRecord.ballot(
+                memory.lastLeader().map(LeaderKey::created).orElse(0L), machine.self()))
         : Optional.empty();
   }
 

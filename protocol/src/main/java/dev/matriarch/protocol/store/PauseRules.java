@@ -52,7 +52,8 @@ final class PauseRules {
    */
   private static boolean isAgreed(StoreKeys keys) {
     return isPaused(keys)
-        && keys.members().values().stream().allMatch(it -> it.runsMatriarch() && it.status().paused());
+        && keys.members().values().stream()
+            .allMatch(it -> it.runsMatriarch() && it.status().paused());
   }
 
   /** Whether etcd names this member as unbound, and no delayed write can clear that. */

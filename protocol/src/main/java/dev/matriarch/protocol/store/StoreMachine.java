@@ -186,8 +186,8 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig boot
     return state
         .memory()
         .map(StoreMemory::keys)
-        .filter(
-            it -> it.leaving().modified() > 0 || it.leader().filter(LeaderKey::isLeftMarker).isPresent())
+        .filter(it ->
+            it.leaving().modified() > 0 || it.leader().filter(LeaderKey::isLeftMarker).isPresent())
         .isPresent();
   }
 

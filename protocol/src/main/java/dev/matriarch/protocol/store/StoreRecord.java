@@ -86,7 +86,11 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
     var keys = memory.keys();
     var config = keys.config().value().orElse(machine.bootstrap().config());
     var elected =
-        memory.lastLeader().map(LeaderKey::name).filter(it -> !it.equals(LeaderKey.LEFT)).map(NodeId::new);
+        memory
+            .lastLeader()
+            .map(LeaderKey::name)
+            .filter(it -> !it.equals(LeaderKey.LEFT))
+            .map(NodeId::new);
     return new ClusterRecord(
         term,
         leader,
@@ -102,7 +106,8 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
   }
 
   private List<HistoryEntry> history() {
-    return HistoryRows.entries(memory.keys().history().value().orElse(List.of()), memory.failoverTimings());
+    return HistoryRows.entries(
+        memory.keys().history().value().orElse(List.of()), memory.failoverTimings());
   }
 
   /** The last WAL position that a leader reported. */

@@ -178,8 +178,22 @@ final class StoreTurn {
   StoreStep end() {
     return new StoreStep(
         new StoreState(
-            local, ownStatus, announced, memory, lease, role, calls, due, revision, outdated, because,
-            requests, etcdUnreachable, failsafe, pause, endedRequest),
+            local,
+            ownStatus,
+            announced,
+            memory,
+            lease,
+            role,
+            calls,
+            due,
+            revision,
+            outdated,
+            because,
+            requests,
+            etcdUnreachable,
+            failsafe,
+            pause,
+            endedRequest),
         effects);
   }
 }

@@ -144,7 +144,8 @@ public final class SyncPlan {
   }
 
   private boolean isAwaited(SyncView.Standby standby) {
-    return view.isMember(standby.incarnation()) && standby.mayReturn(view.now(), policy.gracePeriod());
+    return view.isMember(standby.incarnation())
+        && standby.mayReturn(view.now(), policy.gracePeriod());
   }
 
   private long missing(SyncSet set, int wanted) {
@@ -194,7 +195,8 @@ public final class SyncPlan {
       return new SyncStep.Wait("the recorded setting is not in effect yet");
     }
     var proven =
-        postgres.isInEffect(postgres.requested()) && postgres.requested().waitsFor().equals(postgres.proven());
+        postgres.isInEffect(postgres.requested())
+            && postgres.requested().waitsFor().equals(postgres.proven());
     return proven
         ? new SyncStep.SetPostgres(recordSetting, "the cluster record requires it")
         : new SyncStep.Abandon(recordSetting, because);

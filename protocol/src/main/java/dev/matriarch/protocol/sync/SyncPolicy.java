@@ -65,7 +65,11 @@ public record SyncPolicy(
 
   /** Without regard to sites. */
   public SyncPolicy(
-      SyncMode mode, boolean strict, int nodeCount, OptionalLong lagMaxBytes, Duration gracePeriod) {
+      SyncMode mode,
+      boolean strict,
+      int nodeCount,
+      OptionalLong lagMaxBytes,
+      Duration gracePeriod) {
     this(mode, strict, nodeCount, lagMaxBytes, gracePeriod, Placement.ANYWHERE);
   }
 

@@ -16,7 +16,10 @@ import java.util.stream.Collectors;
  * @param observed whether this was observed; an observation may otherwise equal {@link #UNKNOWN}
  */
 public record SyncState(
-    List<StandbyNames> possible, StandbyNames requested, Optional<StandbyNames> proven, boolean observed) {
+    List<StandbyNames> possible,
+    StandbyNames requested,
+    Optional<StandbyNames> proven,
+    boolean observed) {
 
   /** Before the first observation, commits are assumed to wait for no standby. */
   public static final SyncState UNKNOWN =
@@ -27,7 +30,8 @@ public record SyncState(
   }
 
   /** An observed state. */
-  public SyncState(List<StandbyNames> possible, StandbyNames requested, Optional<StandbyNames> proven) {
+  public SyncState(
+      List<StandbyNames> possible, StandbyNames requested, Optional<StandbyNames> proven) {
     this(possible, requested, proven, true);
   }
 

@@ -107,7 +107,8 @@ final class SyncTarget {
         || !IncarnationName.canName(node)) {
       return false;
     }
-    return (standby.isHealthy() && (standby.incarnationFinal() || view.isMember(standby.incarnation())))
+    return (standby.isHealthy()
+            && (standby.incarnationFinal() || view.isMember(standby.incarnation())))
         || (standby.mayReturn(view.now(), policy.gracePeriod())
             && view.isMember(standby.incarnation())
             && view.standbys().stream()

@@ -80,8 +80,8 @@ public record SyncView(
    *
    * @param streaming whether it receives WAL from this primary, and has caught up once
    * @param confirmed its flush position, or its replay position with {@code remote_apply}
-   * @param incarnationFinal whether its agent has reported this incarnation number and the end of its WAL,
-   *     so that the number is not about to change
+   * @param incarnationFinal whether its agent has reported this incarnation number and the end of
+   *     its WAL, so that the number is not about to change
    * @param suspectedSince when it stopped replying or disconnected; empty if it is healthy
    */
   public record Standby(

@@ -21,7 +21,8 @@ class CallbackStateTest {
 
   @Test
   void aServerThatIsFoundRunningIsTakenForStarted() {
-    assertThat(PRIMARY.since(CallbackState.UNKNOWN)).contains(new Call(Hook.ON_START, PgRole.PRIMARY));
+    assertThat(PRIMARY.since(CallbackState.UNKNOWN))
+        .contains(new Call(Hook.ON_START, PgRole.PRIMARY));
     assertThat(PRIMARY.since(PRIMARY)).isEmpty();
   }
 

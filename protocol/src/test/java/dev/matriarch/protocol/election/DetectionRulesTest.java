@@ -223,9 +223,11 @@ class DetectionRulesTest {
     leader.hears(new ElectionMessage.Accepted(B, store(B), version)).ticksAfter(1);
 
     leader.hears(Bench.granted(B, store(B), version, 1));
-    assertThat(leader.leader().nextHeartbeatAt().minus(leader.now)).isEqualTo(Duration.ofMillis(400));
+    assertThat(leader.leader().nextHeartbeatAt().minus(leader.now))
+        .isEqualTo(Duration.ofMillis(400));
     leader.hears(
         new ElectionMessage.Granted(C, store(C), version.ballot(), 1, version, false, false));
-    assertThat(leader.leader().nextHeartbeatAt().minus(leader.now)).isEqualTo(Duration.ofMillis(100));
+    assertThat(leader.leader().nextHeartbeatAt().minus(leader.now))
+        .isEqualTo(Duration.ofMillis(100));
   }
 }

@@ -58,7 +58,8 @@ class LatencyRulesTest {
     node.hears(new ElectionMessage.Prepare(ballot, Optional.empty(), false));
     assertThat(node.ticksAfter(5_000).state.role()).isInstanceOf(ElectionRole.Idle.class);
 
-    node.hears(new ElectionMessage.Accept(Bench.value(ballot, 1, Bench.record(5, C, 3).withoutLeader(6))));
+    node.hears(
+        new ElectionMessage.Accept(Bench.value(ballot, 1, Bench.record(5, C, 3).withoutLeader(6))));
     assertThat(node.ticksAfter(1_000).state.role()).isInstanceOf(ElectionRole.PreVoting.class);
   }
 

@@ -283,8 +283,7 @@ class LeaderRulesTest {
 
   @Test
   void aChangeOfVotersThatWasAdoptedUnfinishedIsFinished() {
-    var changing =
-        new RecordChange.AddVoter(new Voter(C, NEW_STORE)).apply(Bench.record(6, B, 4));
+    var changing = new RecordChange.AddVoter(new Voter(C, NEW_STORE)).apply(Bench.record(6, B, 4));
     var bench = Bench.following(A).stands();
     var adopted = value(Bench.ballot(5, B), 9, changing);
     bench.hears(promise(B, bench.ballot(), Optional.of(adopted)));

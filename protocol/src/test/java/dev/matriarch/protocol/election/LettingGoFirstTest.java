@@ -28,9 +28,7 @@ class LettingGoFirstTest {
     node.stands().hears(promise(101, true));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.stands().hears(promise(101, true));
-    assertThat(node.state.role())
-        .as("it did not win")
-        .isInstanceOf(ElectionRole.Accepting.class);
+    assertThat(node.state.role()).as("it did not win").isInstanceOf(ElectionRole.Accepting.class);
   }
 
   @Test

@@ -44,8 +44,7 @@ class SaveQueueTest {
       step.accept(node);
       last =
           last.queue()
-              .stepped(
-                  node.last, last.view(), node.machine.view(node.state, node.now), node.now);
+              .stepped(node.last, last.view(), node.machine.view(node.state, node.now), node.now);
       return sent();
     }
 

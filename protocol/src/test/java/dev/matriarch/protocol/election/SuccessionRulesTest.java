@@ -258,9 +258,7 @@ class SuccessionRulesTest {
             Optional.empty());
     var node = Bench.following(B).hears(beatAt(100)).hears(word);
     node.ticksAfter(TIMING.rankStep().toMillis() - 1);
-    assertThat(node.state.role())
-        .as("c has a head start")
-        .isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).as("c has a head start").isInstanceOf(ElectionRole.Idle.class);
     node.ticksAfter(1);
     assertThat(node.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
     var old = Bench.leading();

@@ -116,7 +116,9 @@ class SynchronousWinRulesTest {
     node.reports(leaderAt(200));
     var ballot = node.leader().lease().ballot();
     node.hears(new ElectionMessage.Refused(B, ballot, 9, 0));
-    assertThat(node.machine.view(node.state, node.now).needsPosition()).as("a look is due").isTrue();
+    assertThat(node.machine.view(node.state, node.now).needsPosition())
+        .as("a look is due")
+        .isTrue();
     node.hears(
         new ElectionMessage.Promise(
             C,

@@ -123,7 +123,8 @@ class VoterRulesTest {
 
   @Test
   void aRecordOfACaretakerGrantsNothing() {
-    voter.hears(new ElectionMessage.Accept(value(ballot(6, C), 1, record(6, B, 3).withoutLeader(6))));
+    voter.hears(
+        new ElectionMessage.Accept(value(ballot(6, C), 1, record(6, B, 3).withoutLeader(6))));
     assertThat(voter.state.grant().blocks(A, voter.now)).isFalse();
   }
 

@@ -8,8 +8,8 @@ import static dev.matriarch.protocol.explain.Members.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.explain.Explanation.Limits;
-import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.explain.HealthAssessment.Severity;
+import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.status.Ability;

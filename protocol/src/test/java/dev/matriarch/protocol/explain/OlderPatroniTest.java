@@ -78,6 +78,7 @@ class OlderPatroniTest {
           assertThat(it.advice())
               .contains("Set synchronous_mode to on, or replace the Patroni agent");
         });
-    assertThat(HealthAssessment.of(mixed().view(), limits(SyncMode.PRIORITY), NOW).concerns()).isEmpty();
+    assertThat(HealthAssessment.of(mixed().view(), limits(SyncMode.PRIORITY), NOW).concerns())
+        .isEmpty();
   }
 }

@@ -33,7 +33,8 @@ class FormationTest {
     var others = Map.of(n("c"), life("c"));
     assertThat(Formation.decide(view("b", life("b"), others, Duration.ZERO)))
         .isEqualTo(new Action.Wait());
-    assertThat(Formation.decide(view("b", life("b"), others, LONG))).isEqualTo(new Action.Bootstrap());
+    assertThat(Formation.decide(view("b", life("b"), others, LONG)))
+        .isEqualTo(new Action.Bootstrap());
   }
 
   @Test
@@ -148,7 +149,8 @@ class FormationTest {
       var view = new FormationView(agent.name, ABC, agent.life, agent.heard, steady);
       switch (Formation.decide(view)) {
         case Action.Wait() -> {}
-        case Action.Bootstrap() -> agent.life = new ActorSystemInstance(agent.life.id(), Set.of(agent.life.id()));
+        case Action.Bootstrap() ->
+            agent.life = new ActorSystemInstance(agent.life.id(), Set.of(agent.life.id()));
         case Action.Restart(_) -> reborn(agent);
         case Action.Join(var peer) ->
             agents.stream().filter(it -> it.name.equals(peer)).forEach(it -> join(agent, it));
@@ -204,7 +206,10 @@ class FormationTest {
   }
 
   private static FormationView view(
-      String name, ActorSystemInstance self, Map<NodeId, ActorSystemInstance> others, Duration steadyFor) {
+      String name,
+      ActorSystemInstance self,
+      Map<NodeId, ActorSystemInstance> others,
+      Duration steadyFor) {
     return new FormationView(n(name), ABC, self, new TreeMap<>(others), steadyFor);
   }
 }

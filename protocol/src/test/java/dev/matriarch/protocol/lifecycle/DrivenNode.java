@@ -87,7 +87,8 @@ public final class DrivenNode {
         DetectionSettings.DEFAULT,
         1 << 20,
         "quorum".equals(config.get("synchronous_mode"))
-            ? new SyncPolicy(SyncMode.QUORUM, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD)
+            ? new SyncPolicy(
+                SyncMode.QUORUM, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD)
             : SyncPolicy.ASYNCHRONOUS,
         seconds.apply("primary_start_timeout"),
         Duration.ofSeconds(10),

@@ -25,7 +25,8 @@ class ConfigureRulesTest extends HaPolicySpace {
   private static final LeaseView LEADS = mine(Optional.of(OURS));
   private static final LeaseView FOLLOWS = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));
   private static final LeaseView VACANT = new LeaseView.Vacant(FOLLOWS.known());
-  private static final Instance SILENT = new Instance.Unresponsive(Optional.of(OURS), false, PATIENCE);
+  private static final Instance SILENT =
+      new Instance.Unresponsive(Optional.of(OURS), false, PATIENCE);
   private static final Instance STANDBY =
       standby(OURS, new Position(TIMELINE, new Lsn(7)), Optional.of(OTHER), Duration.ZERO);
 
@@ -88,7 +89,8 @@ class ConfigureRulesTest extends HaPolicySpace {
 
   @Test
   void settingsThatCannotBeWrittenDoNotBlockTheFence() {
-    assertThat(duringAFence(changed(SILENT, VACANT).resting(Operation.CONFIGURE), FenceState.CLOSED))
+    assertThat(
+            duringAFence(changed(SILENT, VACANT).resting(Operation.CONFIGURE), FenceState.CLOSED))
         .isInstanceOf(Decision.Fence.class);
   }
 

@@ -249,7 +249,8 @@ public abstract class HaPolicySpace {
         Map.of());
   }
 
-  public static ViewBuilder view(Instance instance, LeaseView lease, GuardianDeadline guardianDeadline) {
+  public static ViewBuilder view(
+      Instance instance, LeaseView lease, GuardianDeadline guardianDeadline) {
     return new ViewBuilder(instance, lease, guardianDeadline);
   }
 

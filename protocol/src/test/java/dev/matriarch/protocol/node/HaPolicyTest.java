@@ -92,7 +92,8 @@ class HaPolicyTest extends HaPolicySpace {
   void nothingIsBegunBeforeTheVotersStateIsKnown() {
     for (var instance : INSTANCES) {
       for (var guardianDeadline : FENCES) {
-        assertThat(HaPolicy.decide(view(instance, new LeaseView.Loading(), guardianDeadline).build()))
+        assertThat(
+                HaPolicy.decide(view(instance, new LeaseView.Loading(), guardianDeadline).build()))
             .as("%s %s", instance, guardianDeadline)
             .isInstanceOf(Decision.Stay.class);
       }
@@ -139,7 +140,9 @@ class HaPolicyTest extends HaPolicySpace {
         assertThat(HaPolicy.decide(view.build()))
             .as("%s", lease)
             .isInstanceOf(
-                lease instanceof LeaseView.Mine ? Decision.ReleaseLease.class : Decision.Stay.class);
+                lease instanceof LeaseView.Mine
+                    ? Decision.ReleaseLease.class
+                    : Decision.Stay.class);
       }
     }
   }

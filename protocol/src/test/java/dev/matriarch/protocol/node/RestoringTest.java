@@ -77,7 +77,8 @@ class RestoringTest extends HaPolicySpace {
     assertThat(identified.timeline()).isEqualTo(4);
     assertThat(identified.systemIdentifier()).contains(OURS);
     assertThat(decide(primary, mine(identified))).isInstanceOf(Decision.Stay.class);
-    assertThat(TimelineOwnership.isAssigned(ME, 4, Optional.empty(), identified.history())).isTrue();
+    assertThat(TimelineOwnership.isAssigned(ME, 4, Optional.empty(), identified.history()))
+        .isTrue();
     assertThat(TimelineOwnership.isAssigned(OTHER, 4, Optional.empty(), identified.history()))
         .as("the same backup, restored by another member that did not make the cluster")
         .isFalse();

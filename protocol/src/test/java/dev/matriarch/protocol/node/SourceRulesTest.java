@@ -31,7 +31,8 @@ class SourceRulesTest {
 
   @Test
   void endsWhenTheSourceIsSilentThoughItMayLead() {
-    assertThat(SourceRules.reasonToAbort(SOURCE, SOURCE, Optional.of(SOURCE), SourceRules.SILENCE_MAX))
+    assertThat(
+            SourceRules.reasonToAbort(SOURCE, SOURCE, Optional.of(SOURCE), SourceRules.SILENCE_MAX))
         .hasValue("a has sent no data and no response for 10 s");
   }
 
@@ -49,7 +50,8 @@ class SourceRulesTest {
         .as("of another timeline")
         .isEmpty();
     assertThat(
-            SourceRules.cloneSource(new NodeId("f"), Optional.empty(), 1, List.of(apart, plain, self)))
+            SourceRules.cloneSource(
+                new NodeId("f"), Optional.empty(), 1, List.of(apart, plain, self)))
         .isEmpty();
   }
 

@@ -138,7 +138,8 @@ class StartTimeoutTest {
   @Test
   void theTimeCountsFromTheCrashUntilItIsPrimaryAgain() {
     var down = Downtime.NONE.after(MINE, CRASHED, IDLE, WalDiskState.AVAILABLE, seconds(1));
-    down = down.after(MINE, new Instance.Unobserved(), STARTING, WalDiskState.AVAILABLE, seconds(2));
+    down =
+        down.after(MINE, new Instance.Unobserved(), STARTING, WalDiskState.AVAILABLE, seconds(2));
     down = down.after(MINE, new Instance.Unobserved(), IDLE, WalDiskState.AVAILABLE, seconds(3));
     down =
         down.after(
@@ -149,7 +150,8 @@ class StartTimeoutTest {
             seconds(4));
     assertThat(down.lasting(CRASHED, IDLE, seconds(4))).contains(seconds(3));
     var primary = new Instance.Primary(OURS, new Position(TIMELINE, new Lsn(7)));
-    assertThat(down.after(MINE, primary, IDLE, WalDiskState.AVAILABLE, seconds(5)).since()).isEmpty();
+    assertThat(down.after(MINE, primary, IDLE, WalDiskState.AVAILABLE, seconds(5)).since())
+        .isEmpty();
   }
 
   /** The postmaster restarts recovery after each crash, and does not respond in between. */
@@ -184,13 +186,16 @@ class StartTimeoutTest {
   void noTimeCountsForWhoDoesNotLeadOrStoppedItInOrder() {
     var theirs = new LeaseView.Theirs(OTHER, HaPolicySpace.record(Optional.of(OURS)));
     assertThat(
-            Downtime.NONE.after(theirs, CRASHED, STARTING, WalDiskState.AVAILABLE, seconds(1)).since())
+            Downtime.NONE
+                .after(theirs, CRASHED, STARTING, WalDiskState.AVAILABLE, seconds(1))
+                .since())
         .isEmpty();
     for (var stopped :
         List.of(
             new Instance.Stopped(OURS, TIMELINE, Shutdown.PRIMARY_CLEAN),
             new Instance.Stopped(OURS, TIMELINE - 1, Shutdown.PRIMARY_UNCLEAN))) {
-      assertThat(Downtime.NONE.after(MINE, stopped, IDLE, WalDiskState.AVAILABLE, seconds(1)).since())
+      assertThat(
+              Downtime.NONE.after(MINE, stopped, IDLE, WalDiskState.AVAILABLE, seconds(1)).since())
           .isEmpty();
     }
   }
@@ -217,7 +222,8 @@ class StartTimeoutTest {
     var starting = full.after(MINE, CRASHED, STARTING, WalDiskState.AVAILABLE, seconds(60));
     assertThat(starting.room()).isEqualTo(WalDiskState.FULL);
     assertThat(starting.lasting(CRASHED, IDLE, seconds(60))).contains(seconds(59));
-    var failed = starting.after(MINE, new Instance.Unobserved(), IDLE, WalDiskState.AVAILABLE, seconds(61));
+    var failed =
+        starting.after(MINE, new Instance.Unobserved(), IDLE, WalDiskState.AVAILABLE, seconds(61));
     assertThat(failed).isEqualTo(new Downtime(Optional.of(seconds(61)), WalDiskState.FREED));
   }
 

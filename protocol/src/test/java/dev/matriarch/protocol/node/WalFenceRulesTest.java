@@ -9,8 +9,8 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
-import dev.matriarch.protocol.node.state.HaView.GuardianDeadline;
 import dev.matriarch.protocol.node.state.HaView.FenceState;
+import dev.matriarch.protocol.node.state.HaView.GuardianDeadline;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.record.Ballot;
@@ -73,13 +73,16 @@ class WalFenceRulesTest extends HaPolicySpace {
   void anOperationThatEndsInFollowingBreaksTheFenceUnlessItWasSealed() {
     for (var operation :
         EnumSet.of(Operation.START_STANDBY, Operation.CLONE, Operation.REWIND, Operation.FOLLOW)) {
-      assertThat(WalFenceRules.isFenced(new Instance.Empty(true), FenceState.OPEN, Optional.of(operation)))
+      assertThat(
+              WalFenceRules.isFenced(
+                  new Instance.Empty(true), FenceState.OPEN, Optional.of(operation)))
           .as("%s", operation)
           .isFalse();
     }
     for (var operation : EnumSet.of(Operation.CLONE, Operation.REWIND)) {
       assertThat(
-              WalFenceRules.isFenced(new Instance.Empty(true), FenceState.CLOSED, Optional.of(operation)))
+              WalFenceRules.isFenced(
+                  new Instance.Empty(true), FenceState.CLOSED, Optional.of(operation)))
           .as("%s", operation)
           .isTrue();
     }
@@ -139,8 +142,7 @@ class WalFenceRulesTest extends HaPolicySpace {
     var view = view(standby, new LeaseView.Theirs(OTHER, record(Optional.of(OURS))), HELD);
     view.orders = new ElectionOrders(Optional.empty(), Optional.empty(), Optional.of(42L));
     assertThat(HaPolicy.decide(view.build()))
-        .isEqualTo(
-            new Decision.AssignDataId(42, "the data directory is new or has been replaced"));
+        .isEqualTo(new Decision.AssignDataId(42, "the data directory is new or has been replaced"));
     view.busy = Optional.of(Operation.CLONE);
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
   }

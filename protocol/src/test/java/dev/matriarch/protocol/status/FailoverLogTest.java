@@ -56,7 +56,10 @@ class FailoverLogTest {
     for (var term = 1; term <= all; term++) {
       record = withTerms(record, term);
       record =
-          log(failover(term, Failover.State.COMPLETE)).unrecorded(record).orElseThrow().apply(record);
+          log(failover(term, Failover.State.COMPLETE))
+              .unrecorded(record)
+              .orElseThrow()
+              .apply(record);
     }
     assertThat(record.history()).hasSize(all);
     assertThat(record.history().stream().filter(it -> it.course().isPresent()))

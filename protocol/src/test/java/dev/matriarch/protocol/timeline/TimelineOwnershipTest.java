@@ -44,7 +44,8 @@ class TimelineOwnershipTest {
 
   @Test
   void directoryThatWasJustMadeIsOnTheFirstTimelineWhoeverWasElectedForThat() {
-    assertThat(TimelineOwnership.isAssigned(B, 1, Optional.empty(), List.of(entry(1, A), entry(2, B))))
+    assertThat(
+            TimelineOwnership.isAssigned(B, 1, Optional.empty(), List.of(entry(1, A), entry(2, B))))
         .isTrue();
   }
 

@@ -179,7 +179,13 @@ final class ElectionAgent extends Program implements Leadership {
   public void release(NodeEffect.ReleaseLease it) {
     handle(now ->
         new ElectionInput.StepDown(
-            now, it.successor(), it.walEnd(), it.failure(), it.plannedReason(), it.stopTook(), jitter()));
+            now,
+            it.successor(),
+            it.walEnd(),
+            it.failure(),
+            it.plannedReason(),
+            it.stopTook(),
+            jitter()));
   }
 
   @Override
@@ -243,8 +249,7 @@ final class ElectionAgent extends Program implements Leadership {
             && before.role().equals(state.role())
             && ++idleTicks % 3 != 0;
     var output =
-        saves.stepped(
-            step, shown, keepsView ? shown : rules.view(state, input.now()), input.now());
+        saves.stepped(step, shown, keepsView ? shown : rules.view(state, input.now()), input.now());
     if (output.write().isPresent()
         || (output.queue().waiting().isPresent() && saves.waiting().isEmpty())) {
       unobserved.addLast(new ArrayList<>());

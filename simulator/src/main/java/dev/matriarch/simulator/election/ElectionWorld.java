@@ -159,7 +159,8 @@ public final class ElectionWorld extends World<ElectionHost> {
   @Override
   protected DynamicSettings settings(Map<String, Object> config) {
     var timing = setup.timing();
-    var policy = config.get("policy") instanceof SyncPolicy configured ? configured : syncConfig.first();
+    var policy =
+        config.get("policy") instanceof SyncPolicy configured ? configured : syncConfig.first();
     if (mutation == Mutation.DEMOTED_WITHOUT_WAITING && StandbyCluster.isIn(config)) {
       policy = SyncPolicy.ASYNCHRONOUS;
     }
@@ -191,7 +192,8 @@ public final class ElectionWorld extends World<ElectionHost> {
                 : t.fenceTimeout(),
             mutation == Mutation.DRIFT_NOT_SUBTRACTED ? 0 : t.drift());
     return new MutantRules(
-        new ElectionMachine(id, members, timing, new BootstrapConfig(setup.ttlMs(), bootstrapConfig())),
+        new ElectionMachine(
+            id, members, timing, new BootstrapConfig(setup.ttlMs(), bootstrapConfig())),
         mutation);
   }
 

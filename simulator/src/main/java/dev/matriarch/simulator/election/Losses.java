@@ -184,7 +184,8 @@ final class Losses {
       faults.note(host, "its data are set back");
       host.crash(dice.between(5_000, 100_000));
       host.postgres.setBackTo(reported.get().lsn().bytes() - dice.between(1, FORGOTTEN_MAX));
-      faults.soon(dice.between(0, 600_000), () -> faults.hangAndCutOff(faults.leaderOrRandomHost()));
+      faults.soon(
+          dice.between(0, 600_000), () -> faults.hangAndCutOff(faults.leaderOrRandomHost()));
     }
   }
 

@@ -186,7 +186,10 @@ public final class Narration {
       case ElectionRole.Idle _, ElectionRole.PreVoting _ -> {}
       case ElectionRole.Waiting _ -> say(who, "need not stand any more");
       case ElectionRole.Preparing it -> say(who, "ends its candidacy " + it.ballot());
-      case ElectionRole.Accepting(_, ElectionRole.Purpose.Caretaker _, _) -> {} // its change is decided
+      case ElectionRole.Accepting(
+              _,
+              ElectionRole.Purpose.Caretaker _,
+              _) -> {} // its change is decided
       case ElectionRole.Accepting it ->
           say(who, "ends its candidacy with " + it.proposal().value().version());
       case ElectionRole.Leading it ->

@@ -60,7 +60,10 @@ final class Recovery {
    */
   private boolean isNeeded(ElectionHost leader, Host standby) {
     var isBlocked =
-        world.syncConfig.policy().filter(it -> !world.sites.mayCommit(world.sites.placed(it), leader));
+        world
+            .syncConfig
+            .policy()
+            .filter(it -> !world.sites.mayCommit(world.sites.placed(it), leader));
     return (world.setup.synchronous() && world.syncConfig.policy().isEmpty())
         || isBlocked.isPresent()
         || leader

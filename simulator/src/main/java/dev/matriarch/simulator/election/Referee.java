@@ -413,7 +413,8 @@ final class Referee {
    * set, all other members may lag too far behind it.
    */
   boolean canSpareData(ElectionHost host) {
-    var isMissed = !guaranteesCommits() && world.setup.lagMaxBytes() < ManualPromotions.MISSED_BYTES;
+    var isMissed =
+        !guaranteesCommits() && world.setup.lagMaxBytes() < ManualPromotions.MISSED_BYTES;
     if (isMissed || !canRepairData(host)) {
       return false;
     }

@@ -98,7 +98,8 @@ final class SyncRecovery {
     recovery
         .await(SETTLED_WITHIN_US, () -> unsettled(policy))
         .ifPresent(it -> {
-          throw new LivenessFailure("the synchronous set does not converge to the configuration: " + it);
+          throw new LivenessFailure(
+              "the synchronous set does not converge to the configuration: " + it);
         });
   }
 

@@ -205,7 +205,9 @@ final class StoreAgent extends StoreMember implements Leadership {
   @Override
   public void release(NodeEffect.ReleaseLease it) {
     ask(
-        now -> new StoreInput.GiveUp(now, it.successor(), it.walEnd(), it.failure().or(it::plannedReason)),
+        now ->
+            new StoreInput.GiveUp(
+                now, it.successor(), it.walEnd(), it.failure().or(it::plannedReason)),
         now ->
             new ElectionInput.StepDown(
                 now,
@@ -297,7 +299,9 @@ final class StoreAgent extends StoreMember implements Leadership {
               if (answer.result() == OperatorAnswer.Result.NOT_POSSIBLE) {
                 world.marks.reached(StoreMark.WISH_REFUSED);
               }
-              later(0, () -> handle(now -> new StoreInput.FailoverRequestEnded(now, wish.modified())));
+              later(
+                  0,
+                  () -> handle(now -> new StoreInput.FailoverRequestEnded(now, wish.modified())));
             });
   }
 }

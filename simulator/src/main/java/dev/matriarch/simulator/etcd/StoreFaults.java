@@ -170,7 +170,8 @@ final class StoreFaults {
     }
     world.trace.note(member, () -> "an operator wants " + order);
     var _ =
-        world.service.model.write(new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(order))));
+        world.service.model.write(
+            new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(order))));
   }
 
   private void operate(StoreHost host) {

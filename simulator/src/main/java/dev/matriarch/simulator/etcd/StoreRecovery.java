@@ -74,7 +74,8 @@ final class StoreRecovery {
     var order = new FailoverKey(Optional.empty(), able.map(it -> it.id), Optional.empty());
     world.trace.note(able.get().id, () -> "an operator chooses again");
     var _ =
-        world.service.model.write(new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(order))));
+        world.service.model.write(
+            new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(order))));
     return true;
   }
 

@@ -98,7 +98,8 @@ public final class StoreWorld extends World<StoreHost> {
   @Override
   protected DynamicSettings settings(Map<String, Object> config) {
     var policy =
-        new SyncPolicy(setup.timing().mode(), false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD);
+        new SyncPolicy(
+            setup.timing().mode(), false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD);
     return conditions.settings(
         ttl(config).orElse(setup.timing().ttl()),
         DetectionSettings.DEFAULT,

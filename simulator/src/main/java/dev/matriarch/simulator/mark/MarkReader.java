@@ -39,8 +39,7 @@ public final class MarkReader {
       successor.ifPresent(handedOverTo::add);
     }
     switch (before.role()) {
-      case ElectionRole.Accepting accepting
-          when after.role() instanceof ElectionRole.Leading now ->
+      case ElectionRole.Accepting accepting when after.role() instanceof ElectionRole.Leading now ->
           elected(node, before, accepting, now);
       case ElectionRole.Leading was when after.role() instanceof ElectionRole.Leading now ->
           changed(was, now);

@@ -31,7 +31,13 @@ final class MutantCandidate {
 
   private static ElectionRole.Preparing fenced(ElectionRole.Preparing it) {
     return new ElectionRole.Preparing(
-        it.ballot(), it.purpose(), it.startedAt(), it.promises(), it.askAgainAt(), true, it.previousLease());
+        it.ballot(),
+        it.purpose(),
+        it.startedAt(),
+        it.promises(),
+        it.askAgainAt(),
+        true,
+        it.previousLease());
   }
 
   /** Keeps a candidate campaigning although it has promised another ballot. */

@@ -68,7 +68,13 @@ public final class MutantRules {
     var fetch = it.orders().fetch().filter(_ -> mutation != Mutation.BETTER_WAL_NOT_FETCHED);
     var orders = new ElectionOrders(it.orders().fenceFor(), fetch, it.orders().incarnation());
     return new ElectionView(
-        leaseView(state, now), orders, it.incarnation(), it.reachableVoters(), it.needsPosition(), it.successorAwaitsWal(), it.lastLeaderPosition());
+        leaseView(state, now),
+        orders,
+        it.incarnation(),
+        it.reachableVoters(),
+        it.needsPosition(),
+        it.successorAwaitsWal(),
+        it.lastLeaderPosition());
   }
 
   public ElectionStep step(ElectionState state, ElectionInput input) {

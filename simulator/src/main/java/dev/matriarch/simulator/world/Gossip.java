@@ -35,7 +35,8 @@ public final class Gossip {
   /** What other members wait for is sent at once, and the rest periodically. */
   public void publish(MemberStatus status) {
     var isNews =
-        ownStatus.filter(it ->
+        ownStatus
+            .filter(it ->
                 !status.hasUrgentChangeSince(it)
                     && status.ability().equals(it.ability())
                     && status.incarnation().equals(it.incarnation()))

@@ -51,7 +51,8 @@ final class Probe {
     }
     looking = true;
     var postmaster =
-        Optional.of(new Observation.Postmaster(1, postgres.startCount())).filter(_ -> postgres.runs());
+        Optional.of(new Observation.Postmaster(1, postgres.startCount()))
+            .filter(_ -> postgres.runs());
     var observation =
         new Observation(
             epoch,
@@ -123,7 +124,8 @@ final class Probe {
         world.mutation != Mutation.HAND_PROMOTED_DATA_COUNT
             && postgres
                 .primaryOnDisk
-                .filter(it -> !TimelineOwnership.isAssigned(host.id, it, postgres.promotedTo, record))
+                .filter(
+                    it -> !TimelineOwnership.isAssigned(host.id, it, postgres.promotedTo, record))
                 .isPresent();
     return postgres.disowned;
   }

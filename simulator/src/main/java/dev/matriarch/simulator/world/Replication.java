@@ -173,7 +173,9 @@ public final class Replication {
     var standbys = new ArrayList<Replication>();
     for (var other : world.hosts()) {
       var it = other.postgres.replication;
-      if (it.follows(host) && it.upstreamLife == postgres.startCount() && it.silence().isPresent()) {
+      if (it.follows(host)
+          && it.upstreamLife == postgres.startCount()
+          && it.silence().isPresent()) {
         standbys.add(it);
       }
     }

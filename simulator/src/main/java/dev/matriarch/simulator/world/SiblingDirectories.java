@@ -51,7 +51,9 @@ public final class SiblingDirectories {
         effect.directory().isPresent()
             ? find(effect.directory().get())
             : postgres.wal.map(it -> new Directory(it, postgres.primaryOnDisk.isPresent()));
-    if (postgres.runs() || source.isEmpty() || (host.world.injectsFaults && host.world.dice.hits(0.1))) {
+    if (postgres.runs()
+        || source.isEmpty()
+        || (host.world.injectsFaults && host.world.dice.hits(0.1))) {
       ended.accept(new Outcome.Failed("could not move the data directory aside"));
       return;
     }

@@ -82,7 +82,8 @@ public final class Supervisor {
     address = world.clients.keeper(host);
     node =
         world.machine.started(
-            new LocalMember(host.id, host.witness, members, world.bootstrapConfig(), address.isPresent()));
+            new LocalMember(
+                host.id, host.witness, members, world.bootstrapConfig(), address.isPresent()));
     guardian = new GuardianLink(host, node.dynamic().ttl());
     probe = new Probe(host, this);
     status = new StatusReport(host, probe);

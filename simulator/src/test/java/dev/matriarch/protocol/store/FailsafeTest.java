@@ -172,7 +172,8 @@ class FailsafeTest {
             new StoreWrite(
                 List.of(),
                 List.of(
-                    new StoreChange.PutFailsafe(Map.of(new NodeId("c"), "http://c:8008/patroni")))));
+                    new StoreChange.PutFailsafe(
+                        Map.of(new NodeId("c"), "http://c:8008/patroni")))));
 
     assertThat(b.arrives()).isNotEmpty().containsOnly(new StoreWrite.Outcome.Refused());
   }

@@ -489,7 +489,8 @@ class LeadershipTest {
   }
 
   private void operatorWants(FailoverKey wish) {
-    var _ = bench.store.write(new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(wish))));
+    var _ =
+        bench.store.write(new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(wish))));
     bench.passes(Duration.ofMillis(100));
   }
 }

@@ -220,7 +220,8 @@ final class StoreBench {
                         now, now.minus(slowness), store.keepAlive(lease, now)));
         case StoreEffect.Write(var call, var write) ->
             takes(new StoreInput.Written(now, call, outcome(write)));
-        case StoreEffect.QueryMembers(var apis) -> takes(new StoreInput.Answered(now, answers(apis)));
+        case StoreEffect.QueryMembers(var apis) ->
+            takes(new StoreInput.Answered(now, answers(apis)));
         case StoreEffect.CheckAgent(var member, _) ->
             takes(new StoreInput.AgentChecked(now, member, nodes.containsKey(member)));
         case StoreEffect.RequestFailsafe(var apis) ->

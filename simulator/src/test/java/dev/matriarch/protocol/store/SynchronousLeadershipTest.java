@@ -379,7 +379,8 @@ class SynchronousLeadershipTest {
     dies("a");
     dies("c");
     var order = new FailoverKey(Optional.empty(), Optional.of(new NodeId("c")), Optional.empty());
-    var _ = bench.store.write(new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(order))));
+    var _ =
+        bench.store.write(new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(order))));
 
     bench.untilLeads(node("b"));
 

@@ -355,7 +355,8 @@ final class ScenarioExpectations {
     var named =
         voters.stores().keySet().equals(Set.copyOf(expected))
             && record().orElseThrow().outgoing().isEmpty();
-    var counted = expected.stream().map(verbs::host).allMatch(it -> voters.contains(it.disk.voter()));
+    var counted =
+        expected.stream().map(verbs::host).allMatch(it -> voters.contains(it.disk.voter()));
     return named && counted ? Optional.empty() : Optional.of("the voters are " + voters);
   }
 

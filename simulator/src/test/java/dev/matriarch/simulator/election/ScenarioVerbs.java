@@ -61,7 +61,8 @@ final class ScenarioVerbs {
             new Verb("set ttl TIME at NODE", it -> setTtl(host(it, 2), time(it, 1) / 1000)),
             new Verb("remove NODE at OTHER", it -> remove(host(it, 2), host(it).id)),
             new Verb("force NODE because WHAT", it -> force(host(it), it.group(2))),
-            new Verb("policy WHAT", it -> world.syncConfig.change(ScenarioText.policy(it.group(1)))),
+            new Verb(
+                "policy WHAT", it -> world.syncConfig.change(ScenarioText.policy(it.group(1)))),
             new Verb("synchronise nobody", _ -> synchronise(0, Set.of())),
             new Verb("stall NODE", it -> host(it).stalled = true),
             new Verb("unstall NODE", it -> host(it).stalled = false),

@@ -140,8 +140,7 @@ final class Machines {
               node,
               site,
               present,
-              _ ->
-                  new ElectionInput.Propose(Normal.NOW, 2, new RecordChange.RemoveVoter(other)));
+              _ -> new ElectionInput.Propose(Normal.NOW, 2, new RecordChange.RemoveVoter(other)));
       case Stimulus.Restarts(var disk, var lost) -> {
         var booted = Normal.of(machines.get(node).booted(disk, Normal.NOW));
         yield Optional.of(numbered(Site.booted(booted, disk, lost), List.of(), Facts.NONE));
@@ -208,7 +207,8 @@ final class Machines {
       Set<Voter> present,
       Function<ElectionRole.Leading, ElectionInput> input) {
     var was = site.leading().orElseThrow();
-    var beats = new TreeMap<>(Map.of(BEAT, new ElectionRole.SentHeartbeat(Normal.NOW, TTL_MS, present)));
+    var beats =
+        new TreeMap<>(Map.of(BEAT, new ElectionRole.SentHeartbeat(Normal.NOW, TTL_MS, present)));
     var heard =
         new ElectionRole.Leading(
             was.chosen(),

@@ -52,8 +52,7 @@ record Mail(NodeId to, ElectionMessage message) {
   }
 
   private static boolean isPreparing(Site site, Ballot ballot) {
-    return site.state().role() instanceof ElectionRole.Preparing it
-        && it.ballot().equals(ballot);
+    return site.state().role() instanceof ElectionRole.Preparing it && it.ballot().equals(ballot);
   }
 
   private static boolean mayPrepare(Site site, Ballot ballot, boolean reuses) {

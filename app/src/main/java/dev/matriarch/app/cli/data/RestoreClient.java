@@ -27,7 +27,8 @@ record RestoreClient(StepClient steps, PrintWriter out) {
   /** The reachable member that has a restore; one that is not done comes first. */
   Optional<Member> owner(ClusterReport cluster) {
     var done = Optional.<Member>empty();
-    for (var member : StepClient.withData(cluster).stream().filter(it -> !it.isUnreachable()).toList()) {
+    for (var member :
+        StepClient.withData(cluster).stream().filter(it -> !it.isUnreachable()).toList()) {
       var reply = steps.post(member, "status", Map.of());
       if (reply.status() == StepClient.OK && StepClient.json(member, reply).has("step")) {
         if (!isDone(StepClient.json(member, reply))) {

@@ -6,7 +6,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** What {@code pause} and {@code resume} have in common. */
-abstract sealed class PauseOrResumeCommand extends ChangeCommand permits PauseCommand, ResumeCommand {
+abstract sealed class PauseOrResumeCommand extends ChangeCommand
+    permits PauseCommand, ResumeCommand {
   private final boolean on;
 
   @Mixin private final ClusterName clusterName = new ClusterName();

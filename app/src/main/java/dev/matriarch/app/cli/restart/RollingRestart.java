@@ -102,7 +102,8 @@ public final class RollingRestart {
         .until(() ->
             agents.cluster().members().stream()
                 .filter(it -> !it.leads() && !it.isWitness())
-                .filter(it -> it.isUnreachable() || position(it, "replayed_location").orElse(0L) < end)
+                .filter(
+                    it -> it.isUnreachable() || position(it, "replayed_location").orElse(0L) < end)
                 .map(it -> "%s has not replayed the restart yet".formatted(it.name()))
                 .findFirst());
   }

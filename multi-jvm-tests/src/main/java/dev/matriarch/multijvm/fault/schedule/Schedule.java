@@ -93,7 +93,9 @@ public final class Schedule {
     var targetRole =
         switch (kind.aim()) {
           case ANY ->
-              random.nextBoolean() ? ScheduledFault.TargetRole.PRIMARY : ScheduledFault.TargetRole.STANDBY;
+              random.nextBoolean()
+                  ? ScheduledFault.TargetRole.PRIMARY
+                  : ScheduledFault.TargetRole.STANDBY;
           case PRIMARY -> ScheduledFault.TargetRole.PRIMARY;
           case STANDBY -> ScheduledFault.TargetRole.STANDBY;
           case ALL -> ScheduledFault.TargetRole.ALL;

@@ -63,9 +63,7 @@ class ScheduleTest {
   void theSecondPassHasAnotherOrderThanTheFirst() {
     var schedule = new Schedule(9, ALL, 1);
     var kinds =
-        rounds(schedule, 2 * ALL.size()).stream()
-            .map(it -> it.faults().getFirst().kind())
-            .toList();
+        rounds(schedule, 2 * ALL.size()).stream().map(it -> it.faults().getFirst().kind()).toList();
     assertThat(kinds.subList(ALL.size(), 2 * ALL.size()))
         .isNotEqualTo(kinds.subList(0, ALL.size()))
         .containsExactlyInAnyOrderElementsOf(ALL);
@@ -101,7 +99,9 @@ class ScheduleTest {
           assertThat(it.hold()).isBetween(it.kind().shortest(), it.kind().longest());
           assertThat(it.target()).isIn(allowed(it.kind().aim()));
         });
-    assertThat(strikes).extracting(ScheduledFault::target).contains(ScheduledFault.TargetRole.values());
+    assertThat(strikes)
+        .extracting(ScheduledFault::target)
+        .contains(ScheduledFault.TargetRole.values());
   }
 
   private static List<ScheduledFault.TargetRole> allowed(FaultKind.Aim aim) {

@@ -77,7 +77,9 @@ class TimelineTest {
         "quorum, seed 17, 3 nodes",
         BEGIN,
         moment(60),
-        List.of(span(SpanStyle.FAULT, 20, 40, "slow disks"), span(SpanStyle.VIOLATION, 13, 13, "two wrote")),
+        List.of(
+            span(SpanStyle.FAULT, 20, 40, "slow disks"),
+            span(SpanStyle.VIOLATION, 13, 13, "two wrote")),
         List.of(first, second, third));
   }
 
@@ -149,7 +151,8 @@ class TimelineTest {
       var faults =
           IntStream.range(0, 400)
               .mapToObj(_ -> random.nextDouble() * 7000)
-              .map(it -> span(SpanStyle.FAULT, it, it + random.nextDouble() * 20, "SIGSTOP of agent"))
+              .map(it ->
+                  span(SpanStyle.FAULT, it, it + random.nextDouble() * 20, "SIGSTOP of agent"))
               .toList();
       lanes.add(
           new Lane(

@@ -60,7 +60,9 @@ public final class KeyReader {
         entry(StoreKey.INITIALIZE, Optional::of),
         text(StoreKey.LEADER).map(it -> new LeaderKey(it.text(), it.lease(), it.created())),
         members(),
-        entry(StoreKey.CONFIG, it -> LenientJson.object(it).map(LenientJson::map).map(PatroniNumbers::complete)),
+        entry(
+            StoreKey.CONFIG,
+            it -> LenientJson.object(it).map(LenientJson::map).map(PatroniNumbers::complete)),
         entry(StoreKey.FAILOVER, KeyReader::failover),
         entry(StoreKey.SYNC, it -> LenientJson.object(it).map(KeyReader::sync)),
         entry(StoreKey.HISTORY, it -> LenientJson.parse(it).flatMap(KeyReader::history)),
@@ -102,7 +104,8 @@ public final class KeyReader {
               .toList();
       return Optional.of(new FailoverKey(names.get(0), names.get(1), Optional.empty()));
     }
-    return json.or(() -> Optional.of(text).filter(String::isBlank).map(_ -> LenientJson.JSON.nullNode()))
+    return json.or(
+            () -> Optional.of(text).filter(String::isBlank).map(_ -> LenientJson.JSON.nullNode()))
         .filter(it -> it.isObject() || it.isNull())
         .map(it ->
             new FailoverKey(
@@ -121,7 +124,9 @@ public final class KeyReader {
         .map(NodeId::new)
         .forEach(standbys::add);
     return new SyncKey(
-        LenientJson.name(fields.path("leader")), standbys, LenientJson.small(fields.path("quorum")).orElse(0));
+        LenientJson.name(fields.path("leader")),
+        standbys,
+        LenientJson.small(fields.path("quorum")).orElse(0));
   }
 
   /**
@@ -179,7 +184,8 @@ public final class KeyReader {
     var result = new TreeMap<NodeId, String>();
     for (var member : members.properties()) {
       if (!member.getKey().isBlank()) {
-        LenientJson.text(member.getValue()).ifPresent(it -> result.put(new NodeId(member.getKey()), it));
+        LenientJson.text(member.getValue())
+            .ifPresent(it -> result.put(new NodeId(member.getKey()), it));
       }
     }
     return result;

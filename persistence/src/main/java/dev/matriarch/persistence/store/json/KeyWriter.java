@@ -38,7 +38,8 @@ public final class KeyWriter {
           new Text(member(member.node()), Optional.of(MemberText.write(member)), lease);
       case StoreChange.Withdraw(var member) -> new Text(member(member), Optional.empty(), 0);
       case StoreChange.Initialize(var identifier) -> new Text(StoreKey.INITIALIZE, identifier);
-      case StoreChange.Configure(var config) -> new Text(StoreKey.CONFIG, LenientJson.write(config));
+      case StoreChange.Configure(var config) ->
+          new Text(StoreKey.CONFIG, LenientJson.write(config));
       case StoreChange.PutStatus(var status) -> new Text(StoreKey.STATUS, status(status));
       case StoreChange.PutSync(var sync) -> new Text(StoreKey.SYNC, sync(sync));
       case StoreChange.PutHistory(var history) -> new Text(StoreKey.HISTORY, history(history));

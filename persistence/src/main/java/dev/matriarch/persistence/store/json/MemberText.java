@@ -193,8 +193,9 @@ final class MemberText {
         .flatMap(ConnectionUrl::read)
         .or(() ->
             LenientJson.text(parts.path("host"))
-                .flatMap(
-                    it -> ConnectionUrl.endpoint(it, LenientJson.small(parts.path("port")).orElse(5432))));
+                .flatMap(it ->
+                    ConnectionUrl.endpoint(
+                        it, LenientJson.small(parts.path("port")).orElse(5432))));
   }
 
   private static Map<String, Object> tags(JsonNode written) {
@@ -205,7 +206,8 @@ final class MemberText {
         values.put(key, LenientJson.isTrue(tag.getValue()));
       } else if (PRIORITIES.contains(key)) {
         // Patroni treats a value that is not a number as 1.
-        values.put(key, LenientJson.small(tag.getValue()).orElse(isBelowZero(tag.getValue()) ? 0 : 1));
+        values.put(
+            key, LenientJson.small(tag.getValue()).orElse(isBelowZero(tag.getValue()) ? 0 : 1));
       } else if (tag.getValue().isValueNode() && !tag.getValue().isNull()) {
         values.putAll(Map.of(key, plain(tag.getValue())));
       }

@@ -12,11 +12,12 @@ import java.util.Set;
  *
  * @param incarnation the number of the data directory as last reported to the election; if the
  *     directory has another one now, an order to renumber it is outdated
- * @param reachableVoters on a leader, the voters that have answered a recent heartbeat, including itself
- * @param needsPosition whether a fresh WAL position will soon be needed: the leader has been silent for
- *     half of {@code suspicion}, or this node is seeking re-election
- * @param successorAwaitsWal whether this node is the named successor, and is waiting for an observation that
- *     shows all WAL of the old leader
+ * @param reachableVoters on a leader, the voters that have answered a recent heartbeat, including
+ *     itself
+ * @param needsPosition whether a fresh WAL position will soon be needed: the leader has been silent
+ *     for half of {@code suspicion}, or this node is seeking re-election
+ * @param successorAwaitsWal whether this node is the named successor, and is waiting for an
+ *     observation that shows all WAL of the old leader
  * @param lastLeaderPosition while there is no leader, the last position that a leader reported
  * @param overdueSince when the leader's last heartbeat arrived, if the next one is overdue
  * @param departure while there is no leader, how another member's leadership ended, if known
@@ -78,7 +79,15 @@ public record ElectionView(
       boolean needsPosition,
       boolean successorAwaitsWal,
       Optional<Position> lastLeaderPosition) {
-    this(lease, orders, incarnation, reachableVoters, needsPosition, successorAwaitsWal, lastLeaderPosition, Optional.empty());
+    this(
+        lease,
+        orders,
+        incarnation,
+        reachableVoters,
+        needsPosition,
+        successorAwaitsWal,
+        lastLeaderPosition,
+        Optional.empty());
   }
 
   public ElectionView withAddressUntil(Optional<Duration> until) {

@@ -55,7 +55,8 @@ public record LeaderContact(
   }
 
   public LeaderContact releasedBy(Optional<Succession> word) {
-    return new LeaderContact(lastAt, widestGap, true, word, releaseReason, leaderPosition, hasYielded);
+    return new LeaderContact(
+        lastAt, widestGap, true, word, releaseReason, leaderPosition, hasYielded);
   }
 
   public LeaderContact withReleaseReason(Optional<String> cause) {
@@ -66,7 +67,13 @@ public record LeaderContact(
   /** Records the end of WAL from a lease release, if the leader knew it. */
   public LeaderContact withWalEnd(Optional<Position> end) {
     return new LeaderContact(
-        lastAt, widestGap, released, succession, releaseReason, end.or(() -> leaderPosition), hasYielded);
+        lastAt,
+        widestGap,
+        released,
+        succession,
+        releaseReason,
+        end.or(() -> leaderPosition),
+        hasYielded);
   }
 
   /** Appends the reason for the release to {@code what}, for the history. */
@@ -75,7 +82,8 @@ public record LeaderContact(
   }
 
   public LeaderContact yielded() {
-    return new LeaderContact(lastAt, widestGap, released, succession, releaseReason, leaderPosition, true);
+    return new LeaderContact(
+        lastAt, widestGap, released, succession, releaseReason, leaderPosition, true);
   }
 
   /**

@@ -13,8 +13,8 @@ import java.util.Set;
 /**
  * What the election needs to know about the local PostgreSQL.
  *
- * @param promotable whether this node is promotable: its tags allow it, and it has usable data or none at
- *     all; never true on a witness
+ * @param promotable whether this node is promotable: its tags allow it, and it has usable data or
+ *     none at all; never true on a witness
  * @param hasData whether it has PostgreSQL data of any cluster; empty if not inspected yet
  * @param primaryOn the timeline on which PostgreSQL is running as a primary or is being promoted
  * @param position the end of its WAL; empty if not known yet or without data

@@ -57,7 +57,9 @@ public record Succession(
 
   /** How long {@code node} backs off after it has received the successor's Prepare. */
   public Duration backOffFor(NodeId node, ElectionTiming timing) {
-    return node.equals(from) ? prepareTimeout(timing) : prepareTimeout(timing).plus(timing.roundTimeout());
+    return node.equals(from)
+        ? prepareTimeout(timing)
+        : prepareTimeout(timing).plus(timing.roundTimeout());
   }
 
   /** Until when a successor that seems to lack WAL waits for a newer position. */

@@ -21,13 +21,13 @@ import java.util.Set;
  * @param configuredUpstream the upstream that this agent configured last; empty: none, or unknown
  * @param hasDataId the ID of the data directory is registered, and no new one is pending
  * @param busy the running operation
- * @param backingOff operations that must not start yet, because they have just failed or have to wait
- *     for other members
+ * @param backingOff operations that must not start yet, because they have just failed or have to
+ *     wait for other members
  * @param rejoin the result of comparing the local WAL with the current leader's
  * @param crashes consecutive failed promotions, or crashes of the primary soon after its start
  * @param needsHigherLimits WAL replay is paused until a restart with higher parameter values
- * @param noClusterExists a majority of the configured members, including this one, is reachable, and none
- *     of them knows a system identifier
+ * @param noClusterExists a majority of the configured members, including this one, is reachable,
+ *     and none of them knows a system identifier
  * @param obstacle why the watchdog or the operator's script forbids this node to become the leader
  * @param shuttingDownFor how long PostgreSQL has been in a shutdown that this agent did not request
  * @param successor the best failover candidate
@@ -96,8 +96,8 @@ public record HaView(
    *
    * @param silentPrimary how long an unresponsive primary is left running
    * @param brokenStream how long a standby may fail to stream before its WAL is compared
-   * @param shuttingDownFor how long a standby may stay in a shutdown that the agent did not request; empty:
-   *     indefinitely
+   * @param shuttingDownFor how long a standby may stay in a shutdown that the agent did not
+   *     request; empty: indefinitely
    * @param promotionNeeds the least time before the guardian's deadline for a promotion to start
    */
   public record TimeLimits(

@@ -24,7 +24,8 @@ public sealed interface WritePathVerdict {
    *
    * @param immediate use an immediate shutdown, because a clean one would hang
    */
-  record StepDown(NodeId successor, String because, boolean immediate) implements WritePathVerdict {}
+  record StepDown(NodeId successor, String because, boolean immediate)
+      implements WritePathVerdict {}
 
   /** Stop PostgreSQL, and start it again. */
   record Restart(String because) implements WritePathVerdict {}

@@ -39,7 +39,8 @@ public record Downtime(Optional<Duration> since, WalDiskState room) {
     }
     var down = starting || isToStart(instance, mine);
     // A server that keeps crashing in recovery looks like this between two attempts.
-    var unknown = instance instanceof Instance.Unobserved || instance instanceof Instance.Unresponsive;
+    var unknown =
+        instance instanceof Instance.Unobserved || instance instanceof Instance.Unresponsive;
     if (!down && !unknown) {
       return new Downtime(Optional.empty(), known);
     }

@@ -149,7 +149,8 @@ public final class WritePathRules {
       return full(view, "PostgreSQL crashes, and the disk of its WAL is full");
     }
     if (watched && view.down().isPresent() && view.room() == WalDiskState.UNKNOWN) {
-      return new WritePathVerdict.AwaitDiskCheck("PostgreSQL has exited; checking the free space for WAL");
+      return new WritePathVerdict.AwaitDiskCheck(
+          "PostgreSQL has exited; checking the free space for WAL");
     }
     var tooLong = view.down().filter(it -> it.compareTo(view.startTimeout()) >= 0);
     if (tooLong.isPresent()) {
@@ -204,7 +205,8 @@ public final class WritePathRules {
               .<WritePathVerdict>map(
                   it -> new WritePathVerdict.StepDown(it, problem, fault == Fault.HANGING))
               .orElseGet(() ->
-                  new WritePathVerdict.RemainLeader(problem + "; no failover candidate is available"));
+                  new WritePathVerdict.RemainLeader(
+                      problem + "; no failover candidate is available"));
     };
   }
 
@@ -223,8 +225,8 @@ public final class WritePathRules {
     }
     return view.successor()
         .<WritePathVerdict>map(it -> new WritePathVerdict.StepDown(it, problem, true))
-        .orElseGet(
-            () -> new WritePathVerdict.RemainLeader(problem + "; no failover candidate is available"));
+        .orElseGet(() ->
+            new WritePathVerdict.RemainLeader(problem + "; no failover candidate is available"));
   }
 
   /**
@@ -271,7 +273,8 @@ public final class WritePathRules {
             && view.goal().handover().isEmpty()
         ? switch (view.writePath()) {
           case WritePathVerdict.Fine() -> Optional.empty();
-          case WritePathVerdict.AwaitDiskCheck(var because) -> Optional.of(new Decision.Stay(because));
+          case WritePathVerdict.AwaitDiskCheck(var because) ->
+              Optional.of(new Decision.Stay(because));
           case WritePathVerdict.RemainLeader(var because) -> restarting(view, record, because);
           case WritePathVerdict.StepDown stepDown -> leaving(view, stepDown);
           case WritePathVerdict.Restart(var because) ->
@@ -289,7 +292,8 @@ public final class WritePathRules {
               ? Optional.of(new Decision.Stop(stepDown.immediate(), leavingText(stepDown)))
               : Optional.empty();
       case Instance.Stopped _, Instance.Killed _ ->
-          Optional.of(new Decision.ReleaseLease(Optional.of(stepDown.successor()), stepDown.because()));
+          Optional.of(
+              new Decision.ReleaseLease(Optional.of(stepDown.successor()), stepDown.because()));
       case Instance.Unobserved _,
           Instance.Absent _,
           Instance.Empty _,
@@ -363,7 +367,8 @@ public final class WritePathRules {
   }
 
   /** The best failover candidate among the eligible standbys that were streaming. */
-  public static Optional<NodeId> successor(Collection<MemberStatus> members, Requirements requirements) {
+  public static Optional<NodeId> successor(
+      Collection<MemberStatus> members, Requirements requirements) {
     return SuccessorRules.best(
         requirements.self(),
         members,

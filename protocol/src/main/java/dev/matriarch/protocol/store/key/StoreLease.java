@@ -7,6 +7,7 @@ import java.time.Duration;
  *
  * @param ttl the granted length, which may differ from the requested one; it counts from when the
  *     request was sent
- * @param raftTerm etcd's Raft term in the response, which exposes a renewal by a deposed etcd leader
+ * @param raftTerm etcd's Raft term in the response, which exposes a renewal by a deposed etcd
+ *     leader
  */
 public record StoreLease(long id, Duration ttl, long raftTerm) {}

@@ -156,7 +156,8 @@ final class LeaderRules {
    */
   static StoreWrite mark(NodeId self, StoreRole.Tenure tenure, StoreKeys keys) {
     var mark =
-        write(self, tenure, keys.leaving().modified(), new StoreChange.PutLeader(LeaderKey.LEFT, 0));
+        write(
+            self, tenure, keys.leaving().modified(), new StoreChange.PutLeader(LeaderKey.LEFT, 0));
     var conditions = new ArrayList<>(mark.conditions());
     conditions.add(new Condition.Unmodified(StoreKey.CONFIG, keys.config().modified()));
     conditions.add(new Condition.Unmodified(StoreKey.FAILOVER, keys.failover().modified()));

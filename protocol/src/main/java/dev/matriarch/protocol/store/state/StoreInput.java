@@ -46,7 +46,9 @@ public sealed interface StoreInput {
   /** The outcome of a write, or of a request for a lease that a full etcd has rejected. */
   record Written(Duration now, StoreCall call, StoreWrite.Outcome outcome) implements StoreInput {}
 
-  /** The responses to a {@link StoreEffect.QueryMembers}, from the members that answered in time. */
+  /**
+   * The responses to a {@link StoreEffect.QueryMembers}, from the members that answered in time.
+   */
   record Answered(Duration now, Map<NodeId, PeerAnswer> answers) implements StoreInput {
     public Answered {
       answers = OrderedCopy.map(answers);

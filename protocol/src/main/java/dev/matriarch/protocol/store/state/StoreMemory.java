@@ -20,10 +20,10 @@ import java.util.Optional;
  * @param released whether the last leader stopped PostgreSQL and released its key
  * @param lastLeader the last leader key that was seen
  * @param timeline the highest timeline that any member was on or was elected for
- * @param knownMembers the current members and, while there is no leader, those whose keys have expired
- *     since the last one
- * @param failoverTimings the timings of the failovers that this member won, by timeline; etcd has no key
- *     for them
+ * @param knownMembers the current members and, while there is no leader, those whose keys have
+ *     expired since the last one
+ * @param failoverTimings the timings of the failovers that this member won, by timeline; etcd has
+ *     no key for them
  * @param full whether etcd has rejected a request for lack of space, and this member has not
  *     written since
  */
@@ -80,12 +80,14 @@ public record StoreMemory(
   public StoreMemory with(int ofTimeline, FailoverSummary summary) {
     var all = new HashMap<>(failoverTimings);
     all.put(ofTimeline, summary);
-    return new StoreMemory(keys, leaderSeenAt, released, lastLeader, timeline, knownMembers, all, full);
+    return new StoreMemory(
+        keys, leaderSeenAt, released, lastLeader, timeline, knownMembers, all, full);
   }
 
   /** A leader was seen through its failsafe request. */
   public StoreMemory leaderSeen(Duration now) {
-    return new StoreMemory(keys, now, false, lastLeader, timeline, knownMembers, failoverTimings, full);
+    return new StoreMemory(
+        keys, now, false, lastLeader, timeline, knownMembers, failoverTimings, full);
   }
 
   /** Why the last leader stepped down. Patroni and older agents give no reason. */
@@ -94,7 +96,8 @@ public record StoreMemory(
   }
 
   public StoreMemory filled() {
-    return new StoreMemory(keys, leaderSeenAt, released, lastLeader, timeline, knownMembers, failoverTimings, true);
+    return new StoreMemory(
+        keys, leaderSeenAt, released, lastLeader, timeline, knownMembers, failoverTimings, true);
   }
 
   /**
@@ -103,7 +106,8 @@ public record StoreMemory(
    */
   public StoreMemory writable(Duration now) {
     return full
-        ? new StoreMemory(keys, now, released, lastLeader, timeline, knownMembers, failoverTimings, false)
+        ? new StoreMemory(
+            keys, now, released, lastLeader, timeline, knownMembers, failoverTimings, false)
         : this;
   }
 

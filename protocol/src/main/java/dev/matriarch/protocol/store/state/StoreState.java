@@ -21,7 +21,8 @@ import java.util.Set;
  * @param outdated whether the last read was stale; a second such read is accepted
  * @param because why this member is not the leader, for operators
  * @param requests the pending proposals, oldest first
- * @param etcdUnreachable whether the last call to etcd failed, so that this member could not become the leader
+ * @param etcdUnreachable whether the last call to etcd failed, so that this member could not become
+ *     the leader
  * @param endedRequest the revision of the last finished request in the failover key, or 0
  */
 public record StoreState(

@@ -68,7 +68,8 @@ class SuccessorTest extends HaPolicySpace {
     var requirements =
         new WritePathRules.Requirements(
             ME, Optional.of(new Lsn(1000)), Set.of(), Map.of(), Optional.of(set), 100, false);
-    assertThat(WritePathRules.successor(List.of(member(OTHER, 990), member(THIRD, 10)), requirements))
+    assertThat(
+            WritePathRules.successor(List.of(member(OTHER, 990), member(THIRD, 10)), requirements))
         .contains(THIRD);
   }
 

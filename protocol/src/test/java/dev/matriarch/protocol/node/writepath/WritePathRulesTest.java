@@ -60,7 +60,8 @@ class WritePathRulesTest extends HaPolicySpace {
   void whatHangsInItsDiskIsNotAskedToEndInOrder() {
     assertThat(failing(Fault.HANGING, TIMEOUT).judge())
         .isEqualTo(
-            new WritePathVerdict.StepDown(OTHER, "no commit has succeeded for 10 s: it hangs", true));
+            new WritePathVerdict.StepDown(
+                OTHER, "no commit has succeeded for 10 s: it hangs", true));
   }
 
   @Test
@@ -118,7 +119,8 @@ class WritePathRulesTest extends HaPolicySpace {
   void aFullDiskGoesOnlyToSomebodyWithRoom() {
     assertThat(full(OnDiskFull.HAND_OVER, LONG, Optional.of(THIRD)))
         .isEqualTo(
-            new WritePathVerdict.StepDown(THIRD, "no commit has succeeded for 10 s: it hangs", false));
+            new WritePathVerdict.StepDown(
+                THIRD, "no commit has succeeded for 10 s: it hangs", false));
     assertThat(full(OnDiskFull.HAND_OVER, LONG, Optional.empty()))
         .isInstanceOf(WritePathVerdict.RemainLeader.class);
   }
@@ -175,7 +177,8 @@ class WritePathRulesTest extends HaPolicySpace {
   void whoIsToStayOnAFullDiskStays() {
     assertThat(full(OnDiskFull.STAY, LONG, Optional.of(THIRD)))
         .isInstanceOfSatisfying(
-            WritePathVerdict.RemainLeader.class, it -> assertThat(it.because()).contains("on_disk_full"));
+            WritePathVerdict.RemainLeader.class,
+            it -> assertThat(it.because()).contains("on_disk_full"));
   }
 
   @Test
@@ -349,7 +352,8 @@ class WritePathRulesTest extends HaPolicySpace {
     return failing(Fault.ENDING, TIMEOUT);
   }
 
-  private static WritePathVerdict full(OnDiskFull policy, Duration ledFor, Optional<NodeId> successorWithSpace) {
+  private static WritePathVerdict full(
+      OnDiskFull policy, Duration ledFor, Optional<NodeId> successorWithSpace) {
     return full(Fault.FULL, policy, ledFor, successorWithSpace);
   }
 

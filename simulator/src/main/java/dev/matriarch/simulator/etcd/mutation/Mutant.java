@@ -135,10 +135,12 @@ public record Mutant(Optional<StoreRule> off) {
   }
 
   private StoreInput input(StoreInput input, Set<NodeId> everybody) {
-    if (is(StoreRule.ALL_AGREE) && input instanceof StoreInput.FailsafeAgreed(var now, var sentAt, _)) {
+    if (is(StoreRule.ALL_AGREE)
+        && input instanceof StoreInput.FailsafeAgreed(var now, var sentAt, _)) {
       return new StoreInput.FailsafeAgreed(now, sentAt, everybody);
     }
-    if (is(StoreRule.HEARD_WITHOUT_STORE) && input instanceof StoreInput.FailsafeAccepted(var now)) {
+    if (is(StoreRule.HEARD_WITHOUT_STORE)
+        && input instanceof StoreInput.FailsafeAccepted(var now)) {
       return new StoreInput.Tick(now);
     }
     if (is(StoreRule.WAIT_AFTER_FULL)

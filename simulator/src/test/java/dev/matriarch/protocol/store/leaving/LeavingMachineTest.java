@@ -144,7 +144,8 @@ class LeavingMachineTest {
         CONFIG);
   }
 
-  private static ElectionView mine(Duration until, ClusterRecord record, Set<NodeId> reachableVoters) {
+  private static ElectionView mine(
+      Duration until, ClusterRecord record, Set<NodeId> reachableVoters) {
     var ballot = new Ballot(1, A, new StoreId("sa"));
     return new ElectionView(
         new LeaseView.Mine(ballot, until, record),
@@ -160,7 +161,8 @@ class LeavingMachineTest {
     return mine(until, record(VoterSet.withUnknownStores(Set.of())), Set.of());
   }
 
-  private static ElectionView byMembers(Duration until, Set<NodeId> reachableVoters, SyncSet... sync) {
+  private static ElectionView byMembers(
+      Duration until, Set<NodeId> reachableVoters, SyncSet... sync) {
     var voters =
         VoterSet.withUnknownStores(Set.of())
             .with(new Voter(A, new StoreId("sa")))
@@ -210,7 +212,9 @@ class LeavingMachineTest {
   @Test
   void itIsRefusedWhileASwitchoverWaitsOrTheClusterIsPaused() {
     assertThat(machine.obstacle(state, now)).isEmpty();
-    write(new StoreChange.PutFailover(new FailoverKey(Optional.of(A), Optional.of(B), Optional.empty())));
+    write(
+        new StoreChange.PutFailover(
+            new FailoverKey(Optional.of(A), Optional.of(B), Optional.empty())));
     looks(true);
     assertThat(machine.obstacle(state, now)).get().asString().contains("switchover");
     write(
@@ -390,6 +394,7 @@ class LeavingMachineTest {
             false,
             Optional.empty());
     takes(new LeavingInput.EtcdViewChanged(now, theirs));
-    assertThat(effect(LeavingEffect.ReportLocal.class).orElseThrow().local().promotable()).isFalse();
+    assertThat(effect(LeavingEffect.ReportLocal.class).orElseThrow().local().promotable())
+        .isFalse();
   }
 }

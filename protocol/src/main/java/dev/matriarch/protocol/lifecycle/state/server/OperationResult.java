@@ -28,7 +28,8 @@ public record OperationResult(Operation operation, Outcome outcome, Learned lear
      *
      * @param obstacle why the data cannot follow as they are, for operators; empty if it can
      */
-    record WalCompared(Rejoin rejoin, Against against, Optional<String> obstacle) implements Learned {}
+    record WalCompared(Rejoin rejoin, Against against, Optional<String> obstacle)
+        implements Learned {}
 
     /** WAL may arrive. */
     record Open() implements Learned {}

@@ -11,8 +11,9 @@ import java.util.Optional;
  * not.
  *
  * @param least the position that the last fence measured, as long as the same standby runs
- * @param atRecordBoundary whether no partial record follows that position. Only then may standbys stream from
- *     here during the promotion: they would otherwise report WAL that the new timeline lacks
+ * @param atRecordBoundary whether no partial record follows that position. Only then may standbys
+ *     stream from here during the promotion: they would otherwise report WAL that the new timeline
+ *     lacks
  * @param upstream the member that PostgreSQL was last told to stream from, if known
  */
 public record WalFence(
@@ -61,7 +62,8 @@ public record WalFence(
           new WalFence(open, none, false, Optional.of(source), Gate.UNDECIDED);
       case Decision.CloneFromBackup _ -> new WalFence(open, none, false, upstream, Gate.UNDECIDED);
       case Decision.StartStandby(var source, _) ->
-          new WalFence(source.isEmpty() ? HaView.FenceState.CLOSED : open, none, false, source, gate);
+          new WalFence(
+              source.isEmpty() ? HaView.FenceState.CLOSED : open, none, false, source, gate);
       case Decision.Restore _,
           Decision.Stop _,
           Decision.CompareWal _,
@@ -92,7 +94,8 @@ public record WalFence(
   }
 
   public WalFence measured(Position end, boolean isWhole) {
-    return new WalFence(HaView.FenceState.MEASURED, Optional.of(end), isWhole, Optional.empty(), gate);
+    return new WalFence(
+        HaView.FenceState.MEASURED, Optional.of(end), isWhole, Optional.empty(), gate);
   }
 
   public WalFence opened() {

@@ -10,8 +10,8 @@ import java.util.Optional;
  * The operation in progress.
  *
  * @param epoch counts changes of the server; an observation of an earlier epoch is out of date
- * @param becomingPrimaryOn the timeline on which an operation makes a primary, from before it begins until
- *     its result has been observed
+ * @param becomingPrimaryOn the timeline on which an operation makes a primary, from before it
+ *     begins until its result has been observed
  * @param stoppedByAgent whether PostgreSQL is down because this agent stopped it
  * @param stopBegan when the stop began, if the last operation was a stop
  */
@@ -63,12 +63,19 @@ public record Work(
 
   public Work ended() {
     return new Work(
-        epoch + 1, Optional.empty(), false, becomingPrimaryOn, stoppedByAgent, stopBegan, Optional.empty());
+        epoch + 1,
+        Optional.empty(),
+        false,
+        becomingPrimaryOn,
+        stoppedByAgent,
+        stopBegan,
+        Optional.empty());
   }
 
   /** The postmaster has exited, which may justify canceling the operation again. */
   public Work nextEpoch() {
-    return new Work(epoch + 1, busy, false, becomingPrimaryOn, stoppedByAgent, stopBegan, rebuilding);
+    return new Work(
+        epoch + 1, busy, false, becomingPrimaryOn, stoppedByAgent, stopBegan, rebuilding);
   }
 
   /** PostgreSQL was observed in a state that does not lead to a new primary by itself. */

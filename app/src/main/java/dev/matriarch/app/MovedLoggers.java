@@ -24,7 +24,16 @@ final class MovedLoggers {
   }
 
   private static final List<Move> MOVES =
-      List.of(new Move("deploy", "app"), new Move("actors.postgres", "postgres"));
+      List.of(
+          new Move("deploy", "app"),
+          new Move("actors.postgres", "postgres"),
+          new Move("actors.postgres.Probe", "actors.server.Probe"),
+          new Move("actors.StoreElection", "actors.etcd.StoreElection"),
+          new Move("actors.StoreExit", "actors.etcd.StoreExit"),
+          new Move("actors.FailoverKeyRequests", "actors.etcd.FailoverKeyRequests"),
+          new Move("actors.SettingsWork", "actors.request.SettingsWork"),
+          new Move("actors.restore.RestoreJob", "actors.replacement.StepRunner"),
+          new Move("actors.Schedules", "actors.schedule.Schedules"));
 
   private MovedLoggers() {}
 

@@ -111,6 +111,7 @@ final class LoggingTest {
 
   @ParameterizedTest
   @CsvSource({
+    "actors.postgres, actors.server.Probe, actors.Node",
     "deploy.Agent, app.Agent, app.Launcher",
     "deploy, app.tls.AgentTls, actors.Node",
     "actors, postgres.PostgresHost, app.Agent",

@@ -30,7 +30,8 @@ final class ServerProgramsTest {
       Files.writeString(program, "#!/bin/sh\necho 'postgres (PostgreSQL) " + version + "'\n");
       assertThat(program.toFile().setExecutable(true)).isTrue();
     }
-    var script = "source src/main/dist/libexec/server-programs.sh; server_programs " + major;
+    var script =
+        "source ../deploy/src/main/dist/libexec/server-programs.sh; server_programs " + major;
     return run("bash", "-c", script).output();
   }
 

@@ -16,7 +16,7 @@ public record Departure(boolean released, Optional<String> because) {
   /** The reason of a leader whose agent shuts down; stored in the history. */
   public static final String STOPPING = "the agent is stopping";
 
-  /** Whether nothing has failed. With etcd a leader gives no reason. */
+  /** Whether nothing has failed. With etcd, Patroni and older agents give no reason. */
   public boolean isPlanned() {
     return released
         && because.stream().allMatch(it -> Stream.of(REQUESTED, STOPPING).anyMatch(it::startsWith));

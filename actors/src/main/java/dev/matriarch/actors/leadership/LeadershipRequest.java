@@ -21,7 +21,7 @@ public sealed interface LeadershipRequest {
   /**
    * Releases the leader lease, after PostgreSQL has stopped.
    *
-   * @param walEnd the end of the WAL, after a clean shutdown
+   * @param upTo the end of the WAL, after a clean shutdown
    * @param because the failure that made the leader step down, for the history
    * @param occasion why a healthy leader steps down, for the history
    * @param stopTook how long the shutdown took, if known

@@ -7,7 +7,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/** What an agent knows about one PgBouncer process. */
+/**
+ * What an agent knows about one PgBouncer process. A hold is the leader's request to pause it while
+ * the primary is stopped.
+ */
 public record PoolerState(Routing routing, Pause pause) {
   public static final PoolerState INITIAL =
       new PoolerState(
@@ -34,7 +37,7 @@ public record PoolerState(Routing routing, Pause pause) {
     }
   }
 
-  /** How far the agent has come with a hold. */
+  /** The progress of pausing PgBouncer. */
   public enum Phase {
     OPEN,
     /** The hold file and the script are in place. */

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * <p>Where the mixture would be weaker than each of its values, the change passes through an
  * intermediate value: the largest count over the names that all values share.
  *
- * @param incarnationFinal whether the first value was once in effect in every process
+ * @param settled whether the first value was once in effect in every process
  * @param goal the last requested value
  * @param values oldest first; the last one is in the configuration file
  */

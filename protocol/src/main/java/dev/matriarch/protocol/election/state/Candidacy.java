@@ -10,7 +10,7 @@ import java.util.Optional;
 /**
  * The facts by which candidates are ranked. Sent between agents.
  *
- * @param promotable whether the node is eligible to be the leader
+ * @param able whether the node is eligible to be the leader
  * @param hasData whether it has PostgreSQL data of any cluster; empty if not inspected yet
  * @param primary whether its PostgreSQL is running as a primary
  * @param position the end of its WAL; empty if unknown or without data

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
  * How the last leadership ended. No election rule depends on it.
  *
  * @param released whether the leader released its lease; otherwise it is considered lost
- * @param releaseReason the reason that it gave, or the evidence of its loss
+ * @param because the reason that it gave, or the evidence of its loss
  */
 public record Departure(boolean released, Optional<String> because) {
   /** The reason of a switchover; stored in the history. */

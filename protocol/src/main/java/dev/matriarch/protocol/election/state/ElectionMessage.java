@@ -138,7 +138,7 @@ public sealed interface ElectionMessage {
    *
    * @param accepted the newest record that it has stored
    * @param position the end of its WAL; empty if not known yet or without data
-   * @param promotable whether the voter is eligible to be the leader itself
+   * @param able whether the voter is eligible to be the leader itself
    * @param fenced whether it gets WAL from no node other than the candidate under this promise
    * @param forgetful whether it has no record, but may have lost one with an earlier state file
    */
@@ -203,11 +203,11 @@ public sealed interface ElectionMessage {
   /**
    * The leader's PostgreSQL has stopped, and the leader releases its lease.
    *
-   * @param walEnd the end of its WAL after a clean shutdown; empty if unknown
-   * @param releaseReason the failure that made it step down; empty if there is none
-   * @param plannedReason the reason for a planned step-down, for the history
+   * @param upTo the end of its WAL after a clean shutdown; empty if unknown
+   * @param because the failure that made it step down; empty if there is none
+   * @param occasion the reason for a planned step-down, for the history
    * @param stopMs the milliseconds that PostgreSQL took to stop, for the history; empty if unknown
-   * @param finalVersion the leader's final chosen record; empty if a later proposal is in flight
+   * @param last the leader's final chosen record; empty if a later proposal is in flight
    */
   record Release(
       Ballot ballot,

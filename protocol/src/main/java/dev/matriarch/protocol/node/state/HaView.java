@@ -96,8 +96,8 @@ public record HaView(
    *
    * @param silentPrimary how long an unresponsive primary is left running
    * @param brokenStream how long a standby may fail to stream before its WAL is compared
-   * @param shuttingDownFor how long a standby may stay in a shutdown that the agent did not
-   *     request; empty: indefinitely
+   * @param ending how long a standby may stay in a shutdown that the agent did not request; empty:
+   *     indefinitely
    * @param promotionNeeds the least time before the guardian's deadline for a promotion to start
    */
   public record TimeLimits(

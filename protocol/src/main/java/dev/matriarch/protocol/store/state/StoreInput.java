@@ -86,7 +86,7 @@ public sealed interface StoreInput {
   /**
    * The local PostgreSQL has stopped, and the leader key should be released.
    *
-   * @param walEnd the end of its WAL, after a clean shutdown
+   * @param upTo the end of its WAL, after a clean shutdown
    * @param reason why this member steps down, for the history
    */
   record GiveUp(

@@ -40,7 +40,7 @@ public sealed interface StoreRole {
    * Deleting the leader key, after PostgreSQL has stopped.
    *
    * @param successor the next leader; absent for the best candidate
-   * @param walEnd the end of the WAL, if known
+   * @param upTo the end of the WAL, if known
    * @param reason why this member steps down
    * @param sent whether the transaction is in flight
    */

@@ -314,6 +314,15 @@ class SetupCommandsTest {
   }
 
   @Test
+  void onlyACopyOfAMembersFolderIsToBeRemoved() throws IOException {
+    init();
+    Files.move(folder.resolve("c/node2"), folder.resolve("copy"));
+
+    assertThat(typing("y\n", "install", "--to", "./a", "./c/node1").text()).contains("Start the agent").doesNotContain("Remove");
+    assertThat(typing("y\n", "install", "--to", "./b", "./copy").text()).contains("Remove");
+  }
+
+  @Test
   void anInstalledMemberIsValidAndPrivate() throws IOException {
     init();
     var etc = "./it's #1";

@@ -4,6 +4,7 @@ import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.config.settings.EtcdSettings.Certificate;
 import dev.matriarch.config.settings.EtcdSettings.Domain;
 import dev.matriarch.config.settings.EtcdSettings.Login;
+import dev.matriarch.config.yaml.PasswordKeys;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlValue.Mapping;
 import dev.matriarch.config.yaml.YamlValue.Sequence;
@@ -169,7 +170,7 @@ public final class EtcdSection {
   /** Credentials in the URL override {@code username} and {@code password}, as in Patroni. */
   private Optional<Login> login(Optional<String> url) {
     var name = section.word("username");
-    var password = section.word("password");
+    var password = PasswordKeys.read(section);
     if (name.isPresent() != password.isPresent()) {
       section.missing(
           name.isPresent() ? "password" : "username",

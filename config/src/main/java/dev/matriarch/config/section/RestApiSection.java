@@ -10,6 +10,7 @@ import dev.matriarch.config.settings.RestApiSettings.Tls;
 import dev.matriarch.config.settings.RestApiSettings.VerifyClient;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.IgnoredKeys;
+import dev.matriarch.config.yaml.PasswordKeys;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.protocol.model.Endpoint;
 import java.nio.file.Path;
@@ -92,7 +93,10 @@ public final class RestApiSection {
   private static Optional<Login> login(Section section) {
     var form = "Specify the username and password that REST API clients must authenticate with.";
     var username = section.required("username", form).flatMap(_ -> section.word("username"));
-    var password = section.required("password", form).flatMap(_ -> section.word("password"));
+    var password =
+        section.path(PasswordKeys.FILE).isPresent()
+            ? PasswordKeys.read(section)
+            : section.required("password", form).flatMap(_ -> section.word("password"));
     section.finish(Map.of());
     return username.flatMap(name -> password.map(word -> new Login(name, word)));
   }

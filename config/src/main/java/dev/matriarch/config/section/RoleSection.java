@@ -2,6 +2,7 @@ package dev.matriarch.config.section;
 
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.config.yaml.IgnoredKeys;
+import dev.matriarch.config.yaml.PasswordKeys;
 import dev.matriarch.config.yaml.Section;
 import java.io.File;
 import java.util.List;
@@ -33,7 +34,7 @@ final class RoleSection {
             ? otherwise
             : role.required("username", "Specify the name of a database role.")
                 .flatMap(_ -> role.word("username"));
-    var password = role.word("password").filter(text -> !text.isEmpty());
+    var password = PasswordKeys.read(role).filter(text -> !text.isEmpty());
     var tls = new TreeMap<String, String>();
     text(role, MODE)
         .ifPresent(mode -> {

@@ -1,6 +1,7 @@
 package dev.matriarch.config.source;
 
 import dev.matriarch.config.source.Variable.Form;
+import dev.matriarch.config.yaml.PasswordKeys;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -111,7 +112,13 @@ public final class KnownVariables {
     table.add("restapi", Form.MAP, "http_extra_headers", "https_extra_headers");
     table.add("ctl", Form.TEXT, "insecure", "cacert", "certfile", "keyfile", "keyfile_password");
     for (var section : List.of("restapi", "ctl")) {
-      table.add(section, section + ".authentication", Form.TEXT, "username", "password");
+      table.add(
+          section,
+          section + ".authentication",
+          Form.TEXT,
+          "username",
+          "password",
+          PasswordKeys.FILE);
     }
     table.add("bootstrap", Form.MAP, "dcs");
     table.add("bootstrap", Form.LINES, "pg_hba");
@@ -131,7 +138,7 @@ public final class KnownVariables {
     }
     for (var role : List.of("replication", "superuser", "rewind")) {
       var section = "postgresql.authentication." + role;
-      table.add(role, section, Form.TEXT, "username", "password");
+      table.add(role, section, Form.TEXT, "username", "password", PasswordKeys.FILE);
       CONNECTION.forEach(key -> table.add(role, section, Form.TEXT, key));
     }
     table.put("LOGLEVEL", "log.level", Form.TEXT);
@@ -148,7 +155,7 @@ public final class KnownVariables {
       OF_STORE.forEach((form, keys) -> keys.forEach(key -> table.add(store, form, key)));
     }
     for (var store : List.of("etcd", "etcd3")) {
-      table.add(store, Form.TEXT, "username", "password");
+      table.add(store, Form.TEXT, "username", "password", PasswordKeys.FILE);
     }
     return table.variables;
   }

@@ -10,7 +10,7 @@ final class Secrets {
       Pattern.compile("(?i).*(pass(?!word_encryption)|secret|token|auth_data).*");
 
   /** Keys that name a password file, whose path is not secret. */
-  private static final Pattern HARMLESS = Pattern.compile("(?i)pgpass|passfile");
+  private static final Pattern HARMLESS = Pattern.compile("(?i)pgpass|passfile|password_file");
 
   /** {@code password=…}, {@code --password …}, and those of URLs. */
   private static final Pattern WITHIN =

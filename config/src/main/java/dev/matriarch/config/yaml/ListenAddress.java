@@ -26,7 +26,7 @@ public record ListenAddress(List<String> hosts, int port) {
   private static final Set<String> WILDCARDS = Set.of("*", "0.0.0.0", "::");
 
   /** Parses a list in which only the last host may have a port; empty if it is malformed. */
-  static Optional<ListenAddress> parse(String text, int defaultPort) {
+  public static Optional<ListenAddress> parse(String text, int defaultPort) {
     var items = text.strip().split(",", -1);
     var last = items[items.length - 1].strip();
     var colon = last.lastIndexOf(':');
@@ -69,7 +69,7 @@ public record ListenAddress(List<String> hosts, int port) {
   }
 
   /** The only host with the port; empty if there are several. */
-  Optional<Endpoint> endpoint() {
+  public Optional<Endpoint> endpoint() {
     return hosts.size() == 1 ? Optional.of(new Endpoint(hosts.getFirst(), port)) : Optional.empty();
   }
 

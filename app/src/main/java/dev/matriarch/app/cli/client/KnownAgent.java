@@ -5,6 +5,7 @@ import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.section.EtcdSection;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.yaml.Findings;
+import dev.matriarch.config.yaml.PasswordKeys;
 import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlValue;
@@ -110,12 +111,21 @@ record KnownAgent(ConfigurationSource source, Section root) {
   }
 
   private Optional<String> login(String path) {
-    var pair =
-        "%s:%s".formatted(text(path + ".username").orElse(""), text(path + ".password").orElse(""));
+    var pair = "%s:%s".formatted(text(path + ".username").orElse(""), password(path));
     return root.at(path)
         .filter(Mapping.class::isInstance)
         .map(_ ->
             "Basic " + Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  private String password(String path) {
+    if (text(path + "." + PasswordKeys.FILE).isPresent()
+        && root.at(path).orElseThrow() instanceof Mapping login) {
+      var findings = new Findings();
+      return PasswordKeys.read(new Section(path, login, findings))
+          .orElseThrow(() -> new CliFailure(text(findings.problems())));
+    }
+    return text(path + ".password").orElse("");
   }
 
   /**

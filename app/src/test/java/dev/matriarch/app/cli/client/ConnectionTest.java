@@ -114,4 +114,16 @@ final class ConnectionTest {
         .isInstanceOf(CliFailure.class)
         .hasMessageContaining("could not read /nonexistent.yml");
   }
+
+  @Test
+  void thePasswordMayBeInAFile() throws IOException {
+    var word = Files.writeString(folder.resolve("word"), "secret\n");
+    var connection = parsed("-c", file("restapi: {authentication: {username: admin}}").toString());
+    var environment = Map.of("PATRONI_RESTAPI_PASSWORD_FILE", word.toString());
+
+    assertThat(connection.authorization(environment)).contains("Basic YWRtaW46c2VjcmV0");
+    Files.delete(word);
+    assertThatThrownBy(() -> connection.authorization(environment))
+        .hasMessageContaining("password_file");
+  }
 }

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** {@code bootstrap.method}, as files for Patroni have it. */
-class FoundingMethodTest {
+class BootstrapMethodTest {
   private static String file(String bootstrap) {
     return """
     scope: main

@@ -40,6 +40,7 @@ import dev.matriarch.app.demo.DemoScreenCommand;
 import dev.matriarch.app.setup.CertificateCommand;
 import dev.matriarch.app.setup.InitCommand;
 import dev.matriarch.app.setup.InstallCommand;
+import dev.matriarch.app.setup.PrintConfigCommand;
 import dev.matriarch.app.simulate.SimulateCommand;
 import java.io.PrintWriter;
 import java.util.List;
@@ -99,6 +100,7 @@ public final class Matriarch implements Callable<Integer> {
           DoctorCommand.class,
           VersionCommand.class,
           DsnCommand.class,
+          PrintConfigCommand.class,
           QueryCommand.class,
           FlushCommand.class,
           PrepareCommand.class,

@@ -57,9 +57,7 @@ record ClusterDirectory(Path path) {
         NewPgBouncer.put(cluster, folder, files);
       }
       files.put(folder.file(MemberFolder.CONFIGURATION), configuration);
-      files.put(
-          folder.file("haproxy.cfg"),
-          withPgBouncer ? NewPgBouncer.haproxy(cluster) : cluster.haproxy());
+      files.put(folder.file("haproxy.cfg"), cluster.haproxy(withPgBouncer));
     }
     files.write();
   }

@@ -133,7 +133,9 @@ public final class InstallCommand implements Callable<Integer> {
     var hasPgBouncer = Files.exists(source.file(NewPgBouncer.CONFIGURATION));
     // The certificate commands find the members by their folders beside the CA.
     var isOriginal = Files.exists(new ClusterDirectory(folder.resolve("..")).caKey());
-    say(hasPgBouncer || isOriginal ? "Start the agent:"
+    say(
+        hasPgBouncer || isOriginal
+            ? "Start the agent:"
             : "Remove %s, which contains passwords, and start the agent:".formatted(folder));
     say(
         to.isEmpty()
@@ -144,7 +146,9 @@ public final class InstallCommand implements Callable<Integer> {
           "Then install PgBouncer and replace its configuration (the old files are kept with the"
               + " suffix ~):");
       NewPgBouncer.commands(InitCommand.word(folder)).forEach(it -> say("  " + it));
-      if (!isOriginal) {say("Finally remove %s, which contains passwords.".formatted(folder));}
+      if (!isOriginal) {
+        say("Finally remove %s, which contains passwords.".formatted(folder));
+      }
     }
   }
 

@@ -1,15 +1,14 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.yaml.snakeyaml.Yaml;
@@ -20,7 +19,6 @@ import org.yaml.snakeyaml.Yaml;
  */
 final class NewCluster {
   private static final String EXAMPLE_NETWORK = "10.0.0.0/24";
-  private static final Pattern SERVERS = Pattern.compile("(.*node1.*\n)(.*node[23].*\n)*");
 
   private final String name;
   private final List<Member> members;
@@ -114,23 +112,17 @@ final class NewCluster {
     return member.address().isEmpty() ? "all" : member.host() + (member.isIpv6() ? "/128" : "/32");
   }
 
-  String haproxy() {
-    return withMembers(shipped("haproxy/haproxy.cfg"), 5432)
-        .replaceFirst("(?m)^# Replace the addresses with those of your members. ", "# ");
-  }
-
-  /** A shipped HAProxy configuration with these members instead of the example's. */
-  String withMembers(String haproxy, int port) {
-    var text =
-        SERVERS.matcher(haproxy).replaceAll(it -> Matcher.quoteReplacement(servers(it, port)));
-    return members.stream().anyMatch(Member::isIpv6) ? text.replace("bind *:", "bind :::") : text;
-  }
-
-  private String servers(MatchResult section, int port) {
-    return withPostgres()
-        .map(it ->
-            section.group(1).replace("node1", it.name()).replace("10.0.0.1:" + port, it.at(port)))
-        .collect(Collectors.joining());
+  String haproxy(boolean withPgBouncer) {
+    var servers =
+        withPostgres()
+            .map(it ->
+                new HaproxyConfiguration.Server(
+                    it.name(),
+                    new Endpoint(it.host(), 5432),
+                    new Endpoint(it.host(), 8008),
+                    false));
+    return new HaproxyConfiguration(servers.toList())
+        .text(Optional.of(6432).filter(_ -> withPgBouncer));
   }
 
   Stream<Member> withPostgres() {

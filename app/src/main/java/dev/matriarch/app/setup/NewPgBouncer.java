@@ -1,13 +1,11 @@
 package dev.matriarch.app.setup;
 
 import java.util.List;
-import java.util.regex.Pattern;
 
 /** What {@code init --pgbouncer} adds to a new cluster. The paths are those of Debian's package. */
 final class NewPgBouncer {
   static final String CONFIGURATION = "pgbouncer.ini";
   private static final String USERS = "userlist.txt";
-  private static final Pattern FIRST_MAXCONN = Pattern.compile("(?m)(?<=^    maxconn )\\d+");
 
   static final String SECTION =
       """
@@ -22,16 +20,6 @@ final class NewPgBouncer {
     files
         .put(folder.file(CONFIGURATION), NewCluster.shipped("conf/" + CONFIGURATION))
         .put(folder.file(USERS), "\"postgres\" \"%s\"\n".formatted(cluster.superuserPassword()));
-  }
-
-  /** The cluster's {@code haproxy.cfg} with the shipped section for PgBouncer. */
-  static String haproxy(NewCluster cluster) {
-    var section =
-        NewCluster.shipped("haproxy/pgbouncer.cfg").replaceFirst(" Append this section .*", "");
-    return FIRST_MAXCONN
-            .matcher(cluster.haproxy())
-            .replaceFirst(it -> "" + (Integer.parseInt(it.group()) + 1000))
-        + cluster.withMembers(section, 6432);
   }
 
   /**

@@ -318,7 +318,9 @@ class SetupCommandsTest {
     init();
     Files.move(folder.resolve("c/node2"), folder.resolve("copy"));
 
-    assertThat(typing("y\n", "install", "--to", "./a", "./c/node1").text()).contains("Start the agent").doesNotContain("Remove");
+    assertThat(typing("y\n", "install", "--to", "./a", "./c/node1").text())
+        .contains("Start the agent")
+        .doesNotContain("Remove");
     assertThat(typing("y\n", "install", "--to", "./b", "./copy").text()).contains("Remove");
   }
 

@@ -14,7 +14,15 @@ record Routine(Life life) {
   private static final Duration SCHEDULED_IN = Duration.ofSeconds(12);
 
   void look() {
-    List.of("list", "explain", "history", "slots", "show-config").forEach(life::matriarch);
+    List.of(
+            "list",
+            "explain",
+            "history",
+            "slots",
+            "show-config",
+            "print-config haproxy",
+            "print-config prometheus")
+        .forEach(life::matriarch);
     life.require("the web UI", life.anyMember().rest().get("/ui/").ok());
   }
 

@@ -1,0 +1,70 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.protocol.model.Endpoint;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** The shipped HAProxy configuration, with these servers in place of the example's. */
+record HaproxyConfiguration(List<Server> servers) {
+  private static final Pattern SERVERS = Pattern.compile("(.*node1.*\n)(.*node[23].*\n)*");
+  private static final Pattern FIRST_MAXCONN = Pattern.compile("(?m)(?<=^    maxconn )\\d+");
+  private static final Pattern WORD = Pattern.compile("[\\w.:-]+");
+
+  /** A member with PostgreSQL, and the REST API that answers its health checks. */
+  record Server(String name, Endpoint postgres, Endpoint api, boolean usesHttps) {
+    Server {
+      for (var word : List.of(name, postgres.host(), api.host())) {
+        if (!WORD.matcher(word).matches()) {
+          throw new CliFailure(
+              "\"%s\" cannot be used in haproxy.cfg, which allows letters, digits and . : - _"
+                  .formatted(word));
+        }
+      }
+    }
+
+    private String line(String example, Optional<Integer> port) {
+      var address = new Endpoint(postgres.host(), port.orElse(postgres.port()));
+      var check =
+          "check port "
+              + api.port()
+              + (api.host().equals(postgres.host()) ? "" : " addr " + api.format())
+              + (usesHttps ? " check-ssl verify none" : "");
+      return example
+          .replace("node1", name)
+          .replaceFirst("10.0.0.1:\\d+", address.format())
+          .replace("check port 8008", check);
+    }
+  }
+
+  /** With a section for the members' PgBouncers, if their port is given. */
+  String text(Optional<Integer> pgBouncerPort) {
+    var main =
+        adapted("haproxy/haproxy.cfg", Optional.empty())
+            .replaceFirst("(?m)^# Replace the addresses with those of your members. ", "# ");
+    if (pgBouncerPort.isEmpty()) {
+      return main;
+    }
+    return FIRST_MAXCONN
+            .matcher(main)
+            .replaceFirst(it -> "" + (Integer.parseInt(it.group()) + 1000))
+        + adapted("haproxy/pgbouncer.cfg", pgBouncerPort)
+            .replaceFirst(" Append this section .*", "");
+  }
+
+  private String adapted(String file, Optional<Integer> port) {
+    var text =
+        SERVERS
+            .matcher(NewCluster.shipped(file))
+            .replaceAll(example ->
+                Matcher.quoteReplacement(
+                    servers.stream()
+                        .map(it -> it.line(example.group(1), port))
+                        .collect(Collectors.joining())));
+    var hasIpv6 = servers.stream().anyMatch(it -> it.postgres().host().contains(":"));
+    return hasIpv6 ? text.replace("bind *:", "bind :::") : text;
+  }
+}

@@ -1,0 +1,105 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterCommand;
+import dev.matriarch.app.cli.client.ClusterReport;
+import dev.matriarch.config.yaml.ListenAddress;
+import dev.matriarch.protocol.model.Endpoint;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code print-config}: another program's configuration for the running cluster. */
+@Command(
+    name = "print-config",
+    description = "Print the configuration of HAProxy or Prometheus for the current members.")
+public final class PrintConfigCommand extends ClusterCommand {
+  private enum Program {
+    HAPROXY,
+    PROMETHEUS
+  }
+
+  @Parameters(paramLabel = "PROGRAM", description = "haproxy or prometheus.")
+  private Program program = Program.HAPROXY;
+
+  @Option(
+      names = "--pgbouncer",
+      paramLabel = "PORT",
+      description = "For haproxy: also route to the PgBouncers on this port of the members' hosts.")
+  private Optional<Integer> pgbouncer = Optional.empty();
+
+  @Override
+  public Integer call() {
+    if (pgbouncer.filter(it -> program != Program.HAPROXY || it < 1 || it > 65_535).isPresent()) {
+      throw new CliFailure("--pgbouncer requires haproxy, and a port from 1 to 65535");
+    }
+    try (var agents = agents()) {
+      var members = agents.cluster().members();
+      // A file without this member would route no client to it after a failover.
+      for (var member : members) {
+        if (member.text("api_url").isEmpty()) {
+          throw new CliFailure(
+              "%s is unreachable and its address is unknown. Start its agent, or remove the member."
+                  .formatted(member.name()));
+        }
+      }
+      out()
+          .print(
+              switch (program) {
+                case HAPROXY -> haproxy(members);
+                case PROMETHEUS -> prometheus(members);
+              });
+      out().flush();
+    }
+    return 0;
+  }
+
+  private String haproxy(List<ClusterReport.Member> members) {
+    var servers =
+        members.stream()
+            .filter(it -> it.json().has("host"))
+            .map(it ->
+                new HaproxyConfiguration.Server(
+                    it.name(),
+                    new Endpoint(it.text("host"), it.json().path("port").asInt()),
+                    api(it),
+                    usesHttps(it)));
+    return new HaproxyConfiguration(servers.toList()).text(pgbouncer);
+  }
+
+  private static String prometheus(List<ClusterReport.Member> members) {
+    var text =
+        new StringBuilder(
+            """
+            rule_files: [/etc/prometheus/matriarch-alerts.yml]      # a copy of alerts.yml
+            scrape_configs:
+              - job_name: matriarch
+            """);
+    if (members.stream().anyMatch(PrintConfigCommand::usesHttps)) {
+      text.append(
+          "    tls_config: {ca_file: /etc/prometheus/matriarch-ca.crt}      # the REST API's CA\n");
+    }
+    text.append("    static_configs:\n");
+    for (var member : members) {
+      text.append("      - targets: ['%s']\n".formatted(api(member).format().replace("'", "''")));
+      if (usesHttps(member)) {
+        text.append("        labels: {__scheme__: https}\n");
+      }
+    }
+    return text.toString();
+  }
+
+  private static boolean usesHttps(ClusterReport.Member member) {
+    return member.text("api_url").startsWith("https:");
+  }
+
+  private static Endpoint api(ClusterReport.Member member) {
+    var url = member.text("api_url");
+    return ListenAddress.parse(url.replaceAll("^https?://|/.*", ""), usesHttps(member) ? 443 : 80)
+        .flatMap(ListenAddress::endpoint)
+        .orElseThrow(
+            () -> new CliFailure("%s has an invalid api_url: %s".formatted(member.name(), url)));
+  }
+}

@@ -88,7 +88,7 @@ final class Samples {
             receiver));
   }
 
-  private static Seen up(InstanceStatus.Role role) {
+  static Seen up(InstanceStatus.Role role) {
     return new Seen.Up(
         new InstanceStatus(ID, 150_000, Instant.EPOCH, role, List.of(), List.of(), List.of()),
         false);

@@ -61,8 +61,10 @@ public record Conditions(
         synchronous,
         Optional.empty(),
         Duration.ofMillis((long) (10_000 * timeScale)),
-        WritePath.OnDiskFull.HAND_OVER,
-        Duration.ZERO,
+        "stay".equals(config.get("on_disk_full"))
+            ? WritePath.OnDiskFull.STAY
+            : WritePath.OnDiskFull.HAND_OVER,
+        config.get("disk_full_leads_at_least") instanceof Duration tenure ? tenure : Duration.ZERO,
         Duration.ZERO,
         0,
         false,

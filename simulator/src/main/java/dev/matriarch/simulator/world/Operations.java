@@ -55,7 +55,11 @@ final class Operations {
       case NodeEffect.Begin(var decision) -> {
         current.begin(node.work().busy().orElseThrow());
         leaseUntil = leaseUntil();
-        begin(decision, node);
+        if (postgres.faults.lacksSpaceFor(current.operation())) {
+          current.after(4_000_000, () -> current.end(false));
+        } else {
+          current.await(() -> !postgres.faults.hangs(), () -> begin(decision, node));
+        }
       }
       case NodeEffect.BeginStop(var mode) -> {
         current.begin(Operation.STOP);
@@ -237,7 +241,11 @@ final class Operations {
             var checkpoint = postgres.checkpoint();
             supervisor.take(now -> new NodeInput.ShutDown(now, id, checkpoint));
           }
-          current.after(5_000, () -> current.end(true));
+          var learned =
+              postgres.faults.holdsProcesses()
+                  ? new OperationResult.Learned.StuckInKernel()
+                  : new OperationResult.Learned.Nothing();
+          current.after(5_000, () -> current.end(true, learned));
         });
   }
 

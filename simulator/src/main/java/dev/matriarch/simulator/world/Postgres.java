@@ -27,6 +27,7 @@ public final class Postgres {
   private static final long REDO_BYTES_MAX = 1000;
 
   public final Replication replication;
+  public final ServerFaults faults = new ServerFaults();
   public Phase phase = Phase.NONE;
   public Optional<Wal> wal = Optional.empty();
   public boolean stopping;
@@ -301,7 +302,9 @@ public final class Postgres {
   }
 
   public void write(long bytes) {
-    if (phase == Phase.PRIMARY && !host.commitsHang) {
+    if (phase == Phase.PRIMARY && faults.disk == ServerFaults.Disk.FULL) {
+      died();
+    } else if (phase == Phase.PRIMARY && !host.commitsHang && !faults.hangs()) {
       wal = wal.map(it -> it.grown(bytes));
       if (!foreign) {
         world.written(host);
@@ -321,11 +324,12 @@ public final class Postgres {
     var max = world.conditions.stopMaxUs();
     var dice = world.dice;
     var thisLife = startCount;
+    var stopUs = dice.hits(0.4) ? max : dice.between(0, dice.hits(0.5) ? 5_000 : max);
     world.time.after(
-        dice.hits(0.4) ? max : dice.between(0, dice.hits(0.5) ? 5_000 : max),
+        stopUs + (inOrder ? faults.drainUs : 0),
         () -> {
           if (stopping && startCount == thisLife) {
-            if (inOrder && phase == Phase.PRIMARY) {
+            if (inOrder && phase == Phase.PRIMARY && faults.disk == ServerFaults.Disk.HEALTHY) {
               writeShutdownCheckpoint();
               replication.sendRest();
             }
@@ -343,6 +347,7 @@ public final class Postgres {
       run++;
       replication.cutOff();
       host.guardian.disarmed();
+      faults.exited();
       onExit.run();
     }
   }

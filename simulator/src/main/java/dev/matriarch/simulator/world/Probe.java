@@ -21,7 +21,6 @@ import java.util.TreeMap;
 
 /** What a simulated agent sees of its PostgreSQL. */
 final class Probe {
-  private static final Optional<WalSpace> ROOMY = Optional.of(new WalSpace(1L << 40, 1 << 24));
 
   private final Host host;
   private final World<?> world;
@@ -58,7 +57,7 @@ final class Probe {
             epoch,
             seen(),
             postmaster,
-            false,
+            postgres.faults.smartShutdown,
             postgres.wal.map(_ -> postgres.replication.incarnation),
             generation());
     host.agent()
@@ -84,6 +83,9 @@ final class Probe {
   private Observation.Seen seen() {
     if (postgres.wal.isEmpty()) {
       return new Observation.Seen.NoData(false);
+    }
+    if (!postgres.runs() && postgres.faults.holdsProcesses()) {
+      return new Observation.Seen.Killed();
     }
     var wal = postgres.wal.get();
     var id = Optional.of(wal.systemIdentifier());
@@ -159,6 +161,10 @@ final class Probe {
   }
 
   private Observation.Seen up(Wal wal, InstanceStatus.Role role) {
+    if (postgres.faults.slow && count % 2 == 0) {
+      return new Observation.Seen.Unresponsive(
+          Optional.of(wal.systemIdentifier()), "timeout", role instanceof InstanceStatus.Primary);
+    }
     var senders = postgres.replication.connected().stream().map(this::sender).toList();
     var started = Instant.ofEpochSecond(postgres.startCount());
     return new Observation.Seen.Up(
@@ -193,18 +199,27 @@ final class Probe {
       case NodeEffect.TryCommit commit -> commit(commit.attempt());
       case NodeEffect.CheckLoad _ ->
           supervisor.later(1_000, now -> new NodeInput.LoadChecked(now, false));
-      case NodeEffect.MeasureSpace() ->
-          supervisor.later(1_000, now -> new NodeInput.SpaceMeasured(now, ROOMY));
+      case NodeEffect.MeasureSpace() -> measureSpace();
     }
   }
 
+  private void measureSpace() {
+    if (postgres.faults.hangs()) {
+      host.agent().later(100_000, this::measureSpace);
+      return;
+    }
+    var space =
+        new WalSpace(postgres.faults.disk == ServerFaults.Disk.FULL ? 0 : 1L << 40, 1 << 24);
+    supervisor.later(1_000, now -> new NodeInput.SpaceMeasured(now, Optional.of(space)));
+  }
+
   private void commit(long attempt) {
-    if (host.commitsHang && postgres.phase == Postgres.Phase.PRIMARY) {
+    if ((host.commitsHang || postgres.faults.hangs()) && postgres.phase == Postgres.Phase.PRIMARY) {
       host.agent().later(100_000, () -> commit(attempt));
       return;
     }
     var answer =
-        postgres.phase == Postgres.Phase.PRIMARY
+        postgres.phase == Postgres.Phase.PRIMARY && !postgres.faults.smartShutdown
             ? new CommitAnswer.Written(postgres.position().lsn())
             : new CommitAnswer.NotServing("no primary");
     supervisor.later(2_000, now -> new NodeInput.CommitTried(now, attempt, answer));

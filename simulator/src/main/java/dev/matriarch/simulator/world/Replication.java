@@ -120,7 +120,7 @@ public final class Replication {
     heardUs = world.time.nowUs();
     upstreamLife = from.postgres.startCount();
     streamedLife = postgres.startCount();
-    if (!host.stalled) {
+    if (!host.stalled && postgres.faults.disk == ServerFaults.Disk.HEALTHY) {
       var theirs = from.postgres.wal.orElseThrow();
       var next = all ? theirs : postgres.wal.orElseThrow().partOf(theirs, world.dice);
       postgres.wal = Optional.of(next);

@@ -1,0 +1,53 @@
+package dev.matriarch.simulator.world;
+
+import dev.matriarch.protocol.node.state.Operation;
+import java.util.Set;
+
+/** The faults of a simulated PostgreSQL server and of its disk. */
+public final class ServerFaults {
+  private static final Set<Operation> NEED_SPACE =
+      Set.of(Operation.START_PRIMARY, Operation.CRASH_RECOVERY, Operation.REWIND);
+
+  /** The state of the disk that holds the data directory. */
+  public enum Disk {
+    HEALTHY,
+    /** A primary crashes at its next write, and a standby stores no WAL. */
+    FULL,
+    /** All I/O blocks, and killed processes cannot exit. */
+    HUNG
+  }
+
+  public Disk disk = Disk.HEALTHY;
+
+  /**
+   * After a shutdown request from outside the agent, the server refuses connections until it is
+   * stopped.
+   */
+  public boolean smartShutdown;
+
+  /** Every other observation of the running server times out. */
+  public boolean slow;
+
+  /** How much longer a clean shutdown takes, because a subscriber receives WAL slowly. */
+  public long drainUs;
+
+  private boolean killedWhileHung;
+
+  boolean hangs() {
+    return disk == Disk.HUNG;
+  }
+
+  boolean lacksSpaceFor(Operation operation) {
+    return disk == Disk.FULL && NEED_SPACE.contains(operation);
+  }
+
+  void exited() {
+    smartShutdown = false;
+    killedWhileHung = hangs();
+  }
+
+  /** Whether processes of the stopped server are still blocked on the disk. */
+  boolean holdsProcesses() {
+    return killedWhileHung && hangs();
+  }
+}

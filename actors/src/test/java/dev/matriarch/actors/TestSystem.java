@@ -2,6 +2,11 @@ package dev.matriarch.actors;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.protocol.lifecycle.DrivenNode;
+import dev.matriarch.protocol.lifecycle.state.LocalMember;
+import dev.matriarch.protocol.model.NodeId;
+import java.util.Map;
+import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 
@@ -19,5 +24,11 @@ public final class TestSystem {
   static ActorTestKit withManualTime() {
     return ActorTestKit.create(
         LOCAL.withFallback(ManualTime.config()).withFallback(ConfigFactory.load()));
+  }
+
+  /** The supervisor's node machine without an actor. It decides only when asked to. */
+  public static DrivenNode node(NodeId self, Set<NodeId> members, Map<String, Object> config) {
+    return new DrivenNode(
+        Supervisor.MACHINE, new LocalMember(self, false, members, config, false), false);
   }
 }

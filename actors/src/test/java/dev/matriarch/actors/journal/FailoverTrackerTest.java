@@ -2,15 +2,15 @@ package dev.matriarch.actors.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.DrivenNode;
+import dev.matriarch.actors.TestSystem;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.DrivenNode;
 import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.InstanceStatus;
-import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.Ballot;
@@ -40,13 +40,13 @@ class FailoverTrackerTest {
   private static final NodeId B = new NodeId("b");
   private static final int TIMELINE = 4;
 
-  private final DrivenNode node = new DrivenNode(ME, Set.of(ME, B));
+  private final DrivenNode node = TestSystem.node(ME, Set.of(ME, B), Map.of());
   private final FailoverTracker failovers = new FailoverTracker(FailoverLog.EMPTY);
   private Duration now = Duration.ofHours(1);
 
   @BeforeEach
   void bIsAMember() {
-    node.heard(new TreeMap<>(Map.of(B, Statuses.of(B))));
+    node.members(Statuses.of(B));
   }
 
   @Test
@@ -121,7 +121,7 @@ class FailoverTrackerTest {
     elected(6);
     leads(6);
     node.see(observed(TIMELINE - 1, Optional.of("b")));
-    failovers.look(node.state(), now);
+    failovers.look(node.state, now);
     assertThat(last().state()).isEqualTo(State.PROMOTING);
   }
 
@@ -149,12 +149,12 @@ class FailoverTrackerTest {
   @Test
   void leadershipThatIsLostEndsIt() {
     elected(6);
-    failovers.look(node.state(), now);
+    failovers.look(node.state, now);
     assertThat(failovers.isSettled()).as("the lease is told after the election").isFalse();
     leads(6);
-    failovers.look(node.state(), now);
+    failovers.look(node.state, now);
     node.lease(new LeaseView.Vacant(Optional.of(record(6))));
-    failovers.look(node.state(), now);
+    failovers.look(node.state, now);
     assertThat(last().state()).isEqualTo(State.LOST);
   }
 
@@ -221,14 +221,14 @@ class FailoverTrackerTest {
 
   private void primary(Optional<String> sender) {
     node.see(observed(TIMELINE, sender));
-    failovers.look(node.state(), now);
+    failovers.look(node.state, now);
   }
 
   private static OperationResult promoted() {
     return OperationResult.of(Operation.PROMOTE, new Outcome.Done("timeline 4"));
   }
 
-  private static Observation observed(int timeline, Optional<String> sender) {
+  private static Seen observed(int timeline, Optional<String> sender) {
     var status =
         new InstanceStatus(
             "7001",
@@ -238,8 +238,7 @@ class FailoverTrackerTest {
             List.of(),
             sender.stream().map(FailoverTrackerTest::streaming).toList(),
             List.of());
-    return new Observation(
-        1, new Seen.Up(status, false), Optional.empty(), false, Optional.empty());
+    return new Seen.Up(status, false);
   }
 
   private static InstanceStatus.WalSender streaming(String name) {

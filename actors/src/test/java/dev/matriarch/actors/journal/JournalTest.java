@@ -2,8 +2,9 @@ package dev.matriarch.actors.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.DrivenNode;
+import dev.matriarch.actors.TestSystem;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.DrivenNode;
 import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
@@ -52,18 +53,18 @@ class JournalTest {
           Optional.of("7001"),
           Map.of());
 
-  private final DrivenNode node = new DrivenNode(ME, Set.of(ME, B, C));
+  private final DrivenNode node = TestSystem.node(ME, Set.of(ME, B, C), Map.of());
   private final Journal journal = new Journal();
   private final SortedMap<NodeId, Silence> unreachable = new TreeMap<>();
   private Duration now = Duration.ofHours(1);
 
   private List<String> after(Duration time) {
     now = now.plus(time);
-    return journal.news(node.state(), view(), now);
+    return journal.news(node.state, view(), now);
   }
 
   private NodeView view() {
-    SortedMap<NodeId, MemberStatus> heard = new TreeMap<>(node.state().members().all());
+    SortedMap<NodeId, MemberStatus> heard = new TreeMap<>(node.state.members().all());
     heard.put(ME, Statuses.of(ME));
     return new NodeView(
         "main",
@@ -76,9 +77,9 @@ class JournalTest {
         heard,
         unreachable,
         List.of(ME, B, C),
-        node.state().lease().known(),
+        node.state.lease().known(),
         Optional.empty(),
-        node.state().dynamic(),
+        node.state.dynamic(),
         now,
         "",
         WritePathStatus.HEALTHY,
@@ -88,7 +89,7 @@ class JournalTest {
   private void hears(NodeId... others) {
     var all = new TreeMap<NodeId, MemberStatus>();
     List.of(others).forEach(it -> all.put(it, Statuses.of(it)));
-    node.heard(all);
+    node.take(new NodeInput.MembersHeard(node.now, all));
   }
 
   @Test
@@ -115,28 +116,26 @@ class JournalTest {
             new Outcome.Done("fenced"),
             new OperationResult.Learned.Measured(new Position(3, Lsn.parse("0/5000")), true));
 
-    assertThat(journal.lines(fenced, node.state()))
+    assertThat(journal.lines(fenced, node.state))
         .containsExactly(
             new Line(Level.DEBUG, "fencing completed: fenced"),
             Line.info(
                 "stopped receiving WAL for the election; the local WAL ends at 0/5000 on"
                     + " timeline 3"));
-    assertThat(journal.lines(fenced, node.state()))
-        .extracting(Line::level)
-        .containsOnly(Level.DEBUG);
+    assertThat(journal.lines(fenced, node.state)).extracting(Line::level).containsOnly(Level.DEBUG);
   }
 
   @Test
   void aWaitIsLoggedOnlyIfItLasts() {
     node.lease(new LeaseView.Theirs(B, RECORD));
 
-    var line = journal.line(new Decision.Stay("not streaming from b yet"), node.state());
+    var line = journal.line(new Decision.Stay("not streaming from b yet"), node.state);
 
     assertThat(line.level()).isEqualTo(Level.DEBUG);
-    assertThat(journal.longWait(node.state(), now)).isEmpty();
-    assertThat(journal.longWait(node.state(), now.plusSeconds(3)))
+    assertThat(journal.longWait(node.state, now)).isEmpty();
+    assertThat(journal.longWait(node.state, now.plusSeconds(3)))
         .contains(Line.info("not streaming from b yet"));
-    assertThat(journal.longWait(node.state(), now.plusSeconds(60))).isEmpty();
+    assertThat(journal.longWait(node.state, now.plusSeconds(60))).isEmpty();
   }
 
   @Test
@@ -144,10 +143,10 @@ class JournalTest {
     node.lease(new LeaseView.Theirs(B, RECORD));
     hears(B, C);
 
-    assertThat(journal.line(Decision.Stay.asStandby(ME, B), node.state()))
+    assertThat(journal.line(Decision.Stay.asStandby(ME, B), node.state))
         .isEqualTo(Line.info("no action. I am (a), a secondary, and following a leader (b)"));
-    assertThat(journal.longWait(node.state(), now)).isEmpty();
-    assertThat(journal.longWait(node.state(), now.plusSeconds(60))).isEmpty();
+    assertThat(journal.longWait(node.state, now)).isEmpty();
+    assertThat(journal.longWait(node.state, now.plusSeconds(60))).isEmpty();
     assertThat(after(Duration.ofMinutes(1))).isEmpty();
   }
 
@@ -232,7 +231,7 @@ class JournalTest {
   void anAgentThatTakesTheMajorityAwaySaysSoWhenItStops() {
     node.lease(new LeaseView.Theirs(B, RECORD));
     hears(B);
-    node.take(NodeInput.StopAsked::new);
+    node.take(new NodeInput.StopAsked(node.now));
     assertThat(after(Duration.ZERO))
         .containsExactly(
             "without this agent 2 of 3 members are down: quorum is lost, and the primary will stop."

@@ -2,12 +2,13 @@ package dev.matriarch.actors.operation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.DrivenNode;
-import dev.matriarch.actors.Samples;
+import dev.matriarch.actors.TestSystem;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.Upstream;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.DrivenNode;
+import dev.matriarch.protocol.lifecycle.Samples;
 import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.NodeId;
@@ -21,7 +22,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -52,7 +52,9 @@ class FirstWalFileTest {
 
   private DrivenNode node(Map<String, Object> parameters) {
     var configuration = Map.<String, Object>of("postgresql", Map.of("parameters", parameters));
-    return new DrivenNode(host.name(), Set.of(host.name(), LEADER), configuration, () -> FOLLOWED);
+    var started = TestSystem.node(host.name(), Set.of(host.name(), LEADER), configuration);
+    started.now = FOLLOWED;
+    return started;
   }
 
   @BeforeEach
@@ -63,11 +65,10 @@ class FirstWalFileTest {
         host.dynamic(), new Upstream(host.name(), host.endpoint(), RestoreLimit.NONE, true), true);
     assertThat(configuration()).contains(OFF);
     node.lease(new LeaseView.Theirs(LEADER, Samples.record(Samples.TIMELINE)));
-    node.heard(
-        new TreeMap<>(Map.of(LEADER, Statuses.primary(LEADER, host.endpoint(), Samples.TIMELINE))));
+    node.members(Statuses.primary(LEADER, host.endpoint(), Samples.TIMELINE));
     node.see(Samples.standby());
     node.begins(Operation.FOLLOW);
-    file.look(node.state(), FOLLOWED);
+    file.look(node.state, FOLLOWED);
     node.end(new Learned.Nothing());
   }
 
@@ -78,9 +79,9 @@ class FirstWalFileTest {
 
   @Test
   void itIsForTheFirstFileOnly() throws Exception {
-    file.look(node.state(), EARLY);
+    file.look(node.state, EARLY);
     assertThat(configuration()).contains(OFF);
-    file.look(node.state(), DUE);
+    file.look(node.state, DUE);
     TestHost.eventually("the default", () -> !configuration().contains("wal_init_zero"));
   }
 
@@ -89,12 +90,12 @@ class FirstWalFileTest {
   void aServerThatIsFencedIsLeftAlone() throws Exception {
     fence();
     node.end(new Learned.Closed());
-    file.look(node.state(), DUE);
+    file.look(node.state, DUE);
     fence();
-    file.look(node.state(), DUE);
+    file.look(node.state, DUE);
     assertThat(configuration()).contains(OFF);
     node.end(new Learned.Open());
-    file.look(node.state(), DUE);
+    file.look(node.state, DUE);
     TestHost.eventually("the default", () -> !configuration().contains("wal_init_zero"));
   }
 
@@ -103,15 +104,15 @@ class FirstWalFileTest {
     node.lease(new LeaseView.Mine(Ballot.NONE, DUE, Samples.record(Samples.TIMELINE + 1)));
     node.see(Samples.standby());
     node.begins(Operation.PROMOTE);
-    file.look(node.state(), FOLLOWED);
+    file.look(node.state, FOLLOWED);
     node.end(new Learned.Nothing());
-    file.look(node.state(), FOLLOWED.plusSeconds(1));
+    file.look(node.state, FOLLOWED.plusSeconds(1));
     TestHost.eventually("the default", () -> !configuration().contains("wal_init_zero"));
   }
 
   @Test
   void whatIsConfiguredStays() throws Exception {
-    file.look(node(Map.of("wal_init_zero", "off")).state(), DUE);
+    file.look(node(Map.of("wal_init_zero", "off")).state, DUE);
     var patience = System.nanoTime() + Duration.ofMillis(300).toNanos();
     while (System.nanoTime() < patience) {
       assertThat(configuration()).contains(OFF);

@@ -6,18 +6,19 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import dev.matriarch.actors.DrivenNode;
-import dev.matriarch.actors.Samples;
+import dev.matriarch.actors.TestSystem;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.Samples;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.Operation;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -45,8 +46,8 @@ class GuardianKeeperTest {
   void anExitIsUnexpectedUnlessAnOperationOrTheGuardianCausedIt(
       boolean during, boolean afterDeadline, String logged) throws Exception {
     var me = new NodeId("a");
-    var node = new DrivenNode(me, Set.of(me));
-    var idle = node.state();
+    var node = TestSystem.node(me, Set.of(me), Map.of());
+    var idle = node.state;
     node.lease(new LeaseView.Vacant(Optional.of(Samples.record(Samples.TIMELINE))));
     node.see(Samples.standby());
     node.begins(Operation.CONFIGURE);
@@ -63,7 +64,7 @@ class GuardianKeeperTest {
       keeper.started(guardian);
       assertThat(next(keeper, now)).isEqualTo(new NodeInput.AdoptionEnded(now));
       keeper.obey(new GuardianRules.Order.StopBefore(now.plus(TTL), TTL, Duration.ZERO));
-      keeper.decided(node.state());
+      keeper.decided(node.state);
       if (!during) {
         keeper.decided(idle);
       }

@@ -2,9 +2,10 @@ package dev.matriarch.actors.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.DrivenNode;
-import dev.matriarch.actors.Samples;
+import dev.matriarch.actors.TestSystem;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.DrivenNode;
+import dev.matriarch.protocol.lifecycle.Samples;
 import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
@@ -24,10 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -128,7 +126,7 @@ class SlotRetentionTest {
   }
 
   private static DrivenNode leader(NodeId... members) {
-    var started = new DrivenNode(A, Set.of(members));
+    var started = TestSystem.node(A, Set.of(members), Map.of());
     started.lease(lease());
     return started;
   }
@@ -139,11 +137,9 @@ class SlotRetentionTest {
   }
 
   private void run(int seconds, MemberStatus... reachable) {
-    node.heard(
-        new TreeMap<>(
-            Stream.of(reachable).collect(Collectors.toMap(MemberStatus::node, it -> it))));
+    node.members(reachable);
     var role =
-        node.state().holdsLease()
+        node.state.holdsLease()
             ? new InstanceStatus.Primary(1, END, END)
             : ((Seen.Up) Samples.standby()).status().role();
     for (var i = 0; i < seconds; i++) {
@@ -154,7 +150,7 @@ class SlotRetentionTest {
               new InstanceStatus(
                   Samples.ID, 150_000, Instant.EPOCH, role, List.of(), List.of(), existing),
               false));
-      keeper.look(node.state(), now).ifPresent(this::apply);
+      keeper.look(node.state, now).ifPresent(this::apply);
     }
   }
 
@@ -174,7 +170,7 @@ class SlotRetentionTest {
 
   private ReplicationSlot slot(String name) {
     var end = Optional.of(END);
-    var active = node.state().members().streaming().contains(new NodeId(name));
+    var active = node.state.members().streaming().contains(new NodeId(name));
     var decoding =
         Optional.of(new ReplicationSlot.Decoding("", "", false, false, end))
             .filter(_ -> logical.contains(name));

@@ -233,19 +233,19 @@ class SyncKeeperTest {
     TestHost.eventually("it is in force", () -> scene.shown().equals("*"));
     var keeper = leader(OFF);
     keeper.during(A_WHILE, "the operator's", () -> scene.shown().equals("*"));
-    assertThat(keeper.node.state().sync().waitsFor()).as("nobody has looked").isEmpty();
+    assertThat(keeper.node.state.sync().waitsFor()).as("nobody has looked").isEmpty();
     assertThat(keeper.pieces()).isZero();
     assertThat(keeper.asked()).isEmpty();
     assertThat(keeper.host.resources().syncSetting().isManaged()).isFalse();
     var theirs = new StandbyNames(false, 1, List.of("their tool"));
-    assertThat(StandbyProvisions.atRestart(keeper.node.state()).apply(theirs)).isEqualTo(theirs);
+    assertThat(StandbyProvisions.atRestart(keeper.node.state).apply(theirs)).isEqualTo(theirs);
   }
 
   @Test
   void aNewPrimaryHoldsCommitsUntilTheSetIsKnown() throws Exception {
     scene.stopStandby();
     var keeper = leader(QUORUM);
-    scene.restartPrimary(keeper.host, StandbyProvisions.standbyNames(keeper.node.state()));
+    scene.restartPrimary(keeper.host, StandbyProvisions.standbyNames(keeper.node.state));
     keeper.see();
     assertThat(scene.shown()).isEqualTo(HOLDS);
     var commit = scene.write();

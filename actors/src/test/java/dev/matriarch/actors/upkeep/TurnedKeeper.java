@@ -6,7 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import dev.matriarch.actors.DrivenNode;
+import dev.matriarch.actors.TestSystem;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.connection.PgConnection;
@@ -15,6 +15,7 @@ import dev.matriarch.postgres.sql.StatusQuery;
 import dev.matriarch.postgres.sync.SyncScene;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.DrivenNode;
 import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
@@ -24,7 +25,6 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.CommitAnswer;
-import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.Ballot;
@@ -42,7 +42,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -74,16 +73,15 @@ final class TurnedKeeper {
     keeper = new SyncKeeper(host, worked::add);
 
     var members = Set.of(SyncScene.A.node(), SyncScene.B.node(), new NodeId("c"));
-    node = new DrivenNode(me.node(), members, Map.of(), TurnedKeeper::now);
-    node.present(Set.of(SyncScene.A.node(), SyncScene.B.node()));
+    node = TestSystem.node(me.node(), members, Map.of());
+    node.incarnation = me.number();
+    current().present(Set.of(SyncScene.A.node(), SyncScene.B.node()));
     see();
   }
 
   /** Receives the status of a streaming standby with this incarnation. */
   void hears(Incarnation standby, TestHost at) {
-    node.heard(
-        new TreeMap<>(
-            Map.of(standby.node(), Statuses.streaming(standby, at.endpoint(), "0/1000000"))));
+    current().members(Statuses.streaming(standby, at.endpoint(), "0/1000000"));
   }
 
   /** Observes the server, as the supervisor's probe does. */
@@ -93,38 +91,37 @@ final class TurnedKeeper {
       assertThat(answer).isInstanceOf(StatusQuery.Answer.Answered.class);
       var status = ((StatusQuery.Answer.Answered) answer).status();
       systemIdentifier = status.systemIdentifier();
-      node.see(
-          new Observation(
-              0, new Seen.Up(status, false), Optional.empty(), false, Optional.of(me.number())));
+      current().see(new Seen.Up(status, false));
     }
   }
 
   /** This node leads, under a record with this set and this dynamic configuration. */
   void leads(long term, Map<String, Object> dynamic, Optional<SyncSet> set) {
     config = dynamic;
-    node.lease(
-        new LeaseView.Mine(
-            new Ballot(term, me.node(), new StoreId("test")),
-            now().plus(LEASE),
-            record(term, me.node(), set)));
+    current()
+        .lease(
+            new LeaseView.Mine(
+                new Ballot(term, me.node(), new StoreId("test")),
+                now().plus(LEASE),
+                record(term, me.node(), set)));
   }
 
   /** Another member leads, under a record with this set and this dynamic configuration. */
   void follows(NodeId leader, Map<String, Object> dynamic, Optional<SyncSet> set) {
     config = dynamic;
-    node.lease(new LeaseView.Theirs(leader, record(2, leader, set)));
+    current().lease(new LeaseView.Theirs(leader, record(2, leader, set)));
   }
 
   /** A majority has stored the latest proposal. */
   void chosen() {
     var set = asked().getLast();
-    var mine = (LeaseView.Mine) node.state().lease();
+    var mine = (LeaseView.Mine) node.state.lease();
     leads(mine.ballot().term(), config, set);
     decided(new ElectionEffect.Verdict.Chosen(new Version(mine.ballot(), 1)));
   }
 
   void decided(ElectionEffect.Verdict verdict) {
-    node.take(now -> new NodeInput.SyncSetDecided(now, verdict));
+    node.take(new NodeInput.SyncSetDecided(now(), verdict));
   }
 
   private ClusterRecord record(long term, NodeId leader, Optional<SyncSet> set) {
@@ -159,23 +156,23 @@ final class TurnedKeeper {
 
   /** The settings that some server process may be using, as far as the node knows. */
   Set<SyncSetting> inUse() {
-    return node.state().sync().waitsFor().map(SyncView.Postgres::inUse).orElse(Set.of());
+    return node.state.sync().waitsFor().map(SyncView.Postgres::inUse).orElse(Set.of());
   }
 
   boolean isSettled() {
-    return node.state().sync().settled();
+    return node.state.sync().settled();
   }
 
   /** The next turn begins a stop, which lasts until {@link #stopFails}. */
   void beginsStop() {
-    node.take(now -> new NodeInput.TaskAsked(now, NodeTask.RESTART));
+    node.take(new NodeInput.TaskAsked(now(), NodeTask.RESTART));
     holdsOperation = true;
   }
 
   void stopFails() {
-    assertThat(node.state().work().busy()).contains(Operation.STOP);
+    assertThat(node.state.work().busy()).contains(Operation.STOP);
     var result = OperationResult.of(Operation.STOP, new Outcome.Failed("test"));
-    node.take(now -> new NodeInput.OperationEnded(now, result, true));
+    node.take(new NodeInput.OperationEnded(now(), result, true));
     holdsOperation = false;
   }
 
@@ -187,22 +184,32 @@ final class TurnedKeeper {
       takeAndNoteProblem(at -> keeper.ended(problem, at));
     }
     decide();
-    if (!node.state().work().isIdle() && !holdsOperation) {
-      var seen = node.state().postgres().observed().orElseThrow();
-      node.end(new OperationResult.Learned.Nothing());
-      node.see(seen);
+    if (!node.state.work().isIdle() && !holdsOperation) {
+      var seen = node.state.postgres().observed().orElseThrow().seen();
+      current().end(new OperationResult.Learned.Nothing());
+      current().see(seen);
       decide();
     }
   }
 
+  /** The node, with its clock set to the real time. */
+  private DrivenNode current() {
+    node.now = now();
+    return node;
+  }
+
   private void decide() {
-    for (var effect : node.decide(keeper.read(node.state()))) {
+    node.sync = keeper.read(node.state);
+    node.drain(NodeEffect.class);
+    current().decide();
+    for (var effect : node.drain(NodeEffect.class)) {
       switch (effect) {
-        case NodeEffect.OnSync sync -> keeper.perform(sync, node.state(), now());
+        case NodeEffect.OnSync sync -> keeper.perform(sync, node.state, now());
         case NodeEffect.ChangeSyncSet(var set) -> asked.add(set);
         case NodeEffect.TryCommit commit ->
-            node.take(now ->
-                new NodeInput.CommitTried(now, commit.attempt(), new CommitAnswer.Idle(Lsn.ZERO)));
+            node.take(
+                new NodeInput.CommitTried(
+                    now(), commit.attempt(), new CommitAnswer.Idle(Lsn.ZERO)));
         default -> {}
       }
     }
@@ -216,7 +223,7 @@ final class TurnedKeeper {
     logger.addAppender(lines);
     logger.setLevel(Level.INFO);
     try {
-      node.take(ended);
+      node.take(ended.apply(now()));
     } finally {
       logger.detachAppender(lines);
       logger.setLevel(null);

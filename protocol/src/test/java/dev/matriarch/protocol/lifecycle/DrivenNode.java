@@ -43,22 +43,24 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Feeds inputs to the node machine of member a, and records the effects. */
+/** Feeds inputs to a node machine, by default that of member a, and records the effects. */
 public final class DrivenNode {
   static final NodeId A = new NodeId("a");
   static final NodeId B = new NodeId("b");
   static final NodeId C = new NodeId("c");
-  private static final NodeMachine MACHINE = new NodeMachine(DrivenNode::settings, 1);
 
-  NodeState state = MACHINE.started(new LocalMember(A, false, Set.of(A, B, C), Map.of(), false));
-  Duration now = Duration.ofHours(1);
+  public NodeState state;
+  public Duration now = Duration.ofHours(1);
   Readings.Guardian guardian =
       new Readings.Guardian(
           true, true, new HaView.GuardianDeadline.In(Duration.ofSeconds(4)), Optional.empty());
   Set<NodeId> present = Set.of(A, B, C);
   boolean storeFull;
+  public long incarnation = 1;
   Tags tags = Tags.NONE;
+  public Readings.Sync sync = Readings.Sync.UNKNOWN;
 
+  private final NodeMachine machine;
   private final boolean decides;
   private final List<NodeEffect> effects = new ArrayList<>();
 
@@ -67,7 +69,16 @@ public final class DrivenNode {
   }
 
   private DrivenNode(boolean decides) {
+    this(
+        new NodeMachine(DrivenNode::settings, 1),
+        new LocalMember(A, false, Set.of(A, B, C), Map.of(), false),
+        decides);
+  }
+
+  public DrivenNode(NodeMachine machine, LocalMember member, boolean decides) {
+    this.machine = machine;
     this.decides = decides;
+    state = machine.started(member);
   }
 
   /**
@@ -110,10 +121,10 @@ public final class DrivenNode {
   }
 
   /** Every step is taken twice, which shows that it has not changed the state that it was given. */
-  void take(NodeInput input) {
+  public void take(NodeInput input) {
     var before = state.toString();
-    var step = MACHINE.step(state, input);
-    assertThat(MACHINE.step(state, input)).isEqualTo(step);
+    var step = machine.step(state, input);
+    assertThat(machine.step(state, input)).isEqualTo(step);
     assertThat(state).hasToString(before);
     state = step.state();
     effects.addAll(step.effects());
@@ -122,14 +133,12 @@ public final class DrivenNode {
     }
   }
 
-  void decide() {
-    take(
-        new NodeInput.Decide(
-            now, new Readings(guardian, Readings.Sync.UNKNOWN, tags, false, Optional.empty())));
+  public void decide() {
+    take(new NodeInput.Decide(now, new Readings(guardian, sync, tags, false, Optional.empty())));
   }
 
   /** The effects of this type since the last call for it. */
-  <T extends NodeEffect> List<T> drain(Class<T> type) {
+  public <T extends NodeEffect> List<T> drain(Class<T> type) {
     var found = effects.stream().filter(type::isInstance).map(type::cast).toList();
     effects.removeIf(type::isInstance);
     return found;
@@ -144,7 +153,7 @@ public final class DrivenNode {
     take(new NodeInput.Poll(now));
   }
 
-  void lease(LeaseView lease) {
+  public void lease(LeaseView lease) {
     hear(lease, state.orders());
   }
 
@@ -164,8 +173,14 @@ public final class DrivenNode {
     drain(NodeEffect.OnOperation.class);
   }
 
-  void orders(ElectionOrders orders) {
+  public void orders(ElectionOrders orders) {
     hear(state.lease(), orders);
+  }
+
+  /** These members have answered this node's heartbeats. */
+  public void present(Set<NodeId> nodes) {
+    present = nodes;
+    lease(state.lease());
   }
 
   private void hear(LeaseView lease, ElectionOrders orders) {
@@ -175,7 +190,7 @@ public final class DrivenNode {
             new ElectionView(
                 lease,
                 orders,
-                Optional.of(1L),
+                Optional.of(incarnation),
                 present,
                 false,
                 false,
@@ -187,13 +202,13 @@ public final class DrivenNode {
                 Duration.ZERO)));
   }
 
-  void members(MemberStatus... members) {
+  public void members(MemberStatus... members) {
     var all = new TreeMap<NodeId, MemberStatus>();
     List.of(members).forEach(it -> all.put(it.node(), it));
     take(new NodeInput.MembersHeard(now, all));
   }
 
-  void see(Seen seen) {
+  public void see(Seen seen) {
     see(seen, false, false);
   }
 
@@ -203,22 +218,29 @@ public final class DrivenNode {
     take(
         new NodeInput.Observed(
             now,
-            new Observation(state.work().epoch(), seen, postmaster, ending, Optional.of(1L)),
+            new Observation(
+                state.work().epoch(), seen, postmaster, ending, Optional.of(incarnation)),
             postmasterRuns));
   }
 
   /** Begins an operation as if the policy had decided it. */
   void begin(Decision decision) {
-    var turn = new NodeTurn(MACHINE, state, now);
+    var turn = new NodeTurn(machine, state, now);
     OperationRules.begin(turn, decision);
     state = turn.node();
+  }
+
+  /** Decides, and expects this operation. */
+  public void begins(Operation operation) {
+    decide();
+    assertThat(state.work().busy()).as(effects::toString).contains(operation);
   }
 
   void end() {
     end(new Learned.Nothing());
   }
 
-  void end(Learned learned) {
+  public void end(Learned learned) {
     end(new OperationResult(state.work().busy().orElseThrow(), new Outcome.Done(""), learned));
   }
 
@@ -235,12 +257,12 @@ public final class DrivenNode {
   }
 
   HaView view() {
-    return PolicyView.of(new NodeTurn(MACHINE, state, now));
+    return PolicyView.of(new NodeTurn(machine, state, now));
   }
 
   /** What the election is told at this point. */
   LocalPostgres report() {
-    var turn = new NodeTurn(MACHINE, state, now);
+    var turn = new NodeTurn(machine, state, now);
     turn.report();
     state = turn.node();
     return state.reported().local().orElseThrow();

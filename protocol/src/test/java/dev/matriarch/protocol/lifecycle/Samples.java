@@ -16,9 +16,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** Observations of PostgreSQL, and a cluster record that fits them. */
-final class Samples {
-  static final String ID = "7000000000000000001";
-  static final int TIMELINE = 3;
+public final class Samples {
+  public static final String ID = "7000000000000000001";
+  public static final int TIMELINE = 3;
   static final Seen DOWN = down(Instance.Shutdown.PRIMARY_UNCLEAN);
   private static final NodeId OTHER = new NodeId("b");
 
@@ -53,8 +53,12 @@ final class Samples {
     return primary(TIMELINE, Instant.EPOCH);
   }
 
-  static Seen standby() {
-    return standby(TIMELINE, Optional.empty());
+  public static Seen standby() {
+    return standby("");
+  }
+
+  public static Seen standby(String conninfo) {
+    return standby(TIMELINE, conninfo, Optional.empty());
   }
 
   static Seen streaming(int timeline) {
@@ -65,6 +69,7 @@ final class Samples {
     var none = Optional.<Lsn>empty();
     return standby(
         timeline,
+        "",
         Optional.of(
             new InstanceStatus.WalReceiver(
                 "streaming",
@@ -76,7 +81,8 @@ final class Samples {
                 Optional.of(silence))));
   }
 
-  private static Seen standby(int timeline, Optional<InstanceStatus.WalReceiver> receiver) {
+  private static Seen standby(
+      int timeline, String conninfo, Optional<InstanceStatus.WalReceiver> receiver) {
     return up(
         new InstanceStatus.Standby(
             timeline,
@@ -84,7 +90,7 @@ final class Samples {
             Optional.of(new Lsn(8)),
             Optional.empty(),
             false,
-            InstanceStatus.UpstreamSetting.of(""),
+            InstanceStatus.UpstreamSetting.of(conninfo),
             receiver));
   }
 
@@ -94,7 +100,7 @@ final class Samples {
         false);
   }
 
-  static ClusterRecord record(int timeline) {
+  public static ClusterRecord record(int timeline) {
     return record(5, OTHER, timeline);
   }
 }

@@ -88,18 +88,11 @@ final class Faults {
       var at = host.id.equals(late) ? dice.between(5_000_000, 20_000_000) : 300_000;
       world.time.after(dice.between(0, at), host::start);
     }
-    next();
-  }
-
-  private void next() {
-    world.time.after(
-        dice.exponential(world.setup.faultEveryUs()),
+    world.repeatDuringFaults(
+        world.setup.faultEveryUs(),
         () -> {
-          if (world.injectsFaults) {
-            losses.backUp();
-            injectOne();
-            next();
-          }
+          losses.backUp();
+          injectOne();
         });
   }
 

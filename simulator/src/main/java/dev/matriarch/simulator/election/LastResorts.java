@@ -19,23 +19,16 @@ final class LastResorts {
 
   void begin() {
     if (world.surroundings.lastResorts()) {
-      next();
+      world.repeatDuringFaults(EVERY_US, this::resignOrForce);
     }
   }
 
-  private void next() {
-    world.time.after(
-        world.dice.exponential(EVERY_US),
-        () -> {
-          if (world.injectsFaults) {
-            if (world.dice.hits(0.5)) {
-              resign(world.faults.leaderOrRandomHost());
-            } else {
-              force(world.faults.randomHost());
-            }
-            next();
-          }
-        });
+  private void resignOrForce() {
+    if (world.dice.hits(0.5)) {
+      resign(world.faults.leaderOrRandomHost());
+    } else {
+      force(world.faults.randomHost());
+    }
   }
 
   private void resign(ElectionHost host) {

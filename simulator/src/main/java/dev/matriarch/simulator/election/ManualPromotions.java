@@ -26,24 +26,17 @@ final class ManualPromotions {
 
   void begin() {
     if (world.surroundings.handPromotions()) {
-      next();
+      world.repeatDuringFaults(EVERY_US, this::promoteOne);
     }
   }
 
-  private void next() {
-    world.time.after(
-        world.dice.exponential(EVERY_US),
-        () -> {
-          if (world.injectsFaults) {
-            var host = world.dice.of(world.hosts());
-            if (mayPromote(host)) {
-              world.marks.reached(Mark.PROMOTED_BY_HAND);
-              host.note(() -> "*** somebody promotes PostgreSQL by hand");
-              host.postgres.promoteByHand();
-            }
-            next();
-          }
-        });
+  private void promoteOne() {
+    var host = world.dice.of(world.hosts());
+    if (mayPromote(host)) {
+      world.marks.reached(Mark.PROMOTED_BY_HAND);
+      host.note(() -> "*** somebody promotes PostgreSQL by hand");
+      host.postgres.promoteByHand();
+    }
   }
 
   /** Not to a timeline that the record gave it: that looks like the agent's own promotion. */

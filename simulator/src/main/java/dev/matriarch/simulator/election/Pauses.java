@@ -24,19 +24,8 @@ final class Pauses {
 
   void begin() {
     if (world.surroundings.pauses()) {
-      next();
+      world.repeatDuringFaults(EVERY_US, () -> toggle(world.faults.leaderOrRandomHost()));
     }
-  }
-
-  private void next() {
-    world.time.after(
-        world.dice.exponential(EVERY_US),
-        () -> {
-          if (world.injectsFaults) {
-            toggle(world.faults.leaderOrRandomHost());
-            next();
-          }
-        });
   }
 
   void toggle(ElectionHost host) {

@@ -26,22 +26,15 @@ final class SyncConfig {
 
   void begin() {
     if (first.isPresent() && world.setup.modeChanges()) {
-      changeLater();
+      world.repeatDuringFaults(CHANGED_EVERY_US, this::changePolicy);
     }
   }
 
-  private void changeLater() {
-    world.time.after(
-        world.dice.exponential(CHANGED_EVERY_US),
-        () -> {
-          if (world.injectsFaults) {
-            var off = world.dice.hits(0.2);
-            change(off ? SyncPolicy.ASYNCHRONOUS : Surroundings.policy(world.dice));
-            world.marks.reached(Mark.SYNCHRONOUS_POLICY_CHANGED);
-            world.trace.note(world.members().first(), () -> "*** the operator asks for " + policy);
-            changeLater();
-          }
-        });
+  private void changePolicy() {
+    var off = world.dice.hits(0.2);
+    change(off ? SyncPolicy.ASYNCHRONOUS : Surroundings.policy(world.dice));
+    world.marks.reached(Mark.SYNCHRONOUS_POLICY_CHANGED);
+    world.trace.note(world.members().first(), () -> "*** the operator asks for " + policy);
   }
 
   /** Changes the configuration. */

@@ -31,7 +31,7 @@ final class StoreFaults {
     for (var host : world.hosts()) {
       world.time.after(dice.between(0, 3 * SECOND_US), host::start);
     }
-    next();
+    world.repeatDuringFaults(world.setup.faultEveryUs(), () -> inject(dice.of(world.hosts())));
     if (world.leaves) {
       world.time.after(dice.between(8 * SECOND_US, 40 * SECOND_US), this::leaveStore);
     }
@@ -84,17 +84,6 @@ final class StoreFaults {
       cutOff(dice.of(world.hosts()), dice.between(5 * SECOND_US, 20 * SECOND_US));
     }
     world.time.after(dice.between(SECOND_US, 5 * SECOND_US), this::leaveStore);
-  }
-
-  private void next() {
-    world.time.after(
-        dice.exponential(world.setup.faultEveryUs()),
-        () -> {
-          if (world.injectsFaults) {
-            inject(dice.of(world.hosts()));
-            next();
-          }
-        });
   }
 
   private void inject(StoreHost host) {

@@ -140,4 +140,16 @@ public abstract class World<H extends Host> {
 
   /** An operator has agreed to lose the commits so far. */
   protected void commitsGivenUp() {}
+
+  /** Runs the action at random intervals with this mean, until the faults end. */
+  public final void repeatDuringFaults(long meanUs, Runnable action) {
+    time.after(
+        dice.exponential(meanUs),
+        () -> {
+          if (injectsFaults) {
+            action.run();
+            repeatDuringFaults(meanUs, action);
+          }
+        });
+  }
 }

@@ -15,7 +15,7 @@ public record Lineage(
    * The name of the segment that a recovery to this timeline reads at that number. The segment in
    * which a timeline begins is read from the new timeline.
    */
-  String segment(long number) {
+  public String segment(long number) {
     var owner =
         history.ancestors().stream()
             .filter(it -> number < Long.divideUnsigned(it.forkLsn().bytes(), segmentBytes))

@@ -1,11 +1,11 @@
 package dev.matriarch.simulator.world;
 
+import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,7 +17,6 @@ import java.util.stream.LongStream;
  * archived, so there is a hole unless a new primary takes over the backlog of its predecessor.
  */
 final class ArchivedSegments {
-  private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
   private final long segmentBytes;
   private final Set<String> stored = new HashSet<>();
@@ -62,9 +61,8 @@ final class ArchivedSegments {
     return next.getOrDefault(wal.branches().getLast(), 0L);
   }
 
-  /** The segment in which a timeline begins has the name of the new timeline. */
   private String name(Wal wal, long number) {
-    var timeline = wal.upTo((number + 1) * segmentBytes - 1).timeline();
-    return HEX.toHexDigits(timeline) + HEX.toHexDigits(number);
+    return new Lineage(wal.systemIdentifier(), 0, wal.timeline(), wal.history(), segmentBytes)
+        .segment(number);
   }
 }

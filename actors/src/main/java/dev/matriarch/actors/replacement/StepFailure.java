@@ -1,6 +1,8 @@
 package dev.matriarch.actors.replacement;
 
 import dev.matriarch.actors.backup.PgBackRest;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.sql.SQLException;
 import java.util.List;
@@ -24,6 +26,11 @@ public final class StepFailure extends RuntimeException {
     if (!problems.isEmpty()) {
       throw new StepFailure(String.join("\n", problems));
     }
+  }
+
+  public static OperatorAnswer answer(Throwable failure) {
+    return new OperatorAnswer(
+        failure instanceof StepFailure ? Result.NOT_POSSIBLE : Result.FAILED, reason(failure));
   }
 
   public static String reason(Throwable failure) {

@@ -70,11 +70,7 @@ public final class Restores {
         "restore",
         () -> new OperatorAnswer(Result.DONE, answer(request)),
         reply,
-        e ->
-            reply.accept(
-                new OperatorAnswer(
-                    e instanceof StepFailure ? Result.NOT_POSSIBLE : Result.FAILED,
-                    StepFailure.reason(e))));
+        e -> reply.accept(StepFailure.answer(e)));
   }
 
   /** Returns JSON. */

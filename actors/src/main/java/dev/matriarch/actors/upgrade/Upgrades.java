@@ -114,11 +114,7 @@ public final class Upgrades {
           return new OperatorAnswer(Result.DONE, work.call());
         },
         reply,
-        e ->
-            reply.accept(
-                new OperatorAnswer(
-                    e instanceof StepFailure ? Result.NOT_POSSIBLE : Result.FAILED,
-                    StepFailure.reason(e))));
+        e -> reply.accept(StepFailure.answer(e)));
   }
 
   private Callable<String> exclusively(Callable<String> work) {

@@ -431,6 +431,7 @@ class WireMessageTest {
                     new BackupReport.Repository(
                         Optional.of(new BackupReport.Backup("20270314-010000F", "full", 1, 2)),
                         Optional.of("00000002.history"),
+                        Optional.empty(),
                         Optional.empty())),
                 Optional.of(new BackupReport.ArchiverFailure("00000003.history", 3)),
                 Optional.of(

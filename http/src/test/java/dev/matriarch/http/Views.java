@@ -362,7 +362,8 @@ public final class Views {
         NOW.plusSeconds(1),
         "stay",
         writePath,
-        failovers);
+        failovers,
+        Optional.empty());
   }
 
   public Optional<NodeSnapshot> picture() {

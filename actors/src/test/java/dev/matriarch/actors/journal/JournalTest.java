@@ -83,7 +83,8 @@ class JournalTest {
         now,
         "",
         WritePathStatus.HEALTHY,
-        FailoverLog.EMPTY);
+        FailoverLog.EMPTY,
+        Optional.empty());
   }
 
   private void hears(NodeId... others) {

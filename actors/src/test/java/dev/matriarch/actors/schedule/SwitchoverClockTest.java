@@ -84,7 +84,8 @@ class SwitchoverClockTest {
         Duration.ZERO,
         "stay",
         WritePathStatus.HEALTHY,
-        FailoverLog.EMPTY);
+        FailoverLog.EMPTY,
+        Optional.empty());
   }
 
   private void change(Optional<ScheduledSwitchover> wanted) {

@@ -17,6 +17,7 @@ class BackupStatusTest {
               new BackupReport.Repository(
                   Optional.of(new BackupReport.Backup("1F", "full", 60, 120)),
                   Optional.of("00000002.history"),
+                  Optional.empty(),
                   Optional.empty())),
           Optional.of(new BackupReport.ArchiverFailure("00000003.history", 180)),
           Optional.of(new BackupReport.Job(7, 40, Optional.empty())));

@@ -57,11 +57,6 @@ public sealed interface RecordChange {
       ancestors = Collections.unmodifiableSortedMap(new TreeMap<>(ancestors));
     }
 
-    /** For a timeline whose ancestors are unknown. */
-    public Forked(int timeline, Lsn fork, String at) {
-      this(timeline, fork, at, new TreeMap<>());
-    }
-
     @Override
     public ClusterRecord apply(ClusterRecord record) {
       var entries = new ArrayList<>(record.history());

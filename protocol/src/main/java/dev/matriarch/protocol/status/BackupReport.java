@@ -25,11 +25,7 @@ public record BackupReport(
       Optional<Backup> last,
       Optional<String> hole,
       Optional<String> error,
-      Optional<List<Other>> others) {
-    public Repository(Optional<Backup> last, Optional<String> hole, Optional<String> error) {
-      this(last, hole, error, Optional.empty());
-    }
-  }
+      Optional<List<Other>> others) {}
 
   /** The last good backup of a further repository, and a file that its archive lacks. */
   public record Other(int number, Optional<Backup> last, Optional<String> hole) {}

@@ -55,46 +55,6 @@ public record NodeView(
     FailoverLog failovers,
     Optional<StoreReport> store) {
 
-  /** A view of a cluster without etcd. */
-  public NodeView(
-      String scope,
-      MemberStatus self,
-      InstanceDetail detail,
-      boolean holdsLease,
-      Duration leaseUntil,
-      Optional<NodeId> leader,
-      Optional<Position> lastLeaderPosition,
-      SortedMap<NodeId, MemberStatus> members,
-      SortedMap<NodeId, Silence> unreachable,
-      List<NodeId> configured,
-      Optional<ClusterRecord> record,
-      Optional<Instant> lastQuorumContact,
-      DynamicSettings settings,
-      Duration nextDecisionBy,
-      String decision,
-      WritePathStatus writePath,
-      FailoverLog failovers) {
-    this(
-        scope,
-        self,
-        detail,
-        holdsLease,
-        leaseUntil,
-        leader,
-        lastLeaderPosition,
-        members,
-        unreachable,
-        configured,
-        record,
-        lastQuorumContact,
-        settings,
-        nextDecisionBy,
-        decision,
-        writePath,
-        failovers,
-        Optional.empty());
-  }
-
   public NodeView withLeaseUntil(Duration until) {
     return new NodeView(
         scope,

@@ -36,17 +36,6 @@ public record SyncView(
     standbys = List.copyOf(standbys);
   }
 
-  /** With all standbys checked. */
-  public SyncView(
-      Incarnation leader,
-      Optional<SyncSet> record,
-      boolean proposed,
-      Postgres postgres,
-      List<Standby> standbys,
-      Duration now) {
-    this(leader, record, proposed, postgres, standbys, Set.of(), now);
-  }
-
   /**
    * The state of the primary.
    *

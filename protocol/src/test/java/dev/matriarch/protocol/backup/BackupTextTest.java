@@ -21,6 +21,7 @@ class BackupTextTest {
       new Repository(
           Optional.of(new BackupReport.Backup("1F", "full", 1000, 2000)),
           Optional.empty(),
+          Optional.empty(),
           Optional.empty());
 
   @ParameterizedTest
@@ -41,7 +42,8 @@ class BackupTextTest {
 
   @Test
   void anUnreadableRepositoryIsNotReportedAsEmptyNorTwice() {
-    var unread = new Repository(Optional.empty(), Optional.empty(), Optional.of("denied"));
+    var unread =
+        new Repository(Optional.empty(), Optional.empty(), Optional.of("denied"), Optional.empty());
     var report = report(unread, failedAt(3000));
 
     assertThat(BackupText.summary(report, END)).contains("Last good backup: unknown");
@@ -57,7 +59,8 @@ class BackupTextTest {
 
   @Test
   void aMissingBackupIsNoProblemWhileOneIsBeingTaken() {
-    var empty = new Repository(Optional.empty(), Optional.empty(), Optional.empty());
+    var empty =
+        new Repository(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
     assertThat(problems(report(empty, Optional.empty()), END)).hasSize(1);
     assertThat(problems(report(empty, Optional.of(new Job(1, 40, Optional.empty()))), END))
         .isEmpty();

@@ -50,7 +50,11 @@ class SlotRulesTest {
             true,
             false,
             Optional.empty(),
-            Optional.of(node.now.minus(silence)));
+            Optional.of(node.now.minus(silence)),
+            Optional.empty(),
+            false,
+            Optional.empty(),
+            Duration.ZERO);
     node.take(new NodeInput.Leadership(node.now, view));
     return node.state.slots().yieldsUntil().orElseThrow().minus(node.now);
   }

@@ -42,7 +42,8 @@ class GoalRulesTest {
             HaPolicySpace.mine(Optional.of(OURS)),
             new Goal.Primary(RECORD, Optional.of(NEXT)),
             new LeaseView.Theirs(LEADER, RECORD),
-            new Goal.Standby(LEADER, unknown, Optional.empty(), RECORD),
+            new Goal.Standby(
+                LEADER, unknown, Optional.empty(), new Goal.Feed.Direct(), false, RECORD),
             new LeaseView.Vacant(Optional.of(RECORD)),
             new Goal.Leaderless(Optional.of(RECORD)),
             new LeaseView.Mute(Optional.of(RECORD)),

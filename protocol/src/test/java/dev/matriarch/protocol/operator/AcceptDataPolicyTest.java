@@ -141,7 +141,8 @@ class AcceptDataPolicyTest {
             Duration.ZERO,
             "",
             HEALTHY.writePath(),
-            HEALTHY.failovers());
+            HEALTHY.failovers(),
+            Optional.empty());
     return AcceptDataPolicy.problems(view, ignoresUnreachable);
   }
 }

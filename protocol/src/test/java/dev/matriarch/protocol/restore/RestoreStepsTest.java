@@ -116,6 +116,7 @@ class RestoreStepsTest {
         Duration.ZERO,
         "",
         HEALTHY.writePath(),
-        HEALTHY.failovers());
+        HEALTHY.failovers(),
+        Optional.empty());
   }
 }

@@ -37,7 +37,11 @@ class HeartbeatsTest {
             false,
             false,
             Optional.empty(),
-            since);
+            since,
+            Optional.empty(),
+            false,
+            Optional.empty(),
+            Duration.ZERO);
     seen = seen.seen(view, DetectionSettings.DEFAULT, Duration.ofMillis(ms));
   }
 

@@ -37,7 +37,8 @@ class SyncPlanTest extends SyncViews {
     var seen = view(ASYNCHRONOUS, first(set), well("b"));
     var postgres = new SyncView.Postgres(Set.of(first(set)), first(set), Optional.empty(), false);
     var view =
-        new SyncView(seen.leader(), seen.record(), false, postgres, seen.standbys(), seen.now());
+        new SyncView(
+            seen.leader(), seen.record(), false, postgres, seen.standbys(), Set.of(), seen.now());
     assertWaits(ONE, seen);
     assertAsks(ONE, view, first(set));
   }
@@ -169,7 +170,8 @@ class SyncPlanTest extends SyncViews {
   void nothingIsDoneWhileAProposalIsUnderWay() {
     var view = view(ASYNCHRONOUS, UNSET, well("b"));
     var busy =
-        new SyncView(view.leader(), view.record(), true, view.postgres(), view.standbys(), NOW);
+        new SyncView(
+            view.leader(), view.record(), true, view.postgres(), view.standbys(), Set.of(), NOW);
     assertWaits(ONE, busy);
     assertWaits(SyncPolicy.ASYNCHRONOUS, busy);
   }

@@ -82,6 +82,7 @@ abstract class SyncViews {
         false,
         new SyncView.Postgres(Set.copyOf(inUse), requested, proven, true),
         List.of(standbys),
+        Set.of(),
         NOW);
   }
 

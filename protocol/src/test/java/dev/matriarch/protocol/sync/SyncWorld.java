@@ -106,6 +106,7 @@ final class SyncWorld {
         !proposed.isEmpty(),
         new SyncView.Postgres(inUse, requested, proven, inForceAt >= 0),
         rows,
+        Set.of(),
         NOW);
   }
 

@@ -47,7 +47,8 @@ class UpgradePolicyTest {
         Duration.ZERO,
         "",
         HEALTHY.writePath(),
-        HEALTHY.failovers());
+        HEALTHY.failovers(),
+        Optional.empty());
   }
 
   private static UpgradePlan plan(NodeView view, String... keep) {

@@ -98,6 +98,7 @@ class UpgradeStepsTest {
         Duration.ZERO,
         "",
         healthy.writePath(),
-        healthy.failovers());
+        healthy.failovers(),
+        Optional.empty());
   }
 }

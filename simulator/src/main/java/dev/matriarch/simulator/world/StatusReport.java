@@ -78,7 +78,8 @@ final class StatusReport {
         Duration.ZERO,
         "",
         WritePathStatus.HEALTHY,
-        FailoverLog.EMPTY);
+        FailoverLog.EMPTY,
+        Optional.empty());
   }
 
   private MemberStatus status(NodeState node) {

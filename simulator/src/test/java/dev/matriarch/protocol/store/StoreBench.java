@@ -277,7 +277,8 @@ final class StoreBench {
                   node.machine.couldLead(node.state, now),
                   its.position(),
                   Tags.NONE,
-                  node.isFenced()));
+                  node.isFenced(),
+                  Optional.empty()));
         }
       }
       return answers;

@@ -16,6 +16,7 @@ import dev.matriarch.protocol.store.key.StoreWrite;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** Changes to the cluster state in etcd, and their reported outcomes. */
@@ -95,7 +96,7 @@ class StoreChangeTest {
 
   @Test
   void onlyTheLeaderSaysWhereItsTimelineBegan() {
-    var forked = new RecordChange.Forked(2, new Lsn(100), "2026-12-22T15:00:00Z");
+    var forked = new RecordChange.Forked(2, new Lsn(100), "2026-12-22T15:00:00Z", new TreeMap<>());
     var b = bench.starts("b", standby(2, 100));
     var refused = b.asks(forked);
     var chosen = a.asks(forked);

@@ -45,32 +45,7 @@ public record ElectionView(
     reachableVoters = OrderedCopy.set(reachableVoters);
   }
 
-  /** No leader has departed. */
-  public ElectionView(
-      LeaseView lease,
-      ElectionOrders orders,
-      Optional<Long> incarnation,
-      Set<NodeId> reachableVoters,
-      boolean needsPosition,
-      boolean successorAwaitsWal,
-      Optional<Position> lastLeaderPosition,
-      Optional<Duration> overdueSince) {
-    this(
-        lease,
-        orders,
-        incarnation,
-        reachableVoters,
-        needsPosition,
-        successorAwaitsWal,
-        lastLeaderPosition,
-        overdueSince,
-        Optional.empty(),
-        false,
-        Optional.empty(),
-        Duration.ZERO);
-  }
-
-  /** No heartbeat is overdue either. */
+  /** A view without an overdue heartbeat, a departure, an address lease or a slow save. */
   public ElectionView(
       LeaseView lease,
       ElectionOrders orders,
@@ -87,7 +62,11 @@ public record ElectionView(
         needsPosition,
         successorAwaitsWal,
         lastLeaderPosition,
-        Optional.empty());
+        Optional.empty(),
+        Optional.empty(),
+        false,
+        Optional.empty(),
+        Duration.ZERO);
   }
 
   public ElectionView withAddressUntil(Optional<Duration> until) {

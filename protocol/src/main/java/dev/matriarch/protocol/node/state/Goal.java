@@ -73,13 +73,7 @@ public sealed interface Goal {
       Feed feed,
       boolean passive,
       ClusterRecord record)
-      implements Role {
-    /** An ordinary standby. */
-    public Standby(
-        NodeId leader, Source source, Optional<NodeId> nextLeader, ClusterRecord record) {
-      this(leader, source, nextLeader, new Feed.Direct(), false, record);
-    }
-  }
+      implements Role {}
 
   /** Where a running standby gets its WAL. */
   sealed interface Feed {

@@ -20,11 +20,6 @@ public record PeerAnswer(
     Tags tags,
     boolean fenced,
     Optional<String> systemIdentifier) {
-  /** A response without a system identifier. */
-  public PeerAnswer(
-      boolean primary, boolean running, Optional<Position> position, Tags tags, boolean fenced) {
-    this(primary, running, position, tags, fenced, Optional.empty());
-  }
 
   /**
    * Disregards the WAL of a member whose data belongs to another cluster.

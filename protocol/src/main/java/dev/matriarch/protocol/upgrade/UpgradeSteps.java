@@ -190,11 +190,11 @@ public record UpgradeSteps(UpgradeState state, Phase phase)
         .isEmpty()) {
       return this;
     }
-    var note =
+    var problem =
         "%s was cloned and has become the leader, perhaps before the last steps. Check the archiving and the planner statistics."
             .formatted(leader);
     return new UpgradeSteps(
-        step.equals(Optional.of(Step.ASSISTING.name())) ? state.withNotes(List.of(note)) : state,
+        step.equals(Optional.of(Step.ASSISTING.name())) ? state.withProblem(problem) : state,
         new CleaningUp());
   }
 
@@ -203,9 +203,9 @@ public record UpgradeSteps(UpgradeState state, Phase phase)
       case BackingUp() ->
           perform(
               new UpgradeWork.StartBackup(
-                  it -> new UpgradeSteps(state.withNotes(it), readingAll(view))));
+                  it -> new UpgradeSteps(state.withNotes(it), new Analyzing())));
       case Reading(var standbys) -> read(standbys, view);
-      case Analyzing() -> perform(new UpgradeWork.Analyze(at(new Verifying())));
+      case Analyzing() -> perform(new UpgradeWork.Analyze(at(readingAll(view))));
       case Verifying() -> new Action.CommitAndArchive<>(at(new Verified()));
       case Verified() -> new Action.Proceed<>(at(new CleaningUp()));
     };
@@ -219,7 +219,7 @@ public record UpgradeSteps(UpgradeState state, Phase phase)
 
   private static Phase reading(Stream<NodeId> standbys) {
     var left = standbys.toList();
-    return left.isEmpty() ? new Analyzing() : new Reading(left);
+    return left.isEmpty() ? new Verifying() : new Reading(left);
   }
 
   private Action<UpgradeSteps, UpgradeWork> read(List<NodeId> standbys, NodeView view) {
@@ -227,8 +227,7 @@ public record UpgradeSteps(UpgradeState state, Phase phase)
     var rest = reading(standbys.stream().skip(1));
     var status = view.statusIfReachable(standby);
     if (status.isEmpty()) {
-      var note = standby + " is unreachable, so its tables were not checked.";
-      return new Action.Proceed<>(new UpgradeSteps(state.withNotes(List.of(note)), rest));
+      return new Action.Wait<>("it is unreachable", true);
     }
     if (status.get().rebuilding().isPresent()) {
       return new Action.Proceed<>(at(rest));
@@ -251,7 +250,7 @@ public record UpgradeSteps(UpgradeState state, Phase phase)
             ? at(new Canceling(reason))
             : of(state.failed(List.of(reason)));
       }
-      case BackingUp() -> withProblem(reason, readingAll(view));
+      case BackingUp() -> withProblem(reason, new Analyzing());
       case Reading(var standbys) ->
           withProblem(
               "could not read the tables on %s: %s\nDo not switch over to it. If this persists, run `matriarch reinit %1$s`."
@@ -260,7 +259,7 @@ public record UpgradeSteps(UpgradeState state, Phase phase)
       case Analyzing() ->
           new UpgradeSteps(
               state.withNotes(List.of("Run ANALYZE in each database, which has failed: " + reason)),
-              new Verifying());
+              readingAll(view));
       case Verifying() -> withProblem(UpgradePolicy.unverified(reason), new Verified());
       case Following _, Verified _ -> withProblem(reason, new CleaningUp());
       case CleaningUp() -> of(state.withProblem(reason).ended(Step.DONE));

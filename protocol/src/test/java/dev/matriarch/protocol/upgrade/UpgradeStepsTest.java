@@ -6,6 +6,7 @@ import static dev.matriarch.protocol.explain.Members.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.explain.Members;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.procedure.Action;
 import dev.matriarch.protocol.record.RecordChange;
@@ -37,6 +38,14 @@ class UpgradeStepsTest {
   }
 
   @Test
+  void anUnreachableStandbyIsAProblem() {
+    assertThat(finish("nothing", new NodeId("gone")).problems())
+        .singleElement()
+        .asString()
+        .contains("tables on gone: it is unreachable");
+  }
+
+  @Test
   void aPrimaryThatDoesNotArchiveIsAProblem() {
     assertThat(finish("commit and archive").problems())
         .singleElement()
@@ -53,10 +62,18 @@ class UpgradeStepsTest {
 
   /** Every action succeeds, except that of the {@code failing} activity. */
   private static UpgradeState finish(String failing) {
-    var view = view();
+    return finish(failing, B);
+  }
+
+  private static UpgradeState finish(String failing, NodeId linked) {
+    var view = view(linked);
     var steps = UpgradeSteps.of(UpgradeState.of(PLAN, Step.FINISHING), false);
     while (steps.isRunning()) {
       var action = steps.next(view);
+      if (action instanceof Action.Wait(var obstacle, var isLimited) && isLimited) {
+        steps = steps.failed(obstacle, view);
+        continue;
+      }
       steps =
           steps.activity().contains(failing) && !(action instanceof Action.Proceed)
               ? steps.failed("an error", view)
@@ -78,9 +95,9 @@ class UpgradeStepsTest {
     };
   }
 
-  private static NodeView view() {
+  private static NodeView view(NodeId linked) {
     var healthy = Members.healthy().view();
-    var change = new RecordChange.Replace(PLAN.id(), "8002", 17, 1, List.of(A, B));
+    var change = new RecordChange.Replace(PLAN.id(), "8002", 17, 1, List.of(A, linked));
     return new NodeView(
         "main",
         healthy.statusIfReachable(A).orElseThrow(),

@@ -6,6 +6,7 @@ import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.LeftoverCleanup;
+import dev.matriarch.postgres.data.OwnDirectories;
 import dev.matriarch.postgres.fence.StandbyFence;
 import dev.matriarch.postgres.file.ArchiveGapFile;
 import dev.matriarch.postgres.file.DataVolume;
@@ -104,6 +105,10 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   public IncarnationFile incarnationFile() {
     return new IncarnationFile(dataDir(), agent().name());
+  }
+
+  public OwnDirectories ownDirectories() {
+    return new OwnDirectories(dataDir(), resources().guardian().controlDir());
   }
 
   public GenerationFile generationFile() {

@@ -45,7 +45,7 @@ record CloneFromBackup(
 
   Outcome run(BooleanSupplier mayFollow, Consumer<Guardian> watching) {
     return host.withToolsForClone(tools -> {
-      var moved = new Remains(host.dataDir()).moveAside("replaced");
+      var moved = new Remains(host.dataDir()).replace(host.ownDirectories());
       var filled = moved instanceof Outcome.Failed ? moved : fill(tools);
       if (filled instanceof Outcome.Failed) {
         return filled;

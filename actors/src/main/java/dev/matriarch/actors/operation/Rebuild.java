@@ -143,7 +143,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       Consumer<Guardian> watching) {
     var leader = sources.getLast();
     return host.withToolsForClone(tools -> {
-      var moved = new Remains(host.dataDir()).moveAside("replaced");
+      var moved = new Remains(host.dataDir()).replace(host.ownDirectories());
       if (moved instanceof Outcome.Failed) {
         return moved;
       }

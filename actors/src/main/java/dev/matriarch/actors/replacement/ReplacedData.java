@@ -31,7 +31,7 @@ public record ReplacedData(PostgresHost host, NodeView view, Choice isReplaced) 
   /** Oldest first. */
   public List<Path> all() throws IOException {
     var found = new ArrayList<Path>();
-    for (var directory : new MoveAside(host.dataDir()).earlier()) {
+    for (var directory : host.ownDirectories().beside(host.dataDir())) {
       if (directory.toString().endsWith(".replaced")
           && isReplaced.test(directory, view.record().orElseThrow())) {
         found.add(directory);
@@ -49,9 +49,8 @@ public record ReplacedData(PostgresHost host, NodeView view, Choice isReplaced) 
       throw new StepFailure(obstacle.get());
     }
     var begun =
-        new MoveAside(host.dataDir())
-            .earlier().stream()
-                .filter(it -> it.toString().endsWith(".replaced" + MoveAside.DELETING));
+        host.ownDirectories().beside(host.dataDir()).stream()
+            .filter(it -> it.toString().endsWith(".replaced" + MoveAside.DELETING));
     var deletions = new ArrayList<Deletion>();
     for (var directory : Stream.concat(begun, all().stream()).toList()) {
       deletions.add(Deletion.of(directory, host.dataDir()));

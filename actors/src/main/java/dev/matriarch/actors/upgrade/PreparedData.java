@@ -5,7 +5,6 @@ import dev.matriarch.actors.replacement.StepFile;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.DataIdentity;
 import dev.matriarch.postgres.data.DirectorySwap;
-import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.process.ControlFile;
@@ -121,7 +120,7 @@ public final class PreparedData {
     }
     // As pg_upgrade does: the old data shares its table files with the new data, and must never
     // run.
-    for (var old : new MoveAside(host.dataDir()).earlier()) {
+    for (var old : host.ownDirectories().beside(host.dataDir())) {
       if (old.toString().endsWith(".replaced") && isConverted(old, stored.upgrade())) {
         Files.move(
             old.resolve(CONTROL), old.resolve(CONTROL + ".old"), StandardCopyOption.ATOMIC_MOVE);

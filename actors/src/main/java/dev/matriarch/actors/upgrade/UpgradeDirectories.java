@@ -36,11 +36,13 @@ record UpgradeDirectories(Path data, String suffix) {
       Pattern.compile(
           "base|global|log|lost\\+found|PG_VERSION|pg_[a-z_]+|pgsql_tmp.*|postmaster\\..*|.*\\.signal|promote|backup_.*|tablespace_map.*|current_logfiles|matriarch\\..*|\\.s\\.PGSQL.*");
 
+  /** Records the suffix, which allows {@link #deleteAll} to delete the directories. */
   static UpgradeDirectories of(PostgresHost host, String suffix) throws IOException {
     // It may come from another agent, and becomes a part of paths.
     if (!suffix.matches("\\.\\d{8}T\\d{6}\\." + REASON)) {
       throw new StepFailure("invalid directory suffix " + suffix);
     }
+    host.ownDirectories().add(suffix);
     return new UpgradeDirectories(DirectorySwap.place(host.dataDir()), suffix);
   }
 
@@ -137,11 +139,9 @@ record UpgradeDirectories(Path data, String suffix) {
     var left = new ArrayList<Path>();
     for (var place :
         Stream.concat(Stream.of(data), MoveAside.linksIn(data).values().stream()).toList()) {
-      new MoveAside(place)
-          .earlier().stream()
-              .filter(it -> it.toString().matches(".*\\.%s(%s)?".formatted(REASON, WORK)))
-              .filter(it -> Files.isDirectory(it, LinkOption.NOFOLLOW_LINKS))
-              .forEach(left::add);
+      host.ownDirectories().beside(place).stream()
+          .filter(it -> it.toString().matches(".*\\.%s(%s)?".formatted(REASON, WORK)))
+          .forEach(left::add);
     }
     if (!left.isEmpty()) {
       ScratchCluster.endPrograms(left);

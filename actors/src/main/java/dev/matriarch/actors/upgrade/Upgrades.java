@@ -74,8 +74,11 @@ public final class Upgrades {
   }
 
   private boolean load() throws IOException {
+    host.ownDirectories().initialize();
     var stored = file.read();
     if (stored.isPresent()) {
+      // An earlier agent has recorded the suffix only in its plan.
+      host.ownDirectories().add(stored.get().plan().suffix());
       cleanUp();
       start(stored.get().afterRestart(), false);
     }

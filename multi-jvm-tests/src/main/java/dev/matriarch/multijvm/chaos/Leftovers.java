@@ -22,7 +22,7 @@ public final class Leftovers {
           "data|state|pgpass|lost[+]found|\\.s\\.PGSQL\\.[0-9]+(\\.lock)?"
               + "|state/(voter\\.json(\\.lock|\\.reserve)?|pgpass|control)"
               + "|state/control/(guardian\\.(fifo|pid|log)|postgresql\\.log(\\.1)?|reserved-timelines"
-              + "|synchronous-standby-names|member-slots|data-volume)");
+              + "|synchronous-standby-names|own-directories|member-slots|data-volume)");
 
   private static final Pattern HALF_DONE =
       Pattern.compile(

@@ -118,7 +118,8 @@ public record DirectorySwap(Path dataDir, Path controlDir, String name) {
     DurableFiles.replace(note(), identity(source, source));
     if (!DurableFiles.isEmptyOrAbsent(place)) {
       var now = LocalDateTime.now(ZoneId.systemDefault());
-      switch (new MoveAside(dataDir, shared(source)).run("replaced", now)) {
+      new OwnDirectories(dataDir, controlDir).add(MoveAside.suffix(OwnDirectories.REPLACED, now));
+      switch (new MoveAside(dataDir, shared(source)).run(OwnDirectories.REPLACED, now)) {
         case Outcome.Done(var where) -> LOG.warn("keeping the old data directory: {}", where);
         case Outcome.Failed(var reason) -> throw new IOException(reason);
       }

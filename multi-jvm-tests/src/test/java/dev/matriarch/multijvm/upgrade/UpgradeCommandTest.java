@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -118,6 +119,29 @@ class UpgradeCommandTest {
       var reverted = upgraded.awaitWhole();
       assertThat(reverted.query("SHOW server_version").getFirst()).startsWith(from + ".");
       assertThat(reverted.query("SELECT count(*) FROM t")).containsExactly("2000");
+    }
+  }
+
+  @Test
+  void aKeptStandbyThatIsNotSynchronousCanRevert() throws IOException {
+    var settings = UpgradedCluster.strict().with("synchronous_mode", "true");
+    try (var upgraded =
+        new UpgradedCluster(TestCluster.onLoopback("upgrade-priority", 3, settings), "13", "15")) {
+      var cluster = upgraded.cluster;
+      cluster.startAll();
+      var leader = cluster.awaitWhole();
+      cluster.await(
+          "a synchronous standby",
+          TestCluster.PATIENCE,
+          () -> cluster.withRole(leader, "sync_standby").size() == 1);
+      var kept = cluster.withRole(leader, "replica").getFirst();
+      kept.setTags(Map.of("nosync", "true"));
+      kept.hangUp();
+      leader.operate("upgrade", "--to", "15", "--keep", kept.name(), "--force");
+
+      assertThat(cluster.awaitWhole().operate("upgrade", "--revert", "--force"))
+          .contains("Success");
+      assertThat(cluster.awaitWhole()).isEqualTo(kept);
     }
   }
 

@@ -77,13 +77,15 @@ public final class AcceptDataPolicy {
   /** Only the agent beside a primary can stop it, so a running primary is moved to this member. */
   public static Optional<SwitchoverRequest> switchover(NodeView view) {
     var self = view.self().node();
+    // Only a failover accepts an asynchronous standby. It names the leader, so it is never forced.
+    var kind =
+        view.record().flatMap(ClusterRecord::sync).filter(it -> !view.self().isIn(it)).isPresent()
+            ? SwitchoverRequest.Kind.FAILOVER
+            : SwitchoverRequest.Kind.SWITCHOVER;
     return view.leader()
         .filter(it -> !it.equals(self))
-        .filter(it ->
-            view.statusIfReachable(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
-        .map(it ->
-            new SwitchoverRequest(
-                SwitchoverRequest.Kind.SWITCHOVER, Optional.of(it), Optional.of(self)));
+        .filter(it -> view.statusIfReachable(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
+        .map(it -> new SwitchoverRequest(kind, Optional.of(it), Optional.of(self)));
   }
 
   /** Empty once only the local server prevents new data from being accepted. */

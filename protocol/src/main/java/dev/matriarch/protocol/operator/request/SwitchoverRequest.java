@@ -13,7 +13,7 @@ public record SwitchoverRequest(Kind kind, Optional<NodeId> leader, Optional<Nod
     implements OperatorRequest {
   /** The member that a manual failover makes the leader if the cluster has none. */
   public Optional<NodeId> forced() {
-    return candidate.filter(_ -> kind == Kind.FAILOVER);
+    return candidate.filter(_ -> kind == Kind.FAILOVER && leader.isEmpty());
   }
 
   /** The kind of request, with Patroni's wording. */

@@ -121,6 +121,8 @@ public final class ElectionWorld extends World<ElectionHost> {
       new Recovery(this).awaitHealthy("the last checks");
       new StandbyDrill(this, new DrilledCluster(this)).run();
       new Recovery(this).await();
+    } else {
+      upgrades.drill(new Recovery(this));
     }
   }
 

@@ -18,6 +18,9 @@ final class Pauses {
   private final ElectionWorld world;
   private int failedResumes;
 
+  /** While this is set, a procedure may need its pause, and {@link #end} leaves it alone. */
+  boolean areWanted;
+
   Pauses(ElectionWorld world) {
     this.world = world;
   }
@@ -56,11 +59,8 @@ final class Pauses {
    */
   void end() {
     var leader = world.hosts().stream().filter(it -> it.lease().isPresent()).findFirst();
-    if (world.hosts().stream().anyMatch(Pauses::isPause)) {
-      leader
-          .orElseGet(world.faults::randomHost)
-          .agent
-          .ask(world.change(false, world.setup.ttlMs()));
+    if (!areWanted && world.hosts().stream().anyMatch(Pauses::isPause)) {
+      leader.orElseGet(world.faults::randomHost).agent.ask(world.change(false, world.setup.ttlMs()));
       if (leader.isEmpty() && ++failedResumes == FAILED_RESUMES_MAX) {
         world.hosts().forEach(this::stopByHand);
       }

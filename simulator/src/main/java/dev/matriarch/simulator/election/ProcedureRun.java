@@ -151,7 +151,7 @@ abstract class ProcedureRun<S extends Steps<S, W>, W> {
       return;
     }
     // A crash may come before the result is stored.
-    var crashes = world.injectsFaults && dice.hits(crashChance);
+    var crashes = world.upgrades.isActive() && dice.hits(crashChance);
     if (!crashes || dice.hits(0.5)) {
       steps = next;
       host.note(() -> next.isRunning() ? "next step: " + next.activity() : "the procedure stops");
@@ -164,7 +164,11 @@ abstract class ProcedureRun<S extends Steps<S, W>, W> {
   }
 
   final void strike() {
-    if (!world.injectsFaults || !host.on) {
+    strike(host, dice);
+  }
+
+  static void strike(ElectionHost host, Dice dice) {
+    if (!host.cluster.upgrades.isActive() || !host.on) {
       return;
     }
     host.note(() -> "*** a crash during the procedure");

@@ -34,6 +34,7 @@ import java.util.TreeMap;
  */
 final class Upgrades {
   private static final long SETTLED_WITHIN_US = 5_000_000;
+  private static final long DRILL_US = 20_000_000;
   private static final Duration LIMIT = Duration.ofSeconds(3);
 
   private static final int VERSION = 99;
@@ -57,6 +58,8 @@ final class Upgrades {
   /** The upgrade that the operator wants to revert. */
   private Optional<RecordChange.Replace> regretted = Optional.empty();
 
+  private boolean isDrilling;
+  private boolean isUsed;
   private Dice dice = new Dice(0);
 
   Upgrades(ElectionWorld world) {
@@ -71,6 +74,7 @@ final class Upgrades {
 
   void begin(Dice own) {
     dice = own;
+    isUsed = true;
     world.time.after(dice.between(3_000_000, 15_000_000), this::attempt);
   }
 
@@ -97,6 +101,48 @@ final class Upgrades {
     }
   }
 
+  /** Whether the operator still begins procedures, and members still crash in them. */
+  boolean isActive() {
+    return world.injectsFaults || isDrilling;
+  }
+
+  /**
+   * Few upgrades get as far as a revert during the faults. So the operator continues in the
+   * recovered cluster, where the only faults are the crashes in the procedures.
+   */
+  void drill(Recovery recovery) {
+    var leader =
+        recovery
+            .leader()
+            .filter(
+                _ -> isUsed && !reverts.isBusy() && world.hosts().stream().allMatch(it -> it.on))
+            .map(it -> it.agent.supervisor().view());
+    if (leader
+        .filter(it ->
+            UpgradePolicy.obstacle(it, VERSION).isEmpty()
+                && UpgradePolicy.keepProblem(it, plan(it, Optional.empty())).isEmpty())
+        .isEmpty()) {
+      return;
+    }
+    isDrilling = true;
+    world.pauses.areWanted = true;
+    regretted = Optional.empty();
+    attempt();
+    var _ =
+        recovery.await(
+            DRILL_US,
+            () ->
+                Optional.of("no revert")
+                    .filter(_ -> world.marks.count(ReplacementMark.REVERTED) == 0));
+    isDrilling = false;
+    world.replacements.awaited(recovery);
+    world.pauses.areWanted = false;
+    // An upgrade may have just begun, and a crashed host may still be down.
+    var _ = recovery.await(DRILL_US, this::unfinished);
+    recovery.await();
+    awaited(recovery);
+  }
+
   private Optional<String> unfinished() {
     return unsettled()
         .or(() ->
@@ -115,7 +161,7 @@ final class Upgrades {
   }
 
   private void attempt() {
-    if (!world.injectsFaults) {
+    if (!isActive()) {
       return;
     }
     world.time.after(dice.between(500_000, 5_000_000), this::attempt);
@@ -182,7 +228,7 @@ final class Upgrades {
 
   /** The operator keeps trying for as long as the faults last. */
   private void revert(Proposal proposal) {
-    if (world.injectsFaults) {
+    if (isActive()) {
       if (!reverts.isBusy()) {
         reverts.begin(proposal.plan(), proposal.converted().systemIdentifier(), dice);
       }
@@ -204,7 +250,7 @@ final class Upgrades {
       world.time.after(
           dice.between(0, dice.hits(0.5) ? 20_000 : 400_000),
           () -> {
-            if (world.injectsFaults && victim.on) {
+            if (isActive() && victim.on) {
               victim.note(() -> "*** the host crashes during the upgrade");
               victim.crash(forUs);
             }

@@ -26,6 +26,7 @@ record PgUpgrade(ScratchCluster old, ScratchCluster next, boolean losesSlots) {
       Pattern.compile("(?m)^The slot \"([a-z0-9_]+)\" (has not consumed|is invalid)");
   private static final int FIRST_WITH_NO_SYNC = 15;
   private static final int LINES_MAX = 12;
+  private static final int SCRIPT_LINES_MAX = 100;
   private static final Pattern STEP = Pattern.compile("([A-Z].*?) +ok");
   private static final Pattern NOISE =
       Pattern.compile(
@@ -73,11 +74,18 @@ record PgUpgrade(ScratchCluster old, ScratchCluster next, boolean losesSlots) {
     }
     StepFailure.unless(PgCommand.of(Optional.empty(), argv).outcome(result));
     var script = next.work().resolve("update_extensions.sql");
-    return Files.notExists(script)
-        ? List.of()
-        : List.of(
-            "Extensions have newer versions. To update them, run in psql:\n"
-                + head(script, lines -> lines, 100));
+    return Files.notExists(script) ? List.of() : List.of(extensionUpdates(script));
+  }
+
+  /** A script that is too long to be shown completely is replaced by a query. */
+  private static String extensionUpdates(Path script) throws IOException {
+    var statements = head(script, lines -> lines, SCRIPT_LINES_MAX + 1);
+    return statements.lines().count() <= SCRIPT_LINES_MAX
+        ? "Extensions have newer versions. To update them, run in psql:\n" + statements
+        : """
+        Extensions have newer versions. To update them, run in psql, in each database:
+        SELECT format('ALTER EXTENSION %I UPDATE', name) FROM pg_available_extensions WHERE installed_version <> default_version \\gexec\
+        """;
   }
 
   /** pg_upgrade checks the slots before it changes either cluster. */

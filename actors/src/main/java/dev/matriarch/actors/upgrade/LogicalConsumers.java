@@ -21,6 +21,10 @@ record LogicalConsumers(PostgresHost host, UpgradePlan plan) {
   private static final String SLOTS =
       "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary";
 
+  private static final String OF_DEBEZIUM =
+      " AND active_pid IN (SELECT pid FROM pg_stat_replication WHERE application_name LIKE"
+          + " 'Debezium%')";
+
   /** Returns how long the consumers delay the shutdown. */
   Duration check(List<String> problems, List<String> notes)
       throws SQLException, InterruptedException {
@@ -41,6 +45,12 @@ record LogicalConsumers(PostgresHost host, UpgradePlan plan) {
       }
     }
     if (keepsSlots) {
+      // Under writes it can pass the test above, and still leave the last changes unconfirmed.
+      for (var slot : ServerFacts.query(host, SLOTS + OF_DEBEZIUM)) {
+        notes.add(
+            "The logical slot %s is read by Debezium, which by default does not confirm the last changes before a shutdown. Unless it has the settings in the manual (Replication slots, Debezium), pg_upgrade refuses the slot."
+                .formatted(slot));
+      }
       for (var slot : ServerFacts.query(host, SLOTS + (loses ? "" : " AND NOT active"))) {
         if (loses) {
           notes.add(

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced by postgresql.sh and pgbouncer.sh: unpacks programs for the tests, and installs nothing.
+# Sourced by the scripts beside it: unpacks programs for the tests, and installs nothing.
 
 # unpack_for PRODUCT VERSION sets $target, the directory that this version is unpacked into.
 unpack_for() {
@@ -18,6 +18,7 @@ die() {
 try() { "$@" >"$work/log" 2>&1 || die "$(tail -n 3 "$work/log")"; }
 
 # unpack_once PROGRAM COMMAND... runs COMMAND unless PROGRAM exists. COMMAND fills $work/new, which then becomes $target.
+# For a library, PROGRAM is its directory.
 unpack_once() {
   mkdir -p "$unpack_cache"
   exec 9>"$unpack_cache/lock"
@@ -30,7 +31,7 @@ unpack_once() {
   chmod -R go+rX "$work/new"
   rm -rf "$target"
   mv "$work/new" "$target"
-  "$1" "${unpack_probe:---version}" >&2 || { rm -rf "$target"; die 'its binaries do not run on this machine'; }
+  [[ -d $1 ]] || "$1" "${unpack_probe:---version}" >&2 || { rm -rf "$target"; die 'its binaries do not run on this machine'; }
 }
 
 # unpack_debian PACKAGE RELEASE... extracts the package and its libraries into $work/tree, from the mirror that this host's apt uses.

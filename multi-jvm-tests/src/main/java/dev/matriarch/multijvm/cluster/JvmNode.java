@@ -115,6 +115,11 @@ public final class JvmNode {
         List.of("setpriv", "--bounding-set=-sys_nice,-ipc_lock,-sys_resource,-sys_admin", "--");
   }
 
+  /** From its next start on, the agent runs in the mount namespace of this process. */
+  public void useMountsOf(ChildProcess holder) {
+    wrapper = List.of("nsenter", "--mount", "--target=" + holder.process().pid(), "--");
+  }
+
   /** Does this before each start of the agent. */
   public void beforeStart(Runnable action) {
     beforeStart = action;
@@ -197,7 +202,13 @@ public final class JvmNode {
   public Launch launch(List<String> arguments) {
     var words = new ArrayList<>(arguments);
     words.addFirst(program.orElseGet(Distribution::program).toString());
-    words.addAll(0, wrapper);
+    return onHost(words);
+  }
+
+  /** Any program on this node's host. */
+  public Launch onHost(List<String> command) {
+    var words = new ArrayList<>(wrapper);
+    words.addAll(command);
     return new Launch(words)
         .inside(place.namespace())
         .with(Map.of("MATRIARCH_CACHE_DIR", Distribution.CACHE.toString()))

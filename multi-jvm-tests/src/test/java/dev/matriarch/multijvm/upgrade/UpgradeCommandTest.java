@@ -129,19 +129,19 @@ class UpgradeCommandTest {
         new UpgradedCluster(TestCluster.onLoopback("upgrade-priority", 3, settings), "13", "15")) {
       var cluster = upgraded.cluster;
       cluster.startAll();
-      var leader = cluster.awaitWhole();
+      var leader = cluster.awaitHealthy();
       cluster.await(
           "a synchronous standby",
-          TestCluster.PATIENCE,
+          TestCluster.TIMEOUT,
           () -> cluster.withRole(leader, "sync_standby").size() == 1);
       var kept = cluster.withRole(leader, "replica").getFirst();
       kept.setTags(Map.of("nosync", "true"));
       kept.hangUp();
       leader.operate("upgrade", "--to", "15", "--keep", kept.name(), "--force");
 
-      assertThat(cluster.awaitWhole().operate("upgrade", "--revert", "--force"))
+      assertThat(cluster.awaitHealthy().operate("upgrade", "--revert", "--force"))
           .contains("Success");
-      assertThat(cluster.awaitWhole()).isEqualTo(kept);
+      assertThat(cluster.awaitHealthy()).isEqualTo(kept);
     }
   }
 

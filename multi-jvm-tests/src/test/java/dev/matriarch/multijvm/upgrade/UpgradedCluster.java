@@ -78,6 +78,10 @@ final class UpgradedCluster implements AutoCloseable {
     awaitWrite();
   }
 
+  WriteLog log() {
+    return log;
+  }
+
   void awaitWrite() {
     var since = System.nanoTime();
     cluster.await(

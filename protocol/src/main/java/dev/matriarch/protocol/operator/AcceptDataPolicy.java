@@ -84,7 +84,8 @@ public final class AcceptDataPolicy {
             : SwitchoverRequest.Kind.SWITCHOVER;
     return view.leader()
         .filter(it -> !it.equals(self))
-        .filter(it -> view.statusIfReachable(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
+        .filter(it ->
+            view.statusIfReachable(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
         .map(it -> new SwitchoverRequest(kind, Optional.of(it), Optional.of(self)));
   }
 

@@ -60,7 +60,10 @@ final class Pauses {
   void end() {
     var leader = world.hosts().stream().filter(it -> it.lease().isPresent()).findFirst();
     if (!areWanted && world.hosts().stream().anyMatch(Pauses::isPause)) {
-      leader.orElseGet(world.faults::randomHost).agent.ask(world.change(false, world.setup.ttlMs()));
+      leader
+          .orElseGet(world.faults::randomHost)
+          .agent
+          .ask(world.change(false, world.setup.ttlMs()));
       if (leader.isEmpty() && ++failedResumes == FAILED_RESUMES_MAX) {
         world.hosts().forEach(this::stopByHand);
       }

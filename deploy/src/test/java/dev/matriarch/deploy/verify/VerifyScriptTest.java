@@ -74,15 +74,16 @@ class VerifyScriptTest {
     write(ACTORS + "backup/A.java", "");
     run(0, COMMIT);
     write(ACTORS + "upgrade/B.java", "");
-    assertThat(list("--changed HEAD~")).containsExactly("restore", "upgrade", "upgrade-faults");
-    assertThat(list("--changed")).containsExactly("upgrade", "upgrade-faults");
+    assertThat(list("--changed HEAD~"))
+        .containsExactly("restore", "upgrade", "upgrade-faults", "interop", "grown");
+    assertThat(list("--changed")).containsExactly("upgrade", "upgrade-faults", "interop", "grown");
   }
 
   @Test
   void aMovedFileCountsWhereItWas() throws Exception {
     write(ACTORS + "backup/A.java", "class A {}");
     run(0, COMMIT + " && mkdir docs && git mv " + ACTORS + "backup/A.java docs");
-    assertThat(list("--changed HEAD")).containsExactly("restore");
+    assertThat(list("--changed HEAD")).containsExactly("restore", "interop");
   }
 
   @Test

@@ -1,4 +1,4 @@
-package dev.matriarch.app;
+package dev.matriarch.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

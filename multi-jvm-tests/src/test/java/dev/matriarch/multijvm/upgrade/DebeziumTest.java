@@ -53,14 +53,7 @@ class DebeziumTest {
       assertThat(upgraded.awaitWhole()).isEqualTo(leader);
       awaitAllChanges(debezium);
 
-      var output = upgrade();
-      // Debezium disconnects if its periodic query coincides with the shutdown. The manual says to
-      // repeat the command.
-      if (output.contains("unconfirmed changes: debezium")) {
-        awaitAllChanges(debezium);
-        output = upgrade();
-      }
-      assertThat(output).contains("slot debezium is read by Debezium", "Success");
+      assertThat(upgrade()).contains("slot debezium is read by Debezium", "Success");
       failOver(debezium);
       upgraded.requireIntact(18);
     }

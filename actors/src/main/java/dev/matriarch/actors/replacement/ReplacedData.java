@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.process.RunningPostmaster;
-import dev.matriarch.protocol.operator.AcceptDataPolicy;
+import dev.matriarch.protocol.procedure.FinishStep;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
@@ -44,7 +44,7 @@ public record ReplacedData(PostgresHost host, NodeView view, Choice isReplaced) 
    * Fails unless this member runs on the cluster's data, so that it never deletes its only copy.
    */
   private List<Deletion> deletable() throws IOException {
-    var obstacle = AcceptDataPolicy.deletionObstacle(view, host.generationFile().read());
+    var obstacle = FinishStep.obstacle(view, host.generationFile().read());
     if (obstacle.isPresent()) {
       throw new StepFailure(obstacle.get());
     }

@@ -4,6 +4,7 @@ import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.procedure.FinishStep;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -62,24 +63,35 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
 
   /** Deletes a data directory, and its own files in the directories {@link #movedWith} it. */
   public static void delete(Path directory) throws IOException {
+    deleteLinked(directory);
+    deleteDirectory(directory);
+  }
+
+  /** As {@link #delete}, for data that was once the cluster's: performs the {@link FinishStep}s. */
+  public static void discard(Path directory) throws IOException {
+    var isRenamed = requireSuffix(directory).endsWith(DELETING);
+    var renamed = isRenamed ? directory : beside(directory, DELETING);
+    for (var step : FinishStep.remaining(isRenamed)) {
+      switch (step) {
+        case RENAME -> {
+          Files.move(directory, renamed, StandardCopyOption.ATOMIC_MOVE);
+          DurableFiles.syncDirectory(DurableFiles.parentOf(renamed));
+        }
+        case DELETE_LINKED -> deleteLinked(renamed);
+        case DELETE_DIRECTORY -> deleteDirectory(renamed);
+      }
+    }
+  }
+
+  private static void deleteLinked(Path directory) throws IOException {
     for (var linked : movedWith(directory)) {
       linked.deleteOwn();
     }
-    DurableFiles.deleteContent(directory);
-    DurableFiles.delete(directory);
   }
 
-  /**
-   * As {@link #delete}, but renames the directory first, so that nothing takes the remains of an
-   * interrupted deletion for complete data.
-   */
-  public static void discard(Path directory) throws IOException {
-    var name = directory.toString();
-    var marked = name.endsWith(DELETING) ? directory : Path.of(name + DELETING);
-    requireSuffix(directory); // before the rename
-    Files.move(directory, marked, StandardCopyOption.ATOMIC_MOVE);
-    DurableFiles.syncDirectory(DurableFiles.parentOf(marked));
-    delete(marked);
+  private static void deleteDirectory(Path directory) throws IOException {
+    DurableFiles.deleteContent(directory);
+    DurableFiles.delete(directory);
   }
 
   private static String requireSuffix(Path directory) throws IOException {

@@ -4,7 +4,6 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.PgRole;
-import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -176,18 +175,5 @@ public final class AcceptDataPolicy {
             "the data of %s (%s) differs from that of %s (%s). Leave %1$s out; it is then cloned."
                 .formatted(it.getKey(), it.getValue(), first.getKey(), first.getValue()))
         .toList();
-  }
-
-  /**
-   * Why {@code --finish} must not delete replaced data, which could be the member's only copy.
-   *
-   * @param generation the ID in the data directory
-   */
-  public static Optional<String> deletionObstacle(NodeView view, long generation) {
-    return Optional.of(
-            "PostgreSQL is not running on the new data yet. Wait until `matriarch list` shows it.")
-        .filter(_ ->
-            view.self().state() != PgState.RUNNING
-                || !view.record().orElseThrow().isOfGeneration(generation));
   }
 }

@@ -1,7 +1,5 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.operator.AcceptDataPolicy;
 import dev.matriarch.protocol.upgrade.RevertSteps;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import dev.matriarch.protocol.upgrade.UpgradeState;
@@ -13,19 +11,17 @@ import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.Postgres;
 import dev.matriarch.simulator.world.SiblingDirectories;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
-/** After an upgrade, an operator runs {@code --revert} or {@code --finish} during the faults. */
+/** After an upgrade, an operator runs {@code --revert} during the faults. */
 final class Reverts {
   private static final long EVERY_US = 300_000;
   private static final long WITHIN_US = 40_000_000;
 
   private final ElectionWorld world;
   private final List<RevertRun> all = new ArrayList<>();
-  private final Set<NodeId> halfDeleted = new HashSet<>();
+
   private Optional<RevertRun> current = Optional.empty();
   private boolean needsRepair;
 
@@ -85,37 +81,6 @@ final class Reverts {
       run.advance(RevertSteps.of(run.plan, true));
     }
     world.time.after(EVERY_US, () -> watch(run));
-  }
-
-  /**
-   * The command asks one member after the other, and may be interrupted after each. A member
-   * renames its old data first, and may crash before it has deleted the files.
-   */
-  void finish(Dice dice) {
-    for (var host : world.hosts()) {
-      if (host.agent.isUp()
-          && dice.hits(0.8)
-          && (host.siblings.find(SiblingDirectories.REPLACED).isPresent()
-              || halfDeleted.contains(host.id))
-          && host.agent.supervisor().node().record().isPresent()
-          && AcceptDataPolicy.deletionObstacle(
-                  host.agent.supervisor().view(), host.postgres.generation)
-              .isEmpty()) {
-        Violation.require(
-            host.postgres.wal.isPresent(), () -> host.id + " deletes its only copy of the data");
-        host.note(() -> "*** an operator deletes the old data");
-        host.siblings.delete(SiblingDirectories.REPLACED);
-        if (dice.hits(0.2)) {
-          halfDeleted.add(host.id);
-          ProcedureRun.strike(host, dice);
-          return;
-        }
-        world.marks.reached(
-            halfDeleted.remove(host.id)
-                ? ReplacementMark.UPGRADE_FINISHED_AFTER_A_CRASH
-                : ReplacementMark.UPGRADE_FINISHED);
-      }
-    }
   }
 
   /** After the faults have ended. */

@@ -51,6 +51,7 @@ final class Upgrades {
   private final Map<String, Position> written = new HashMap<>();
 
   final Reverts reverts;
+  private final Finishes finishes;
 
   /** The newest upgrade of each member. */
   private final SortedMap<NodeId, UpgradeRun> runs = new TreeMap<>();
@@ -65,6 +66,7 @@ final class Upgrades {
   Upgrades(ElectionWorld world) {
     this.world = world;
     reverts = new Reverts(world);
+    finishes = new Finishes(world);
   }
 
   /** Whether the run of this seed has upgrades, in place of the other {@link Replacements}. */
@@ -174,7 +176,7 @@ final class Upgrades {
       return;
     }
     if (!proposals.isEmpty() && dice.hits(0.3)) {
-      reverts.finish(dice);
+      finishes.run(dice);
     }
     world.hosts().stream()
         .filter(it -> it.lease().isPresent() && unsettled().isEmpty())

@@ -20,6 +20,6 @@ public enum ReplacementMark implements Situation {
 
   @Override
   public boolean isRare() {
-    return this == REPLACEMENT_BEGUN_AGAIN;
+    return this == REPLACEMENT_BEGUN_AGAIN || this == UPGRADE_FINISHED_AFTER_A_CRASH;
   }
 }

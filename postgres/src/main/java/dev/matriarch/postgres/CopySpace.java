@@ -57,14 +57,19 @@ public record CopySpace(Path dataDir, long keptBytes, Optional<String> shortage)
    * advance if there is no old data directory, and the source may have grown.
    */
   public static Optional<String> exhausted(Path dataDir) {
-    var disk = dataDir.toFile();
+    return belowReserve(dataDir).or(() -> belowReserve(dataDir.resolve("pg_wal")));
+  }
+
+  /** No server runs during a clone, so the reserve is smaller than that of a trial restore. */
+  private static Optional<String> belowReserve(Path directory) {
+    var disk = directory.toFile();
     var total = disk.getTotalSpace();
     var reserve = Math.clamp(total / 100, 16 * MEGABYTE, 512 * MEGABYTE);
     // Both values are zero while the directory does not exist.
     return total > 0 && disk.getUsableSpace() < reserve && disk.exists()
         ? Optional.of(
             "not enough disk space: less than %d MB were left in %s. Enlarge the disk, or free some space"
-                .formatted(reserve / MEGABYTE, dataDir))
+                .formatted(reserve / MEGABYTE, directory))
         : Optional.empty();
   }
 

@@ -50,4 +50,19 @@ class CopySpaceTest {
     assertThat(CopySpace.of(data).orElseThrow().shortage())
         .hasValueSatisfying(it -> assertThat(it).startsWith("not enough disk space"));
   }
+
+  @Test
+  void aRunningCopyEndsBeforeItFillsASeparateWalDisk() throws IOException {
+    var data = Files.createDirectory(folder.resolve("data"));
+    var wal = folder.resolve("wal");
+    try (var _ = TestMount.at(wal, 17)) {
+      Files.createSymbolicLink(data.resolve("pg_wal"), wal);
+      assertThat(CopySpace.exhausted(data)).isEmpty();
+
+      Files.write(wal.resolve("segment"), new byte[2 << 20]);
+
+      assertThat(CopySpace.exhausted(data))
+          .hasValueSatisfying(it -> assertThat(it).contains("16 MB", "pg_wal"));
+    }
+  }
 }

@@ -6,14 +6,12 @@ import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.request.DataRequests;
+import dev.matriarch.actors.request.RecordRequests;
 import dev.matriarch.actors.request.ServerRequests;
-import dev.matriarch.actors.request.SettingsWork;
-import dev.matriarch.actors.request.SourceChecks;
 import dev.matriarch.actors.schedule.RestartClock;
 import dev.matriarch.actors.schedule.Schedules;
 import dev.matriarch.actors.upgrade.PeerCall;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
@@ -21,7 +19,6 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
-import dev.matriarch.protocol.operator.RemovalPolicy;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.operator.request.LeaveStoreRequest;
@@ -138,6 +135,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   private final Schedules schedules;
   private final ServerRequests server;
   private final DataRequests data;
+  private final RecordRequests records;
 
   /** Switchovers that the supervisor has not answered yet. */
   private int switching;
@@ -167,6 +165,9 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
             (member, id, call) ->
                 (member.equals(with.self()) ? Optional.of(self) : with.peers().of(member))
                     .ifPresent(it -> it.tell(new ForwardedUpgrade(id, with.self(), call))));
+    records =
+        new RecordRequests(
+            with.host(), with.election(), with.view()::get, context.getSystem().scheduler());
     schedules =
         new Schedules(
             with.host(),
@@ -234,15 +235,16 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       case Ask(AcceptDataRequest request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(RestoreRequest request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(UpgradeRequest request, var replyTo) -> data.take(request, replyTo::tell);
-      case Ask(SourceRequest _, var replyTo) -> checkSource(replyTo::tell);
-      case Ask(RemovalRequest(var member), var replyTo) -> remove(member, replyTo::tell);
+      case Ask(SourceRequest _, var replyTo) -> server.checkSource(view(), replyTo);
+      case Ask(RemovalRequest(var member), var replyTo) ->
+          records.remove(member, patience(), replyTo::tell);
       case Ask(LeaveStoreRequest(var begins), var replyTo) ->
           with.store()
               .ifPresentOrElse(
                   it -> it.tell(new StoreExit.Leave(begins, replyTo)),
                   () -> replyTo.tell(OperatorAnswer.withoutStore()));
       case ForwardedSettings(var id, var from, var request) ->
-          configure(request, answer -> answer(from, id, answer));
+          records.configure(request, answer -> answer(from, id, answer));
       case ForwardedSchedule(var id, var from, var request) ->
           schedule(request, answer -> answer(from, id, answer));
       case Forwarded(var id, var from, var request) ->
@@ -312,7 +314,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
                 it.tell(
                     new ForwardedSettings(
                         waiting("configuration change", replyTo), with.self(), request)),
-            () -> configure(request, replyTo::tell));
+            () -> records.configure(request, replyTo::tell));
   }
 
   private void ask(SwitchoverSchedule request, ActorRef<OperatorAnswer> replyTo) {
@@ -347,45 +349,6 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
               self.tell(message.apply(reply));
               return Behaviors.stopped();
             }));
-  }
-
-  private void configure(SettingsRequest request, Consumer<OperatorAnswer> reply) {
-    var scheduler = getContext().getSystem().scheduler();
-    var work = new SettingsWork(with.host(), with.election(), with.view()::get, scheduler);
-    view()
-        .flatMap(NodeView::record)
-        .ifPresentOrElse(
-            it -> work.carryOut(it, request, reply),
-            () -> reply.accept(OperatorAnswer.agentIsStarting()));
-  }
-
-  private void checkSource(Consumer<OperatorAnswer> reply) {
-    with.host()
-        .flatMap(host -> view().map(it -> new SourceChecks(host, it)))
-        .ifPresentOrElse(
-            it ->
-                BlockingWork.start(
-                    "source",
-                    it::describe,
-                    reply,
-                    e -> reply.accept(new OperatorAnswer(Result.FAILED, e.toString()))),
-            () ->
-                reply.accept(OperatorAnswer.notPossible("this member has no running PostgreSQL")));
-  }
-
-  private void remove(NodeId member, Consumer<OperatorAnswer> reply) {
-    var obstacle =
-        view()
-            .map(it -> RemovalPolicy.obstacle(member, it))
-            .orElse(Optional.of(OperatorAnswer.agentIsStarting()));
-    if (obstacle.isPresent()) {
-      reply.accept(obstacle.get());
-      return;
-    }
-    var late = RemovalPolicy.answer(member, new Verdict.Unknown("no response"));
-    var id = waiting(reply, late, patience());
-    propose(
-        new RecordChange.RemoveVoter(member), it -> answered(id, RemovalPolicy.answer(member, it)));
   }
 
   private long waiting(String what, ActorRef<OperatorAnswer> replyTo) {

@@ -19,7 +19,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Checks an operator's restart or reinitialization, and passes it to the supervisor. */
+/** An operator's requests about the local server. The supervisor restarts or reinitializes it. */
 public record ServerRequests(
     Optional<PostgresHost> host,
     BiConsumer<Duration, ActorRef<OperatorAnswer>> beginRestart,
@@ -76,6 +76,19 @@ public record ServerRequests(
     var details = space.filter(_ -> request.details()).map(it -> "\n" + it.kept());
     return new OperatorAnswer(
         OperatorAnswer.Result.DONE, "reinitialize started" + details.orElse(""));
+  }
+
+  /** Describes the source of a standby cluster, as this member sees it. */
+  public void checkSource(Optional<NodeView> view, ActorRef<OperatorAnswer> replyTo) {
+    if (host.isEmpty() || view.isEmpty()) {
+      replyTo.tell(OperatorAnswer.notPossible("this member has no running PostgreSQL"));
+      return;
+    }
+    BlockingWork.start(
+        "source",
+        new SourceChecks(host.get(), view.get())::describe,
+        replyTo::tell,
+        e -> replyTo.tell(failed(e.toString())));
   }
 
   private interface Check<T> {

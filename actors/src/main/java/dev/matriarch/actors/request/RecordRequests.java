@@ -1,0 +1,48 @@
+package dev.matriarch.actors.request;
+
+import dev.matriarch.actors.leadership.LeadershipRef;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.RemovalPolicy;
+import dev.matriarch.protocol.operator.request.SettingsRequest;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.NodeView;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.Scheduler;
+
+/** Carries out an operator's changes of the cluster record. Replies may come on any thread. */
+public record RecordRequests(
+    Optional<PostgresHost> host,
+    LeadershipRef<?> election,
+    Supplier<Optional<NodeView>> view,
+    Scheduler scheduler) {
+
+  public void configure(SettingsRequest request, Consumer<OperatorAnswer> reply) {
+    view.get()
+        .flatMap(NodeView::record)
+        .ifPresentOrElse(
+            it -> new SettingsWork(host, election, view, scheduler).carryOut(it, request, reply),
+            () -> reply.accept(OperatorAnswer.agentIsStarting()));
+  }
+
+  public void remove(NodeId member, Duration timeout, Consumer<OperatorAnswer> reply) {
+    var obstacle =
+        view.get()
+            .map(it -> RemovalPolicy.obstacle(member, it))
+            .orElse(Optional.of(OperatorAnswer.agentIsStarting()));
+    if (obstacle.isPresent()) {
+      reply.accept(obstacle.get());
+      return;
+    }
+    var _ =
+        election
+            .propose(new RecordChange.RemoveVoter(member), timeout, scheduler)
+            .exceptionally(_ -> new ElectionEffect.Verdict.Unknown("no response"))
+            .thenAccept(it -> reply.accept(RemovalPolicy.answer(member, it)));
+  }
+}

@@ -209,7 +209,7 @@ final class FenceSessions implements AutoCloseable {
       }
     }
     // SyncSettingStep may terminate this WAL sender when it changes synchronous_standby_names.
-    // Reconnect only this session: repeating the fence would double its duration.
+    // Reopen only the replication connection: repeating the fence would double its duration.
     walSender.close();
     open(ANSWER_TIMEOUT);
     return identifyOnce();

@@ -17,7 +17,7 @@ import java.util.Optional;
 final class AnnouncementRules {
   private AnnouncementRules() {}
 
-  static void look(StoreTurn turn) {
+  static void startDueCalls(StoreTurn turn) {
     if (turn.ownStatus.isEmpty() || turn.lease.isEmpty() || !turn.isDue(StoreCall.ANNOUNCE)) {
       return;
     }

@@ -35,7 +35,7 @@ final class ChangeRules {
 
   private ChangeRules() {}
 
-  static void look(StoreTurn turn) {
+  static void startDueCalls(StoreTurn turn) {
     if (turn.requests.isEmpty() || turn.memory.isEmpty() || !turn.isDue(StoreCall.CHANGE)) {
       return;
     }

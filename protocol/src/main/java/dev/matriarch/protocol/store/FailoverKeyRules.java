@@ -37,7 +37,7 @@ final class FailoverKeyRules {
         || request.leader().filter(it -> !it.equals(self)).isPresent();
   }
 
-  static void look(StoreTurn turn) {
+  static void startDueCalls(StoreTurn turn) {
     if (!(turn.role instanceof StoreRole.Leading leading)
         || !leading.isLive(turn.now)
         || !turn.isUpToDate()

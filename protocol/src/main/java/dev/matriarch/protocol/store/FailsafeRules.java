@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  *
  * <p>The key {@code failsafe} lists those members. An unlisted member does not campaign ({@link
  * CandidateCheck}), and acquiring the leader key is conditional on the list being unchanged ({@link
- * LeaderKeyRules}). A leader that asks every member that may be listed has therefore asked every
+ * LeaderRaceRules}). A leader that asks every member that may be listed has therefore asked every
  * possible successor.
  */
 final class FailsafeRules {
@@ -43,7 +43,7 @@ final class FailsafeRules {
     return YES.contains(String.valueOf(setting).strip().toLowerCase(Locale.ROOT));
   }
 
-  static void look(StoreTurn turn) {
+  static void startDueCalls(StoreTurn turn) {
     if (!(turn.role instanceof StoreRole.Leading leading) || !leading.isLive(turn.now)) {
       turn.failsafe = turn.failsafe.following();
       return;

@@ -2,7 +2,6 @@ package dev.matriarch.protocol.store;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.LeaderKey;
 import dev.matriarch.protocol.store.key.StatusKey;
@@ -10,30 +9,23 @@ import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreKey;
 import dev.matriarch.protocol.store.key.StoreKeys;
 import dev.matriarch.protocol.store.key.StoreWrite;
-import dev.matriarch.protocol.store.state.PeerAnswer;
-import dev.matriarch.protocol.store.state.RaceVerdict;
 import dev.matriarch.protocol.store.state.StoreCall;
-import dev.matriarch.protocol.store.state.StoreEffect;
 import dev.matriarch.protocol.store.state.StoreRole;
 import dev.matriarch.protocol.store.state.StoreState;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
-/** How a node acquires and releases the leader key. */
+/** How a member holds and releases the leader key; {@link LeaderRaceRules} competes for it. */
 final class LeaderKeyRules {
   /** After stepping down, this member leaves the leader key to the others for this time. */
   private static final Duration STEP_DOWN_BACKOFF = Duration.ofSeconds(3);
 
-  private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(1);
   private static final String STEPPED_DOWN = "this member has stepped down";
 
   private LeaderKeyRules() {}
 
-  static void look(StoreTurn turn) {
+  static void startDueCalls(StoreTurn turn) {
     if (!turn.isUpToDate() || turn.lease.isEmpty() || !turn.isDue(StoreCall.LEAD)) {
       return;
     }
@@ -46,7 +38,7 @@ final class LeaderKeyRules {
             PauseRules.clearUnbound(turn);
             return;
           }
-          judge(turn, Optional.empty());
+          LeaderRaceRules.compete(turn, Optional.empty());
         }
       }
       case StoreRole.Leading leading -> retake(turn, leading);
@@ -67,122 +59,13 @@ final class LeaderKeyRules {
             .isPresent();
   }
 
-  private static void judge(StoreTurn turn, Optional<Map<NodeId, PeerAnswer>> answers) {
-    switch (CandidateCheck.judge(view(turn, answers))) {
-      case RaceVerdict.Defer(var because, var leftLog) -> {
-        turn.follow(turn.now.plus(RECHECK_INTERVAL), because);
-        turn.role = new StoreRole.Following(leftLog);
-      }
-      case RaceVerdict.Wait(var until, var because) -> turn.follow(until, because);
-      case RaceVerdict.Ask() -> {
-        turn.role = new StoreRole.Asking();
-        if (!turn.calls.contains(StoreCall.ASK)) {
-          turn.call(StoreCall.ASK, new StoreEffect.QueryMembers(others(turn)));
-          turn.due(StoreCall.ASK, turn.now);
-        }
-      }
-      case RaceVerdict.Campaign(var because) -> acquire(turn, because);
-    }
-  }
-
-  private static RaceView view(StoreTurn turn, Optional<Map<NodeId, PeerAnswer>> answers) {
-    return new RaceView(
-        turn.self(), turn.memory.orElseThrow(), turn.local, turn.timing(), turn.now, answers);
-  }
-
-  private static Map<NodeId, String> others(StoreTurn turn) {
-    var memory = turn.memory.orElseThrow();
-    var apis = new HashMap<>(memory.keys().failsafe().value().orElse(Map.of()));
-    memory.knownMembers().forEach((node, status) -> apis.put(node, status.apiUrl()));
-    apis.remove(turn.self());
-    return apis;
-  }
-
-  static void answered(StoreTurn turn, Map<NodeId, PeerAnswer> answers) {
-    if (!(turn.role instanceof StoreRole.Asking)) {
-      return;
-    }
-    turn.role = new StoreRole.Following(false);
-    if (turn.keys().flatMap(StoreKeys::leader).isEmpty() && turn.lease.isPresent()) {
-      // If a leader was active after the query was sent, the answers miss its commits. Ask again.
-      var isStale =
-          turn.memory.orElseThrow().leaderSeenAt().compareTo(turn.dueAt(StoreCall.ASK)) > 0;
-      judge(turn, Optional.of(answers).filter(_ -> !isStale));
-    }
-  }
-
-  private static void acquire(StoreTurn turn, String because) {
-    var tenure = Leaderships.next(turn, because);
-    turn.role = new StoreRole.Acquiring(tenure);
-    var write = acquisition(turn, tenure);
-    var changes = new ArrayList<>(write.changes());
-    // A standby claims the sync key before it is promoted. A running primary keeps its set.
-    turn.keys()
-        .flatMap(it -> it.sync().value())
-        .filter(_ -> turn.local.primaryOn().isEmpty() && !turn.local.hasNoData())
-        .map(it -> SyncKeys.ledBy(turn.self(), it, turn.timing().mode()))
-        .ifPresent(it -> changes.add(new StoreChange.PutSync(it)));
-    turn.write(StoreCall.LEAD, new StoreWrite(write.conditions(), changes));
-  }
-
-  /**
-   * The transaction that acquires a vacant leader key. Another member may have been the leader and
-   * lost the key again since the last read. It wrote the status key then, so this transaction
-   * fails.
-   */
-  private static StoreWrite acquisition(StoreTurn turn, StoreRole.Tenure tenure) {
-    var keys = turn.keys().orElseThrow();
-    var conditions = new ArrayList<StoreWrite.Condition>();
-    conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.LEADER, 0));
-    conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.STATUS, keys.status().modified()));
-    conditions.add(
-        new StoreWrite.Condition.Unmodified(StoreKey.FAILSAFE, keys.failsafe().modified()));
-    conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.SYNC, keys.sync().modified()));
-    // An operator may have withdrawn the manual failover that this decision relies on.
-    conditions.add(
-        new StoreWrite.Condition.Unmodified(StoreKey.FAILOVER, keys.failover().modified()));
-    if (keys.initialize().modified() == 0) {
-      conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.INITIALIZE, 0));
-    }
-    var changes = new ArrayList<>(leading(turn, tenure));
-    if (keys.failover().value().filter(it -> isForAnother(it, turn.self())).isPresent()) {
-      changes.add(new StoreChange.Delete(StoreKey.FAILOVER));
-    }
-    return new StoreWrite(conditions, changes);
-  }
-
-  /**
-   * Whether the request is a manual failover to another member. It is deleted, because otherwise it
-   * would apply at the next loss of the leader, when far more commits may be lost by it.
-   */
-  private static boolean isForAnother(FailoverKey request, NodeId self) {
-    return request.leader().isEmpty()
-        && request.scheduledAt().isEmpty()
-        && request.member().filter(it -> !it.equals(self)).isPresent();
-  }
-
-  private static List<StoreChange> leading(StoreTurn turn, StoreRole.Tenure tenure) {
-    var changes = new ArrayList<StoreChange>();
-    changes.add(new StoreChange.PutLeader(turn.self().value(), tenure.lease()));
-    changes.add(new StoreChange.PutStatus(StoreRecord.firstReport(turn, tenure)));
-    if (turn.local.hasNoData()) {
-      // A new cluster must not inherit these keys from an abandoned one.
-      changes.add(new StoreChange.Delete(StoreKey.HISTORY));
-      changes.add(new StoreChange.Delete(StoreKey.SYNC));
-    }
-    if (turn.keys().orElseThrow().initialize().value().isEmpty()) {
-      changes.add(new StoreChange.Delete(StoreKey.FAILSAFE)); // left by a failed bootstrap
-    }
-    return changes;
-  }
-
   /**
    * Handles a leader key with this member's name while it is not the leader. The key is from before
    * an agent restart, or from a write that timed out.
    */
   private static void resume(StoreTurn turn, LeaderKey key) {
     var unfit =
-        CandidateCheck.unfitness(view(turn, Optional.empty()))
+        CandidateCheck.unfitness(LeaderRaceRules.view(turn, Optional.empty()))
             .or(() ->
                 SyncKeys.isLedBy(turn.self(), turn.keys().orElseThrow().sync())
                     ? Optional.empty()
@@ -211,7 +94,9 @@ final class LeaderKeyRules {
     }
     var tenure = Leaderships.next(turn, "its agent has begun anew").since(key.created());
     turn.role = new StoreRole.Acquiring(tenure);
-    turn.write(StoreCall.LEAD, new StoreWrite(turn.leaderConditions(key), leading(turn, tenure)));
+    turn.write(
+        StoreCall.LEAD,
+        new StoreWrite(turn.leaderConditions(key), LeaderRaceRules.leaderChanges(turn, tenure)));
   }
 
   /**
@@ -248,9 +133,10 @@ final class LeaderKeyRules {
     turn.write(
         StoreCall.LEAD,
         isLost
-            ? acquisition(turn, next)
+            ? LeaderRaceRules.acquisition(turn, next)
             : new StoreWrite(
-                turn.leaderConditions(turn.ownKey().orElseThrow()), leading(turn, next)));
+                turn.leaderConditions(turn.ownKey().orElseThrow()),
+                LeaderRaceRules.leaderChanges(turn, next)));
   }
 
   static void written(StoreTurn turn, StoreWrite.Outcome outcome) {
@@ -368,7 +254,7 @@ final class LeaderKeyRules {
         && SyncKeys.isLedBy(turn.self(), turn.keys().orElseThrow().sync());
   }
 
-  static void giveUp(
+  static void stepDown(
       StoreTurn turn,
       Optional<NodeId> successor,
       Optional<Position> walEnd,
@@ -412,27 +298,5 @@ final class LeaderKeyRules {
           leading.until().plus(turn.timing().ttl()),
           "PostgreSQL is not serving clients and could not be stopped");
     }
-  }
-
-  static void force(StoreTurn turn) {
-    var keys = turn.keys();
-    if (keys.isEmpty()
-        || keys.get().leader().isPresent()
-        || turn.calls.contains(StoreCall.LEAD)
-        || turn.ownStatus.map(MemberStatus::postgres).isEmpty()) {
-      return;
-    }
-    turn.role = new StoreRole.Forcing();
-    turn.write(
-        StoreCall.LEAD,
-        new StoreWrite(
-            List.of(
-                new StoreWrite.Condition.Unmodified(StoreKey.LEADER, 0),
-                new StoreWrite.Condition.Unmodified(
-                    StoreKey.FAILOVER, keys.get().failover().modified())),
-            List.of(
-                new StoreChange.PutFailover(
-                    new FailoverKey(
-                        Optional.empty(), Optional.of(turn.self()), Optional.empty())))));
   }
 }

@@ -26,7 +26,7 @@ import java.util.Optional;
 final class LeaseRules {
   private LeaseRules() {}
 
-  static void look(StoreTurn turn) {
+  static void startDueCalls(StoreTurn turn) {
     if (!turn.isDue(StoreCall.LEASE) || mustReadSyncSet(turn)) {
       return;
     }

@@ -66,7 +66,7 @@ final class PauseRules {
         .isPresent();
   }
 
-  static void look(StoreTurn turn) {
+  static void startDueCalls(StoreTurn turn) {
     if (turn.role instanceof StoreRole.Leading(var tenure, var until, _, var retake)
         && turn.now.compareTo(until) < 0
         && retake.isEmpty()

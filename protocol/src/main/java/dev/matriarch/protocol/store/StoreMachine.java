@@ -31,7 +31,7 @@ import java.util.Set;
  * <p>The leader is the member named in the leader key, until the key's lease expires. Safety rests
  * on three rules. The leader counts its lease from when it sent a renewal that etcd later confirmed
  * ({@link LeaseRules}). Unless the key was released, no member acquires it until a full lease after
- * it last saw a leader active ({@link CandidateCheck}, {@link LeaderKeyRules}). A former leader's
+ * it last saw a leader active ({@link CandidateCheck}, {@link LeaderRaceRules}). A former leader's
  * delayed writes have no effect ({@link ChangeRules}).
  *
  * @param bootstrap the initial configuration of a new cluster
@@ -59,7 +59,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig boot
       case StoreInput.Written(_, var call, var outcome) -> written(turn, call, outcome);
       case StoreInput.Answered(_, var answers) -> {
         turn.calls.remove(StoreCall.ASK);
-        LeaderKeyRules.answered(turn, answers);
+        LeaderRaceRules.answered(turn, answers);
       }
       case StoreInput.CallFailed(_, var call, var reason) -> {
         turn.calls.remove(call);
@@ -80,11 +80,11 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig boot
       case StoreInput.Propose(_, var id, var change) ->
           turn.requests.add(new StoreRequest(id, change, turn.now, turn.leaderLease()));
       case StoreInput.GiveUp(_, var successor, var walEnd, var reason) ->
-          LeaderKeyRules.giveUp(turn, successor, walEnd, reason);
+          LeaderKeyRules.stepDown(turn, successor, walEnd, reason);
       case StoreInput.Resign _ -> LeaderKeyRules.resign(turn);
-      case StoreInput.Force _ -> LeaderKeyRules.force(turn);
+      case StoreInput.Force _ -> LeaderRaceRules.force(turn);
     }
-    look(turn);
+    startDueCalls(turn);
     PauseRules.count(turn, state);
     return turn.end();
   }
@@ -108,19 +108,19 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig boot
   /**
    * Starts the calls that are due. An expired leadership ends first, so that no rule acts on it.
    */
-  private static void look(StoreTurn turn) {
+  private static void startDueCalls(StoreTurn turn) {
     if (turn.role instanceof StoreRole.Leading leading
         && !leading.isLive(turn.now)
         && !leading.until().isZero()) {
       turn.follow(turn.now, "the leader lease has expired");
     }
-    PauseRules.look(turn);
-    LeaseRules.look(turn);
-    LeaderKeyRules.look(turn);
-    AnnouncementRules.look(turn);
-    ChangeRules.look(turn);
-    FailoverKeyRules.look(turn);
-    FailsafeRules.look(turn);
+    PauseRules.startDueCalls(turn);
+    LeaseRules.startDueCalls(turn);
+    LeaderKeyRules.startDueCalls(turn);
+    AnnouncementRules.startDueCalls(turn);
+    ChangeRules.startDueCalls(turn);
+    FailoverKeyRules.startDueCalls(turn);
+    FailsafeRules.startDueCalls(turn);
     if (turn.isDue(StoreCall.READ)) {
       turn.due(StoreCall.READ, turn.now.plus(turn.timing().loopWait()));
       turn.call(StoreCall.READ, new StoreEffect.Read());

@@ -22,7 +22,7 @@ add_pgbouncer() {
     take_port 6432
     sed -e 's/^listen_addr = .*/listen_addr = 127.0.0.1/' -e "s/^listen_port = .*/listen_port = $next/" -e '/^\(log\|pid\)file/d' \
       -e "s#/var/run/postgresql\|/etc/pgbouncer#$folder/pgbouncer#" -e "s#/var/lib/matriarch#$folder/$node/state#" \
-      "$home/conf/pgbouncer.ini" | install -o postgres -m 600 /dev/stdin "$folder/pgbouncer/$node.ini"
+      -e 's/^auth_user = .*/auth_user = postgres/' "$home/conf/pgbouncer.ini" | install -o postgres -m 600 /dev/stdin "$folder/pgbouncer/$node.ini"
     printf '\npgbouncer:\n  socket: %s/pgbouncer/.s.PGSQL.%s\n' "$folder" "$next" >>"$folder/$node.yml"
     edits+=(-e "/server $node /{s/[0-9.]*:6432/127.0.0.1:$next/; s/port 8008/port $(demo_property "$node.rest")/}")
   done

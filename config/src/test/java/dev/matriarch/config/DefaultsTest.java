@@ -73,6 +73,7 @@ class DefaultsTest {
                     new Credentials("postgres", Optional.empty()),
                     new Credentials("replicator", Optional.of("hidden-word")),
                     Optional.empty(),
+                    Optional.empty(),
                     false,
                     false,
                     new TreeMap<>(),

@@ -46,7 +46,7 @@ class KeyTablesTest {
         listen: a
         connect_address: a
         data_dir: /a
-        authentication: {superuser: {username: a}, replication: {}, rewind: {}}
+        authentication: {superuser: {username: a}, replication: {}, rewind: {}, pgbouncer: {}}
       """;
 
   private record Row(String key, String kind, String otherwise, String meaning) {

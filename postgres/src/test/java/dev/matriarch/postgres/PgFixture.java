@@ -240,6 +240,7 @@ public final class PgFixture implements AutoCloseable {
           SUPERUSER,
           REPLICATION,
           Optional.of(REWIND),
+          Optional.empty(),
           false,
           false,
           new TreeMap<>(),

@@ -64,6 +64,7 @@ public final class PrimaryChores {
   private final Consumer<JobReport> reports;
   private final SlotNotes notes;
   private final SlotKeeper slots;
+  private final LookupRoleWatch lookupRole;
   private final LogicalSlotKeeper logicalSlots;
   private Optional<Integer> checkpointed = Optional.empty();
   private Optional<Integer> rolesMadeOn = Optional.empty();
@@ -85,6 +86,7 @@ public final class PrimaryChores {
       Duration now) {
     this.host = host;
     this.reports = reports;
+    lookupRole = new LookupRoleWatch(host, problems);
     notes =
         new SlotNotes(
             host.resources().guardian().controlDir(),
@@ -137,6 +139,7 @@ public final class PrimaryChores {
   public void look(NodeState node, Duration now) {
     slots.look(node, now).ifPresent(this::apply);
     logicalSlots.look(node, now);
+    lookupRole.look(node, checkpointed.isPresent() && checkpointed.equals(rolesMadeOn), now);
     var status = node.postgres().status();
     if (status.isEmpty()) {
       checkpointed = Optional.empty();

@@ -1,5 +1,6 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
@@ -24,6 +25,7 @@ final class NewCluster {
   private final List<Member> members;
   private final List<String> clients;
   private final String superuserPassword = password();
+  private final Credentials lookup = new Credentials("pgbouncer_lookup", Optional.of(password()));
   private final List<String> example;
 
   /**
@@ -49,8 +51,9 @@ final class NewCluster {
     return HexFormat.of().formatHex(random);
   }
 
-  String superuserPassword() {
-    return superuserPassword;
+  /** Configured even without PgBouncer, so that adding it later needs no edit. */
+  Credentials lookup() {
+    return lookup;
   }
 
   /** The superuser's login for psql. */
@@ -81,6 +84,7 @@ final class NewCluster {
       case "node1:" ->
           members.stream()
               .map(it -> "    %s: %s".formatted(scalar(it.name()), scalar(it.at(port(line)))));
+      case "rewind:" -> Stream.of("    pgbouncer:", "      username: " + lookup.username(), "      password: " + scalar(lookup.password().orElseThrow()), line);
       case "node2:", "node3:" -> Stream.empty();
       default -> Stream.of(line);
     };

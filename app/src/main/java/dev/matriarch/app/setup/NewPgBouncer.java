@@ -1,5 +1,8 @@
 package dev.matriarch.app.setup;
 
+import java.util.stream.Collectors;
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import java.util.stream.Stream;
 import java.util.List;
 
 /** What {@code init --pgbouncer} adds to a new cluster. The paths are those of Debian's package. */
@@ -19,7 +22,12 @@ final class NewPgBouncer {
   static void put(NewCluster cluster, MemberFolder folder, PrivateFiles files) {
     files
         .put(folder.file(CONFIGURATION), NewCluster.shipped("conf/" + CONFIGURATION))
-        .put(folder.file(USERS), "\"postgres\" \"%s\"\n".formatted(cluster.superuserPassword()));
+        .put(folder.file(USERS), userlist(cluster.lookup()));
+  }
+
+  /** The content of {@code auth_file}, for the role that is {@code auth_user}. */
+  static String userlist(Credentials role) {
+    return Stream.of(role.username(), role.password().orElse("")).map(it -> '"' + it.replace("\"", "\"\"") + '"').collect(Collectors.joining(" ", "", "\n"));
   }
 
   /**

@@ -208,13 +208,13 @@ class SetupCommandsTest {
 
     var settings = written("db2");
     var postgres = settings.postgresql().orElseThrow();
-    var password = postgres.superuser().password().orElseThrow();
+    var password = postgres.lookup().orElseThrow().password().orElseThrow();
     assertThat(settings.pgBouncer().sockets())
         .containsExactly(Path.of("/var/run/postgresql/.s.PGSQL.6432"));
     assertThat(text("c/db2/pgbouncer.ini"))
         .contains("unix_socket_dir = /var/run/postgresql\n", "listen_port = 6432\n")
         .endsWith("%include " + DatabasesFile.of(settings).path() + "\n");
-    assertThat(text("c/db2/userlist.txt")).isEqualTo("\"postgres\" \"%s\"\n", password);
+    assertThat(text("c/db2/userlist.txt")).isEqualTo("\"pgbouncer_lookup\" \"%s\"\n", password);
     assertThat(mode(Path.of("c/db2/userlist.txt"))).isEqualTo("rw-------");
     assertThat(postgres.pgHba())
         .contains(

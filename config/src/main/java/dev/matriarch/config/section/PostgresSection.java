@@ -1,5 +1,7 @@
 package dev.matriarch.config.section;
 
+import dev.matriarch.config.yaml.PasswordKeys;
+import java.util.stream.Stream;
 import dev.matriarch.config.dynamic.EffectiveTags;
 import dev.matriarch.config.dynamic.ManagedParameters;
 import dev.matriarch.config.settings.PostgresSettings;
@@ -38,6 +40,7 @@ public final class PostgresSection {
   private final Credentials superuser;
   private final Optional<Credentials> replication;
   private final Optional<Credentials> rewind;
+  private final Optional<Credentials> lookup;
   private final boolean useUnixSocket;
   private final boolean useUnixSocketRepl;
   private final SortedMap<String, String> parameters;
@@ -82,8 +85,21 @@ public final class PostgresSection {
     }
     replication = replicationRole.flatMap(role -> RoleSection.read(role, Optional.empty()));
     rewind = roles.section("rewind").flatMap(role -> RoleSection.read(role, Optional.empty()));
+    lookup = roles.section("pgbouncer").flatMap(this::lookup);
     roles.finish(Map.of());
     finish(section, findings);
+  }
+
+  private Optional<Credentials> lookup(Section section) {
+    var role = RoleSection.read(section, Optional.empty());
+    var taken = Stream.of(Optional.of(superuser), replication, rewind).flatMap(Optional::stream).map(Credentials::username).toList();
+    if (role.filter(it -> taken.contains(it.username()) || it.username().equals("pgbouncer")).isPresent()) {
+      section.problem("username", "Specify a role that has no other use, such as 'pgbouncer_lookup'.");
+    }
+    if (role.flatMap(Credentials::password).isEmpty() && section.value(PasswordKeys.FILE).isEmpty()) {
+      section.missing("password", "Specify the password that PgBouncer's userlist.txt has for this role.");
+    }
+    return role;
   }
 
   /** The settings; empty if a required key is missing. */
@@ -108,6 +124,7 @@ public final class PostgresSection {
             superuser,
             replication.get(),
             rewind,
+            lookup,
             useUnixSocket,
             useUnixSocketRepl,
             parameters,

@@ -24,6 +24,7 @@ import java.util.TreeMap;
  * @param binDir absent to search PATH and the usual package directories
  * @param pgpass the password file that the agent writes for PostgreSQL's tools
  * @param rewind the role for pg_rewind; absent to use the superuser
+ * @param lookup the role as which PgBouncer looks passwords up; absent if the agent keeps none
  * @param parameters local PostgreSQL parameters, which override the dynamic ones
  * @param pgHba the lines of {@code pg_hba.conf}; if empty, the file is left alone, and a new
  *     cluster gets a safe default
@@ -47,6 +48,7 @@ public record PostgresSettings(
     Credentials superuser,
     Credentials replication,
     Optional<Credentials> rewind,
+    Optional<Credentials> lookup,
     boolean useUnixSocket,
     boolean useUnixSocketRepl,
     SortedMap<String, String> parameters,

@@ -113,6 +113,7 @@ public record ReloadedSettings(AgentSettings inForce, List<String> needRestart) 
         role(before.superuser(), file.superuser()),
         role(before.replication(), file.replication()),
         before.rewind().map(old -> file.rewind().map(it -> role(old, it)).orElse(old)),
+        file.lookup(),
         file.useUnixSocket(),
         file.useUnixSocketRepl(),
         file.parameters(),

@@ -50,25 +50,22 @@ public final class PgBouncers {
     var poolers = new PgBouncers(cluster, program);
     for (var node : cluster.dataNodes()) {
       node.edit("/var/run/postgresql", node.folder().toString());
-      poolers.install(node, NodeFile.PASSWORD);
+      poolers.install(node);
     }
     return poolers;
   }
 
-  /** Writes the files of {@code init --pgbouncer} with this superuser's password, and reloads. */
-  public void install(JvmNode node, String password) {
+  /** Writes the files of {@code init --pgbouncer}. */
+  public void install(JvmNode node) {
     ports.put(node, 6432);
     UncheckedFiles.write(
-        node.folder().resolve("userlist.txt"), "\"postgres\" \"%s\"\n".formatted(password));
+        node.folder().resolve("userlist.txt"), UncheckedFiles.read(Initialized.directory(cluster).resolve("node1/userlist.txt")));
     UncheckedFiles.write(
         node.folder().resolve("pooler.ini"),
         UncheckedFiles.read(Initialized.directory(cluster).resolve("node1/pgbouncer.ini"))
             .replaceAll("(?m)^(logfile|pidfile) .*", "")
             .replaceAll("/var/run/postgresql|/etc/pgbouncer", node.folder().toString())
             .replace("/var/lib/matriarch", node.stateDir().toString()));
-    Optional.ofNullable(processes.get(node))
-        .filter(ChildProcess::isAlive)
-        .ifPresent(it -> it.signal("HUP"));
   }
 
   private void write(JvmNode node, String more) {

@@ -49,7 +49,6 @@ final class Hosts {
   private final Path pgBackRest = Unpacked.path("pgbackrest", "newest");
   private final Map<JvmNode, SmallDisk> disks = new HashMap<>();
   private final PgBouncers poolers;
-  private String password = NodeFile.PASSWORD;
 
   /** Installs everything, and starts nothing. */
   Hosts(TestCluster cluster) {
@@ -102,7 +101,7 @@ final class Hosts {
   JvmNode add() {
     var node = cluster.addHost();
     provision(node);
-    poolers.install(node, password);
+    poolers.install(node);
     node.logInAs(Applications.ADMINISTRATOR);
     return node;
   }
@@ -153,11 +152,6 @@ final class Hosts {
 
   PgBouncers poolers() {
     return poolers;
-  }
-
-  void setPoolerPassword(String password) {
-    this.password = password;
-    cluster.dataNodes().forEach(it -> poolers.install(it, password));
   }
 
   /** As {@code systemctl stop matriarch}. */

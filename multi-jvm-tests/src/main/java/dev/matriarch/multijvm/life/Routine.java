@@ -85,7 +85,6 @@ record Routine(Life life) {
               "(username: (postgres|replicator|rewinder)\\s+password:) .*", "$1 " + password));
     }
     life.matriarch("reload");
-    life.hosts().setPoolerPassword(password);
     life.matriarch("restart --rolling --force");
   }
 

@@ -32,6 +32,7 @@ public final class Roles {
   private static final List<String> SESSION =
       List.of(
           "SET LOCAL synchronous_commit = local",
+          "SET LOCAL pg_stat_statements.track = 'none'",
           "SET LOCAL log_statement = 'none'",
           "SET LOCAL log_min_duration_statement = -1",
           "SET LOCAL log_min_duration_sample = -1",
@@ -74,6 +75,28 @@ public final class Roles {
         });
   }
 
+  /**
+   * Creates PgBouncer's lookup role, and corrects its password and grants. PgBouncer reads {@code
+   * pg_authid} in the client's database, and a grant on that table would apply to only one.
+   */
+  public static Outcome ensureLookup(Connection connection, Credentials role) {
+    var name = role.username();
+    return inTransaction(connection, "set up PgBouncer's lookup role " + name, () -> {
+      if (ask(connection, "SELECT to_regrole('pg_read_all_data') IS NULL")) {
+        ensureRole(connection, role, "LOGIN SUPERUSER", "rolcanlogin AND rolsuper");
+        return;
+      }
+      ensureRole(connection, role, "LOGIN NOSUPERUSER", "rolcanlogin AND NOT rolsuper");
+      if (!ask(connection, "SELECT pg_has_role(?, 'pg_read_all_data', 'member')", name)) {
+        execute(connection, "GRANT pg_read_all_data TO " + quote(name));
+      }
+      var closed = "SELECT datname FROM pg_database WHERE datallowconn AND NOT has_database_privilege(?, oid, 'connect')";
+      for (var database : Sql.rows(connection, closed, row -> row.getString(1), name)) {
+        execute(connection, "GRANT CONNECT ON DATABASE %s TO %s".formatted(quote(database), quote(name)));
+      }
+    });
+  }
+
   /** Sets the configured passwords of the roles that exist; one statement on each line. */
   public static String passwordScript(PostgresSettings settings) {
     return Stream.concat(
@@ -92,7 +115,14 @@ public final class Roles {
   }
 
   private static Outcome inTransaction(Connection connection, Change change) {
+    return inTransaction(connection, "create the replication and rewind roles", change) instanceof Outcome.Failed failed
+        ? failed : new Outcome.Done("the replication and rewind roles exist");
+  }
+
+  private static Outcome inTransaction(Connection connection, String task, Change change) {
     try {
+      // A transaction is chosen for logging when it begins.
+      execute(connection, "SET log_transaction_sample_rate = 0");
       connection.setAutoCommit(false);
       try {
         for (var set : SESSION) {
@@ -100,7 +130,7 @@ public final class Roles {
         }
         change.run();
         connection.commit();
-        return new Outcome.Done("the replication and rewind roles exist");
+        return new Outcome.Done(task);
       } catch (SQLException e) {
         connection.rollback();
         throw e;
@@ -109,7 +139,7 @@ public final class Roles {
       }
     } catch (SQLException e) {
       return new Outcome.Failed(
-          "could not create the replication and rewind roles: " + e.getMessage());
+          "could not %s: %s".formatted(task, e.getMessage()));
     }
   }
 

@@ -84,6 +84,7 @@ class PgConnectionTest {
         settings.superuser(),
         settings.replication(),
         settings.rewind(),
+        settings.lookup(),
         settings.useUnixSocket(),
         settings.useUnixSocketRepl(),
         settings.parameters(),

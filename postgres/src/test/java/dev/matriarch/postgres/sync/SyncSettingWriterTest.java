@@ -171,6 +171,7 @@ class SyncSettingWriterTest {
         of.superuser(),
         of.replication(),
         of.rewind(),
+        of.lookup(),
         of.useUnixSocket(),
         of.useUnixSocketRepl(),
         of.parameters(),

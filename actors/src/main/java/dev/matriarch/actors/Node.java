@@ -7,6 +7,8 @@ import dev.matriarch.actors.link.Joiner;
 import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.actors.link.LinkRecovery;
 import dev.matriarch.actors.link.Peers;
+import dev.matriarch.actors.password.LocalPasswords;
+import dev.matriarch.actors.password.RotationStore;
 import dev.matriarch.actors.server.StatusPublisher;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.HostResources;
@@ -20,6 +22,7 @@ import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.ScheduledRestart;
+import dev.matriarch.protocol.password.RotationRequest;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.NodeView;
 import java.nio.file.Path;
@@ -48,6 +51,7 @@ public final class Node {
   public static final String ELECTION = "election";
   public static final String MEMBERS = "members";
   public static final String OPERATOR = "operator";
+  private static final String PASSWORDS = "passwords";
 
   /** Delays the warm-up of the election code, which should not compete with the agent's startup. */
   private static final Duration WARM_UP_AFTER = Duration.ofSeconds(5);
@@ -60,6 +64,10 @@ public final class Node {
 
   /** An operator's request. */
   public record Ask(OperatorRequest request, ActorRef<OperatorAnswer> replyTo) implements Command {}
+
+  /** An operator's request to rotate passwords. */
+  public record Rotate(RotationRequest request, ActorRef<OperatorAnswer> replyTo)
+      implements Command {}
 
   /** The configuration file was reloaded. */
   public record Reloaded() implements Command {}
@@ -103,6 +111,7 @@ public final class Node {
    */
   public record Parts(
       Supplier<AgentSettings> source,
+      RotationStore rotations,
       Path guardian,
       String version,
       Latest<Optional<NodeView>> view,
@@ -116,6 +125,7 @@ public final class Node {
   private final ActorRef<Operator.Command> operator;
   private final Optional<ActorRef<LeaderProbe.Command>> probe;
   private final Optional<PostgresHost> host;
+  private final ActorRef<Passwords.Command> passwords;
   private boolean anotherLeads;
 
   private Node(ActorContext<Command> context, Parts parts) {
@@ -196,7 +206,11 @@ public final class Node {
                     scheduled,
                     leadership.store())),
             OPERATOR);
-    List.of(joiner, supervisor, operator).forEach(context::watch);
+    var local = new LocalPasswords(parts.source(), parts.rotations(), host, parts.view()::get);
+    passwords =
+        context.spawn(
+            Passwords.create(local, Peers.of(system, self, members, PASSWORDS)), PASSWORDS);
+    List.of(joiner, supervisor, operator, passwords).forEach(context::watch);
     context.scheduleOnce(WARM_UP_AFTER, context.getSelf(), new WarmUpElection());
   }
 
@@ -243,6 +257,10 @@ public final class Node {
       case Shutdown() -> stopping();
       case Ask(var request, var replyTo) -> {
         operator.tell(new Operator.Ask(request, replyTo));
+        yield Behaviors.same();
+      }
+      case Rotate(var request, var replyTo) -> {
+        passwords.tell(new Passwords.Rotate(request, replyTo));
         yield Behaviors.same();
       }
       case RestartActors(var because) -> {

@@ -65,6 +65,7 @@ record NodeShutdown(
           Node.RestartActors _,
           Node.NoLeaderElected(),
           Node.Ask _,
+          Node.Rotate _,
           Node.IsIdle _,
           Node.WarmUpElection(),
           Node.Reloaded() ->

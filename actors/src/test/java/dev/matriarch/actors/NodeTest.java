@@ -3,6 +3,7 @@ package dev.matriarch.actors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.actors.password.RotationStore;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.settings.AgentSettings;
@@ -44,7 +45,14 @@ class NodeTest {
     system =
         ActorSystem.create(
             Node.create(
-                new Node.Parts(() -> settings, directory, "test", view, ending, Optional.empty())),
+                new Node.Parts(
+                    () -> settings,
+                    new RotationStore(directory, _ -> {}),
+                    directory,
+                    "test",
+                    view,
+                    ending,
+                    Optional.empty())),
             "matriarch",
             VoterStoreConfig.of(directory.resolve("voter.json"), settings.scope(), settings.name())
                 .withFallback(local)

@@ -228,7 +228,8 @@ final class Agent {
     ending.set(Node.Ending.FAILED);
     file.refreshEtcdExit();
     var store = file.get().store().<LeadershipSource>map(it -> new EtcdLease(it, failsafe, file));
-    var parts = new Node.Parts(file, guardian(), Version.current(), view, ending, store);
+    var parts =
+        new Node.Parts(file, file.rotations(), guardian(), Version.current(), view, ending, store);
     ActorSystem<Node.Command> system;
     try {
       system = ActorSystem.create(Node.create(parts), SYSTEM, PekkoSetup.of(file, tls));
@@ -295,7 +296,8 @@ final class Agent {
         restart::request,
         settings.store().map(_ -> failsafe),
         this::certificates,
-        new AgentDoctor(file, tls, view::get, this::dynamic, guardian())::request);
+        new AgentDoctor(file, tls, view::get, this::dynamic, guardian())::request,
+        request -> ask(replyTo -> new Node.Rotate(request, replyTo), ANSWER_TIMEOUT));
   }
 
   private Map<String, Instant> certificates() {

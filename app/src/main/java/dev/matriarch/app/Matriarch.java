@@ -22,6 +22,7 @@ import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.data.AcceptDataCommand;
 import dev.matriarch.app.cli.data.RestoreCommand;
 import dev.matriarch.app.cli.data.UpgradeCommand;
+import dev.matriarch.app.cli.password.PasswordCommand;
 import dev.matriarch.app.cli.pause.MaintenanceCommand;
 import dev.matriarch.app.cli.pause.PauseCommand;
 import dev.matriarch.app.cli.pause.ResumeCommand;
@@ -81,6 +82,7 @@ public final class Matriarch implements Callable<Integer> {
           RestartCommand.class,
           RestartAgentCommand.class,
           ApplyTlsCommand.class,
+          PasswordCommand.class,
           ReinitCommand.class,
           RemoveCommand.class,
           RestoreCommand.class,

@@ -1,7 +1,9 @@
 package dev.matriarch.app;
 
 import dev.matriarch.actors.etcd.LeavingFile;
+import dev.matriarch.actors.password.RotationStore;
 import dev.matriarch.app.tls.Expiry;
+import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.ReloadedSettings;
@@ -10,6 +12,7 @@ import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.http.RestPort;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.protocol.password.Rotations;
 import dev.matriarch.protocol.store.leaving.Attempt;
 import dev.matriarch.protocol.store.leaving.LeavingNote;
 import java.io.IOException;
@@ -32,6 +35,7 @@ final class MemberFile implements Supplier<AgentSettings> {
   private final Latest<InForce> inForce;
   private final Latest<List<Expiry>> restExpiries;
   private final Latest<MemberTls> memberTls;
+  private final RotationStore rotations;
 
   /**
    * A snapshot of the configuration.
@@ -55,6 +59,17 @@ final class MemberFile implements Supplier<AgentSettings> {
     inForce = new Latest<>(new InForce(settings, exit(settings), rest));
     restExpiries = new Latest<>(Expiry.of(settings.restApi()));
     memberTls = new Latest<>(MemberTls.of(settings));
+    rotations = new RotationStore(settings.cluster().dataDir(), this::rotated);
+  }
+
+  RotationStore rotations() {
+    return rotations;
+  }
+
+  /** Does not read the configuration file, which the operator may be editing. */
+  private synchronized void rotated(Rotations stored) {
+    var now = inForce.get();
+    inForce.set(new InForce(RotatedSettings.of(now.file(), stored), now.exit(), now.rest()));
   }
 
   ConfigurationSource source() {
@@ -80,7 +95,7 @@ final class MemberFile implements Supplier<AgentSettings> {
    * Rereads the progress of {@code leave-etcd}, and cleans up after an abandoned attempt. Call it
    * before each start of the actor system.
    */
-  void refreshEtcdExit() {
+  synchronized void refreshEtcdExit() {
     var now = inForce.get();
     try {
       new LeavingFile(now.file().cluster().dataDir())
@@ -121,7 +136,7 @@ final class MemberFile implements Supplier<AgentSettings> {
    *
    * @return false if it is invalid; the previous configuration then stays in effect
    */
-  boolean reload() {
+  synchronized boolean reload() {
     return switch (AgentFile.read(source)) {
       case AgentFile.Refused(var problems, var warnings) -> {
         warn(warnings);
@@ -137,7 +152,7 @@ final class MemberFile implements Supplier<AgentSettings> {
         warn(settings.postgresql().map(PostgresSettings::withoutPassword).orElse(List.of()));
         var now = inForce.get();
         var before = now.file();
-        var reloaded = ReloadedSettings.of(before, settings);
+        var reloaded = ReloadedSettings.of(before, RotatedSettings.of(settings, rotations.get()));
         reloaded
             .needRestart()
             .forEach(key ->

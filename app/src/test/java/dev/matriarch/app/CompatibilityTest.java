@@ -50,7 +50,8 @@ final class CompatibilityTest {
                 () -> CompletableFuture.completedStage(OperatorAnswer.notPossible("no launcher")),
                 Optional.empty(),
                 Map::of,
-                () -> CompletableFuture.completedStage(Answer.text(501, "no host checks"))));
+                () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")),
+                _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting())));
 
     assertThat(rows(CALL))
         .hasSizeGreaterThan(10)

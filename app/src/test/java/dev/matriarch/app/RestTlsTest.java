@@ -76,7 +76,8 @@ final class RestTlsTest {
         () -> CompletableFuture.completedStage(OperatorAnswer.notPossible("no launcher")),
         Optional.empty(),
         Map::of,
-        () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")));
+        () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")),
+        _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()));
   }
 
   /** The subject of the port's certificate, and the answer. */

@@ -4,6 +4,7 @@ import dev.matriarch.config.SettingsResult.Invalid;
 import dev.matriarch.config.SettingsResult.Loaded;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.dynamic.SynchronousKeys;
+import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.section.AddressRules;
 import dev.matriarch.config.section.BootstrapSection;
 import dev.matriarch.config.section.ClusterSection;
@@ -41,7 +42,7 @@ import java.util.Set;
  * communication between agents.
  *
  * <p>All errors are reported at once. Ignored keys and adjusted values cause warnings. No message
- * contains a password.
+ * contains a password. Passwords that were rotated are returned in place of the configured ones.
  */
 public final class SettingsLoader {
   private static final String NAME =
@@ -73,6 +74,7 @@ public final class SettingsLoader {
     return document
         .map(it -> new Section("", it, findings))
         .flatMap(it -> settings(it, findings))
+        .map(it -> RotatedSettings.load(it, findings::warn))
         .<SettingsResult>map(found -> new Loaded(found, findings.warnings()))
         .orElseGet(() -> new Invalid(findings.problems(), findings.warnings()));
   }

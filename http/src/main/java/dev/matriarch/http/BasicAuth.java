@@ -7,6 +7,7 @@ import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * HTTP basic authentication for change requests.
@@ -49,8 +50,9 @@ record BasicAuth(Optional<Login> login) {
     }
     try {
       var shown = Base64.getDecoder().decode(header.substring(SCHEME.length()).strip());
-      var right = "%s:%s".formatted(login.username(), login.password());
-      return MessageDigest.isEqual(shown, right.getBytes(StandardCharsets.UTF_8));
+      return Stream.concat(Stream.of(login.password()), login.alsoAccepted().stream())
+          .map(it -> (login.username() + ":" + it).getBytes(StandardCharsets.UTF_8))
+          .anyMatch(right -> MessageDigest.isEqual(shown, right));
     } catch (IllegalArgumentException noBase64) {
       return false;
     }

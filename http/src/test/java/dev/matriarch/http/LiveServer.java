@@ -136,7 +136,8 @@ public final class LiveServer implements AutoCloseable {
         () -> CompletableFuture.completedStage(OperatorAnswer.notPossible("no launcher")),
         Optional.empty(),
         Map::of,
-        () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")));
+        () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")),
+        _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()));
   }
 
   public static int freePort() throws IOException {

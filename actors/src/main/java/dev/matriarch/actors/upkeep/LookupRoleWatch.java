@@ -1,14 +1,15 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
-import java.time.Duration;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
-import java.util.Optional;
-import dev.matriarch.protocol.postgres.Outcome;
-import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.sql.Roles;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.postgres.Outcome;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+
 /** Keeps PgBouncer's lookup role able to log in to every database, while a member has PgBouncer. */
 final class LookupRoleWatch {
   private static final Duration EVERY = Duration.ofSeconds(10);
@@ -24,11 +25,16 @@ final class LookupRoleWatch {
     this.problems = problems;
   }
 
-  /** @param isPrimary whether the local server is a primary that has completed its promotion */
+  /**
+   * @param isPrimary whether the local server is a primary that has completed its promotion
+   */
   void look(NodeState node, boolean isPrimary, Duration now) {
-    var role = host.settings().lookup()
-        .filter(_ -> isPrimary && node.holdsLease() && node.work().isIdle() && !node.isPaused())
-        .filter(_ -> node.members().all().values().stream().anyMatch(it -> it.poolers().isPresent()));
+    var role =
+        host.settings()
+            .lookup()
+            .filter(_ -> isPrimary && node.holdsLease() && node.work().isIdle() && !node.isPaused())
+            .filter(_ ->
+                node.members().all().values().stream().anyMatch(it -> it.poolers().isPresent()));
     if (role.isEmpty()) {
       problems.report(SUBJECT, Optional.empty());
     } else if (now.compareTo(nextAt) >= 0 && running.filter(Thread::isAlive).isEmpty()) {
@@ -39,7 +45,11 @@ final class LookupRoleWatch {
 
   private void ensure(Credentials role) {
     try (var connection = host.local().open(PgConnection.SHORT_JOB, EVERY)) {
-      problems.report(SUBJECT, Roles.ensureLookup(connection, role) instanceof Outcome.Failed(var reason) ? Optional.of(reason) : Optional.empty());
+      problems.report(
+          SUBJECT,
+          Roles.ensureLookup(connection, role) instanceof Outcome.Failed(var reason)
+              ? Optional.of(reason)
+              : Optional.empty());
     } catch (SQLException _) {
       // The member's status already shows a server that does not respond.
     }

@@ -1,7 +1,7 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -84,7 +84,12 @@ final class NewCluster {
       case "node1:" ->
           members.stream()
               .map(it -> "    %s: %s".formatted(scalar(it.name()), scalar(it.at(port(line)))));
-      case "rewind:" -> Stream.of("    pgbouncer:", "      username: " + lookup.username(), "      password: " + scalar(lookup.password().orElseThrow()), line);
+      case "rewind:" ->
+          Stream.of(
+              "    pgbouncer:",
+              "      username: " + lookup.username(),
+              "      password: " + scalar(lookup.password().orElseThrow()),
+              line);
       case "node2:", "node3:" -> Stream.empty();
       default -> Stream.of(line);
     };

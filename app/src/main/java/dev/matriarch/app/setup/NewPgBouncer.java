@@ -1,9 +1,9 @@
 package dev.matriarch.app.setup;
 
-import java.util.stream.Collectors;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
-import java.util.stream.Stream;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What {@code init --pgbouncer} adds to a new cluster. The paths are those of Debian's package. */
 final class NewPgBouncer {
@@ -27,7 +27,9 @@ final class NewPgBouncer {
 
   /** The content of {@code auth_file}, for the role that is {@code auth_user}. */
   static String userlist(Credentials role) {
-    return Stream.of(role.username(), role.password().orElse("")).map(it -> '"' + it.replace("\"", "\"\"") + '"').collect(Collectors.joining(" ", "", "\n"));
+    return Stream.of(role.username(), role.password().orElse(""))
+        .map(it -> '"' + it.replace("\"", "\"\"") + '"')
+        .collect(Collectors.joining(" ", "", "\n"));
   }
 
   /**

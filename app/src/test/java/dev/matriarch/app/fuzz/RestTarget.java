@@ -75,7 +75,8 @@ final class RestTarget implements Target {
                 () -> CompletableFuture.completedStage(OperatorAnswer.notPossible("no launcher")),
                 Optional.empty(),
                 Map::of,
-                () -> CompletableFuture.completedStage(Answer.text(501, "no host checks"))));
+                () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")),
+                _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting())));
     for (var path : PATHS) {
       asked.clear();
       var method = path.equals("/config") ? "PATCH" : "POST";

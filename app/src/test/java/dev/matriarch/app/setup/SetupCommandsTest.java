@@ -236,7 +236,8 @@ class SetupCommandsTest {
 
   @Test
   void pgBouncerIsOptionalAndWorksWithIpv6() {
-    assertThat(init() + text("c/node1/matriarch.yml")).doesNotContainIgnoringCase("pgbouncer");
+    assertThat(init()).doesNotContainIgnoringCase("pgbouncer");
+    assertThat(written("node1").pgBouncer().sockets()).isEmpty();
     assertThat(folder.resolve("c/node1/pgbouncer.ini")).doesNotExist();
 
     succeeds("init main --dir ./d --pgbouncer 2001:db8::1");

@@ -1,7 +1,5 @@
 package dev.matriarch.config.section;
 
-import dev.matriarch.config.yaml.PasswordKeys;
-import java.util.stream.Stream;
 import dev.matriarch.config.dynamic.EffectiveTags;
 import dev.matriarch.config.dynamic.ManagedParameters;
 import dev.matriarch.config.settings.PostgresSettings;
@@ -9,6 +7,7 @@ import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.IgnoredKeys;
 import dev.matriarch.config.yaml.ListenAddress;
+import dev.matriarch.config.yaml.PasswordKeys;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.protocol.model.Endpoint;
 import java.nio.file.Files;
@@ -19,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Reads {@code postgresql}. */
 public final class PostgresSection {
@@ -92,12 +92,20 @@ public final class PostgresSection {
 
   private Optional<Credentials> lookup(Section section) {
     var role = RoleSection.read(section, Optional.empty());
-    var taken = Stream.of(Optional.of(superuser), replication, rewind).flatMap(Optional::stream).map(Credentials::username).toList();
-    if (role.filter(it -> taken.contains(it.username()) || it.username().equals("pgbouncer")).isPresent()) {
-      section.problem("username", "Specify a role that has no other use, such as 'pgbouncer_lookup'.");
+    var taken =
+        Stream.of(Optional.of(superuser), replication, rewind)
+            .flatMap(Optional::stream)
+            .map(Credentials::username)
+            .toList();
+    if (role.filter(it -> taken.contains(it.username()) || it.username().equals("pgbouncer"))
+        .isPresent()) {
+      section.problem(
+          "username", "Specify a role that has no other use, such as 'pgbouncer_lookup'.");
     }
-    if (role.flatMap(Credentials::password).isEmpty() && section.value(PasswordKeys.FILE).isEmpty()) {
-      section.missing("password", "Specify the password that PgBouncer's userlist.txt has for this role.");
+    if (role.flatMap(Credentials::password).isEmpty()
+        && section.value(PasswordKeys.FILE).isEmpty()) {
+      section.missing(
+          "password", "Specify the password that PgBouncer's userlist.txt has for this role.");
     }
     return role;
   }

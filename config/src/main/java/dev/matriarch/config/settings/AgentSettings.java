@@ -64,6 +64,24 @@ public record AgentSettings(
         unused);
   }
 
+  public AgentSettings with(RestApiSettings otherApi, Optional<PostgresSettings> otherServer) {
+    return new AgentSettings(
+        name,
+        scope,
+        cluster,
+        store,
+        otherApi,
+        otherServer,
+        bootstrap,
+        scripts,
+        tags,
+        watchdog,
+        pgBouncer,
+        virtualIps,
+        log,
+        unused);
+  }
+
   public AgentSettings with(BootstrapSettings other) {
     return new AgentSettings(
         name,

@@ -104,11 +104,19 @@ public record PostgresSettings(
    * A database role of the agent. The password never appears in logs.
    *
    * @param tls libpq options such as {@code sslmode} and {@code sslcert}
+   * @param fallbacks other passwords that a server may have because of a rotation
    */
   public record Credentials(
-      String username, Optional<String> password, SortedMap<String, String> tls) {
+      String username,
+      Optional<String> password,
+      SortedMap<String, String> tls,
+      List<String> fallbacks) {
     public Credentials {
       tls = Collections.unmodifiableSortedMap(new TreeMap<>(tls));
+    }
+
+    public Credentials(String username, Optional<String> password, SortedMap<String, String> tls) {
+      this(username, password, tls, List.of());
     }
 
     public Credentials(String username, Optional<String> password) {

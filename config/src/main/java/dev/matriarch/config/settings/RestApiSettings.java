@@ -34,8 +34,16 @@ public record RestApiSettings(
     return "%s://%s/patroni".formatted(tls.isPresent() ? "https" : "http", connectAddress.format());
   }
 
-  /** A user of HTTP's basic authentication. The password never appears in logs. */
-  public record Login(String username, String password) {
+  /**
+   * A user of HTTP's basic authentication. The password never appears in logs.
+   *
+   * @param alsoAccepted a second password, during a rotation
+   */
+  public record Login(String username, String password, Optional<String> alsoAccepted) {
+    public Login(String username, String password) {
+      this(username, password, Optional.empty());
+    }
+
     @Override
     public String toString() {
       return "Login[username=%s, password=***]".formatted(username);

@@ -48,6 +48,7 @@ public record ControlApi(AgentAccess sources) {
   private static final String RESTORE = "/restore";
   private static final String UPGRADE = "/upgrade";
   private static final String REMOVE = "/remove";
+  private static final String ROTATE_PASSWORD = "/rotate-password";
   private static final String DOCTOR = "/doctor";
   private static final String RELOAD = "/reload";
   public static final String FAILSAFE = "/failsafe";
@@ -63,7 +64,7 @@ public record ControlApi(AgentAccess sources) {
           method.equals("POST");
       // Read-only, but protected: they reveal weaknesses of the host, or connect to another host.
       case DOCTOR, CHECK_SOURCE -> method.equals("POST");
-      case BACKUP -> method.equals("POST");
+      case BACKUP, ROTATE_PASSWORD -> method.equals("POST");
       case FAILSAFE -> method.equals("POST") && sources.store().isPresent();
       case CONFIG -> method.equals("PATCH") || method.equals("PUT");
       default -> false;
@@ -95,6 +96,18 @@ public record ControlApi(AgentAccess sources) {
     if (path.equals(RELOAD)) {
       sources.reload().run();
       return now(Answer.text(202, "reload scheduled"));
+    }
+    if (path.equals(ROTATE_PASSWORD)) {
+      return switch (RotationBody.read(body)) {
+        case RotationBody.Wrong(var why) -> now(Answer.text(400, why));
+        case RotationBody.Read(var request) ->
+            sources
+                .rotate()
+                .apply(request)
+                .thenApply(it -> Answer.text(status(it.result()), it.text()))
+                .exceptionally(
+                    _ -> Answer.text(503, "the agent is starting or stopping. Try again."));
+      };
     }
     if (path.equals(DOCTOR)) {
       return sources.doctor().get();

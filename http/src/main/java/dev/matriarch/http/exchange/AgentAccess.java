@@ -3,6 +3,7 @@ package dev.matriarch.http.exchange;
 import dev.matriarch.actors.etcd.FailsafeEndpoint;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
+import dev.matriarch.protocol.password.RotationRequest;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Progress;
@@ -28,6 +29,7 @@ import java.util.function.Supplier;
  * @param store the link to the etcd election; empty with the built-in election
  * @param certificates the expiry of each loaded certificate, by its configuration key
  * @param doctor checks this host, which takes a few seconds
+ * @param rotate rotates passwords
  */
 public record AgentAccess(
     Identity identity,
@@ -40,7 +42,8 @@ public record AgentAccess(
     Supplier<CompletionStage<OperatorAnswer>> restart,
     Optional<FailsafeEndpoint> store,
     Supplier<Map<String, Instant>> certificates,
-    Supplier<CompletionStage<Answer>> doctor) {
+    Supplier<CompletionStage<Answer>> doctor,
+    Function<RotationRequest, CompletionStage<OperatorAnswer>> rotate) {
 
   /** The etcd-related status that other members query; empty with the built-in election. */
   public Optional<StoreFacts> storeFacts() {

@@ -9,10 +9,12 @@ import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.status.StatusApi;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.store.state.FailsafeAnswer;
 import dev.matriarch.protocol.store.state.StoreFacts;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,7 +37,8 @@ class FailsafeApiTest {
         it.restart(),
         Optional.of(failsafe),
         it.certificates(),
-        it.doctor());
+        it.doctor(),
+        _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()));
   }
 
   private String get(String path) {

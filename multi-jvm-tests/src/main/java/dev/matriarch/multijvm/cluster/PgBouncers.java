@@ -11,7 +11,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 
 /** A real PgBouncer on each database host, controlled by the agents. They end with the cluster. */
 public final class PgBouncers {
@@ -59,7 +58,8 @@ public final class PgBouncers {
   public void install(JvmNode node) {
     ports.put(node, 6432);
     UncheckedFiles.write(
-        node.folder().resolve("userlist.txt"), UncheckedFiles.read(Initialized.directory(cluster).resolve("node1/userlist.txt")));
+        node.folder().resolve("userlist.txt"),
+        UncheckedFiles.read(Initialized.directory(cluster).resolve("node1/userlist.txt")));
     UncheckedFiles.write(
         node.folder().resolve("pooler.ini"),
         UncheckedFiles.read(Initialized.directory(cluster).resolve("node1/pgbouncer.ini"))
@@ -179,7 +179,11 @@ public final class PgBouncers {
 
   /** Starts pgbench through the PgBouncer of a node. */
   public PooledLoad load(JvmNode node, String... options) {
+    return loadAs("postgres", node, options);
+  }
+
+  public PooledLoad loadAs(String role, JvmNode node, String... options) {
     var from = node.place().namespace().map(_ -> cluster.network().clients());
-    return PooledLoad.start(cluster, place(node), from, List.of(options));
+    return PooledLoad.start(cluster, place(node), from, role, List.of(options));
   }
 }

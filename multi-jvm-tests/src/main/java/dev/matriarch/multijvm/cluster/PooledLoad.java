@@ -22,7 +22,7 @@ public record PooledLoad(ChildProcess pgbench, Path folder) implements AutoClose
   public record Result(long transactions, Duration slowest, List<String> errors) {}
 
   static PooledLoad start(
-      TestCluster cluster, Place pooler, Optional<String> from, List<String> options) {
+      TestCluster cluster, Place pooler, Optional<String> from, String role, List<String> options) {
     var leader = cluster.leader();
     leader.execute("CREATE TABLE IF NOT EXISTS pooled (label text)");
     var label = "load-" + System.nanoTime();
@@ -34,7 +34,9 @@ public record PooledLoad(ChildProcess pgbench, Path folder) implements AutoClose
     var command = new ArrayList<>(List.of(PostgresPrograms.usual().path("pgbench")));
     command.addAll(List.of("-n", "-f", "script", "-T", "36000", "--log"));
     command.addAll(options);
-    command.add("host=%s port=%d user=postgres".formatted(pooler.host(), pooler.postgresPort()));
+    command.add(
+        "host=%s port=%d dbname=postgres user=%s"
+            .formatted(pooler.host(), pooler.postgresPort(), role));
     var pgbench =
         new Launch(command)
             .inside(from)

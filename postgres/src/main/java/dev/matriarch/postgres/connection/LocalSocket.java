@@ -20,25 +20,10 @@ final class LocalSocket {
   private LocalSocket() {}
 
   /**
-   * Connects to the server in {@code dataDir}; empty if it has no visible socket or refuses the
-   * login there.
+   * Connects to the server in {@code dataDir}; empty if it has no visible socket.
    *
    * @param properties the driver's properties, as for TCP
-   * @throws SQLException for any other failure, which would affect TCP too
    */
-  static Optional<Connection> open(Path dataDir, String database, Properties properties)
-      throws SQLException {
-    try {
-      return connect(dataDir, database, properties);
-    } catch (SQLException e) {
-      if (isTurnedAway(e)) {
-        return Optional.empty();
-      }
-      throw e;
-    }
-  }
-
-  /** As {@link #open}, but a refusal is thrown. */
   static Optional<Connection> connect(Path dataDir, String database, Properties properties)
       throws SQLException {
     var socket = PidFile.read(dataDir).flatMap(it -> path(it, dataDir)).filter(Files::exists);
@@ -60,7 +45,7 @@ final class LocalSocket {
   }
 
   /** Whether authentication failed, a password was missing, or the socket did not connect. */
-  private static boolean isTurnedAway(SQLException failure) {
+  static boolean isTurnedAway(SQLException failure) {
     var state = Optional.ofNullable(failure.getSQLState()).orElse("");
     return state.startsWith("28")
         || state.equals("08004")

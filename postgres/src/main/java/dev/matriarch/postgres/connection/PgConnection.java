@@ -1,8 +1,11 @@
 package dev.matriarch.postgres.connection;
 
+import static dev.matriarch.postgres.password.AcceptedPasswords.WRONG_PASSWORD;
+
 import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.password.AcceptedPasswords;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.model.Endpoint;
 import java.net.Inet4Address;
@@ -65,8 +68,6 @@ public record PgConnection(
 
   /** {@code invalid_authorization_specification}: mostly, no line of pg_hba.conf fits. */
   private static final String REFUSED = "28000";
-
-  private static final String WRONG_PASSWORD = "28P01";
 
   private static final Map<String, PGProperty> TLS_FILES =
       Map.of(
@@ -204,7 +205,8 @@ public record PgConnection(
     var properties = properties(SHORT_JOB, answerTimeout);
     PGProperty.OPTIONS.set(
         properties, SessionSettings.options(sessionSettings(PgVersion.majorOf(dataDir))));
-    return LocalSocket.connect(dataDir, database, properties)
+    return AcceptedPasswords.logIn(
+            server, credentials, properties, it -> LocalSocket.connect(dataDir, database, it))
         .orElseThrow(() -> new SQLException("no server has a socket in " + dataDir, "08001"));
   }
 
@@ -290,7 +292,7 @@ public record PgConnection(
   private Connection connect(Properties properties) throws SQLException {
     var socket = BY_SOCKET.containsKey(this) ? own : socketOf;
     if (socket.isPresent()) {
-      var connection = LocalSocket.open(socket.get(), database, properties);
+      var connection = bySocket(socket.get(), properties);
       if (connection.isPresent()) {
         return connection.get();
       }
@@ -299,7 +301,8 @@ public record PgConnection(
     var refusals = new ArrayList<SQLException>();
     for (var route : routes()) {
       try {
-        var connection = connect(route, properties);
+        var connection =
+            AcceptedPasswords.logIn(server, credentials, properties, it -> connect(route, it));
         ROUTES.put(this, route);
         return connection;
       } catch (SQLException e) {
@@ -316,13 +319,30 @@ public record PgConnection(
       }
     }
     if (socket.isEmpty() && own.isPresent()) {
-      var connection = LocalSocket.open(own.get(), database, properties);
+      var connection = bySocket(own.get(), properties);
       if (connection.isPresent()) {
         BY_SOCKET.put(this, refusals);
         return connection.get();
       }
     }
     throw refusals.getFirst();
+  }
+
+  /**
+   * Empty if the server has no visible socket or refuses the login there.
+   *
+   * @throws SQLException for any other failure, which would affect TCP too
+   */
+  private Optional<Connection> bySocket(Path dataDir, Properties properties) throws SQLException {
+    try {
+      return AcceptedPasswords.logIn(
+          server, credentials, properties, it -> LocalSocket.connect(dataDir, database, it));
+    } catch (SQLException e) {
+      if (LocalSocket.isTurnedAway(e)) {
+        return Optional.empty();
+      }
+      throw e;
+    }
   }
 
   /**

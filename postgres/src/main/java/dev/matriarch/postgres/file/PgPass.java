@@ -1,6 +1,7 @@
 package dev.matriarch.postgres.file;
 
 import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.password.AcceptedPasswords;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -43,8 +44,14 @@ public record PgPass(Path file) {
   }
 
   /** Writes {@code postgresql.pgpass} for the agent's roles. The data directory must exist. */
-  public static Outcome write(PostgresSettings settings) {
+  public static synchronized Outcome write(PostgresSettings settings) {
     var entries = new ArrayList<Entry>();
+    var replication = settings.replication();
+    AcceptedPasswords.exceptions(replication)
+        .forEach((server, password) ->
+            entries.add(
+                new Entry(
+                    server.host(), "" + server.port(), "*", replication.username(), password)));
     var superuser = settings.superuser();
     for (var role :
         List.of(settings.replication(), settings.rewind().orElse(superuser), superuser)) {

@@ -1,6 +1,7 @@
 package dev.matriarch.postgres.file;
 
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.password.AcceptedPasswords;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,8 +48,7 @@ public record SecretFile(Path path) implements AutoCloseable {
       Path agentDir, Endpoint server, Credentials credentials, Optional<String> osUser)
       throws IOException {
     var line =
-        credentials
-            .password()
+        AcceptedPasswords.at(server, credentials)
             .map(password ->
                 new PgPass.Entry(
                         server.host(),

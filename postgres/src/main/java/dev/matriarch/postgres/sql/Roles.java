@@ -81,20 +81,45 @@ public final class Roles {
    */
   public static Outcome ensureLookup(Connection connection, Credentials role) {
     var name = role.username();
-    return inTransaction(connection, "set up PgBouncer's lookup role " + name, () -> {
-      if (ask(connection, "SELECT to_regrole('pg_read_all_data') IS NULL")) {
-        ensureRole(connection, role, "LOGIN SUPERUSER", "rolcanlogin AND rolsuper");
-        return;
+    return inTransaction(
+        connection,
+        "set up PgBouncer's lookup role " + name,
+        () -> {
+          if (ask(connection, "SELECT to_regrole('pg_read_all_data') IS NULL")) {
+            ensureRole(connection, role, "LOGIN SUPERUSER", "rolcanlogin AND rolsuper");
+            return;
+          }
+          ensureRole(connection, role, "LOGIN NOSUPERUSER", "rolcanlogin AND NOT rolsuper");
+          if (!ask(connection, "SELECT pg_has_role(?, 'pg_read_all_data', 'member')", name)) {
+            execute(connection, "GRANT pg_read_all_data TO " + quote(name));
+          }
+          var closed =
+              "SELECT datname FROM pg_database WHERE datallowconn AND NOT has_database_privilege(?,"
+                  + " oid, 'connect')";
+          for (var database : Sql.rows(connection, closed, row -> row.getString(1), name)) {
+            execute(
+                connection,
+                "GRANT CONNECT ON DATABASE %s TO %s".formatted(quote(database), quote(name)));
+          }
+        });
+  }
+
+  /** Gives an existing role the password in effect. */
+  public static Outcome setPassword(Connection connection, Credentials role) {
+    return inTransaction(
+        connection,
+        "set the password of role " + role.username(),
+        () -> ensurePassword(connection, role));
+  }
+
+  /** Whether the role has a password of a rotation other than the one in effect. */
+  public static boolean hasFallback(Connection connection, Credentials role) throws SQLException {
+    for (var password : role.fallbacks()) {
+      if (hasPassword(connection, role, password)) {
+        return true;
       }
-      ensureRole(connection, role, "LOGIN NOSUPERUSER", "rolcanlogin AND NOT rolsuper");
-      if (!ask(connection, "SELECT pg_has_role(?, 'pg_read_all_data', 'member')", name)) {
-        execute(connection, "GRANT pg_read_all_data TO " + quote(name));
-      }
-      var closed = "SELECT datname FROM pg_database WHERE datallowconn AND NOT has_database_privilege(?, oid, 'connect')";
-      for (var database : Sql.rows(connection, closed, row -> row.getString(1), name)) {
-        execute(connection, "GRANT CONNECT ON DATABASE %s TO %s".formatted(quote(database), quote(name)));
-      }
-    });
+    }
+    return false;
   }
 
   /** Sets the configured passwords of the roles that exist; one statement on each line. */
@@ -115,8 +140,10 @@ public final class Roles {
   }
 
   private static Outcome inTransaction(Connection connection, Change change) {
-    return inTransaction(connection, "create the replication and rewind roles", change) instanceof Outcome.Failed failed
-        ? failed : new Outcome.Done("the replication and rewind roles exist");
+    return inTransaction(connection, "create the replication and rewind roles", change)
+            instanceof Outcome.Failed failed
+        ? failed
+        : new Outcome.Done("the replication and rewind roles exist");
   }
 
   private static Outcome inTransaction(Connection connection, String task, Change change) {
@@ -138,8 +165,7 @@ public final class Roles {
         connection.setAutoCommit(true);
       }
     } catch (SQLException e) {
-      return new Outcome.Failed(
-          "could not %s: %s".formatted(task, e.getMessage()));
+      return new Outcome.Failed("could not %s: %s".formatted(task, e.getMessage()));
     }
   }
 
@@ -202,9 +228,14 @@ public final class Roles {
         role.username())) {
       execute(connection, "ALTER ROLE %s %s".formatted(name, attributes));
     }
+    ensurePassword(connection, role);
+  }
+
+  private static void ensurePassword(Connection connection, Credentials role) throws SQLException {
     if (role.password().isPresent() && !hasPassword(connection, role, role.password().get())) {
       var verifier = PasswordUtil.encodeScramSha256(role.password().get().toCharArray());
-      execute(connection, "ALTER ROLE %s PASSWORD '%s'".formatted(name, verifier));
+      execute(
+          connection, "ALTER ROLE %s PASSWORD '%s'".formatted(quote(role.username()), verifier));
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.matriarch.app.cli.client;
 
+import dev.matriarch.config.password.RotationFile;
 import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.section.EtcdSection;
@@ -13,8 +14,13 @@ import dev.matriarch.config.yaml.YamlValue.Mapping;
 import dev.matriarch.config.yaml.YamlValue.Scalar;
 import dev.matriarch.persistence.store.EtcdStore;
 import dev.matriarch.persistence.store.StoreException;
+import dev.matriarch.protocol.password.Account;
+import dev.matriarch.protocol.password.Rotation;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.util.Base64;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -111,11 +117,29 @@ record KnownAgent(ConfigurationSource source, Section root) {
   }
 
   private Optional<String> login(String path) {
-    var pair = "%s:%s".formatted(text(path + ".username").orElse(""), password(path));
+    var pair = "%s:%s".formatted(text(path + ".username").orElse(""), rotated(password(path)));
     return root.at(path)
         .filter(Mapping.class::isInstance)
         .map(_ ->
             "Basic " + Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  /** On a member's host, the password that a rotation has put in place of the configured one. */
+  private String rotated(String configured) {
+    var agentDir =
+        text("cluster.data_dir")
+            .or(() -> text("postgresql.data_dir").map(it -> it.replaceFirst("/*$", ".matriarch")));
+    try {
+      return agentDir.isEmpty()
+          ? configured
+          : RotationFile.in(Path.of(agentDir.get()))
+              .read()
+              .replacing(Account.RESTAPI, configured)
+              .map(Rotation::inEffect)
+              .orElse(configured);
+    } catch (IOException | InvalidPathException _) {
+      return configured; // commands that only read need no password
+    }
   }
 
   private String password(String path) {

@@ -1,0 +1,221 @@
+package dev.matriarch.actors;
+
+import dev.matriarch.actors.link.Peers;
+import dev.matriarch.actors.password.LocalPasswords;
+import dev.matriarch.actors.password.PasswordUpkeep;
+import dev.matriarch.actors.password.Receipt;
+import dev.matriarch.actors.password.RotationRun;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.password.Account;
+import dev.matriarch.protocol.password.RotationPolicy;
+import dev.matriarch.protocol.password.RotationRequest;
+import dev.matriarch.protocol.password.Rotations;
+import dev.matriarch.protocol.status.NodeView;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/**
+ * Sends rotated passwords to each member that may lack them, and rotation requests to the leader.
+ * It sends nothing without TLS, and nothing to an agent that is not a member.
+ */
+public final class Passwords {
+  private static final Duration LOOK_EVERY = Duration.ofMillis(500);
+  private static final Duration OFFER_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration OFFER_AGAIN = Duration.ofSeconds(2);
+  private static final Duration ROTATION_TIMEOUT = Duration.ofSeconds(90);
+
+  /** The messages of this actor. */
+  public sealed interface Command {}
+
+  record Rotate(RotationRequest request, ActorRef<OperatorAnswer> replyTo) implements Command {}
+
+  /** See {@link LocalPasswords#receive}. */
+  public record Offered(NodeId from, UUID id, Rotations rotations, List<Account> planned)
+      implements Command, WireMessage {}
+
+  public record Received(UUID id, Receipt receipt) implements Command, WireMessage {}
+
+  public record Forwarded(NodeId from, UUID id, RotationRequest request)
+      implements Command, WireMessage {}
+
+  public record Answered(UUID id, OperatorAnswer answer) implements Command, WireMessage {}
+
+  private record Look() implements Command {}
+
+  /**
+   * @param transport changes when the member's agent restarts, perhaps with an empty directory
+   */
+  private record Confirmed(String transport, Rotations rotations) {}
+
+  private final LocalPasswords local;
+  private final NodeId self;
+  private final Peers<Command> peers;
+  private final Optional<PasswordUpkeep> upkeep;
+  private final Map<UUID, CompletableFuture<Receipt>> offers = new ConcurrentHashMap<>();
+  private final Map<UUID, CompletableFuture<OperatorAnswer>> requests = new ConcurrentHashMap<>();
+  private final Map<NodeId, Confirmed> confirmed = new ConcurrentHashMap<>();
+  private final Map<NodeId, Duration> nextOffer = new HashMap<>();
+  private Optional<Thread> rotating = Optional.empty();
+
+  private Passwords(LocalPasswords local, Peers<Command> peers) {
+    this.local = local;
+    self = local.settings().get().name();
+    this.peers = unsupported(local.settings().get()).isEmpty() ? peers : Peers.of(Map.of());
+    upkeep = local.host().map(it -> new PasswordUpkeep(local, it));
+  }
+
+  static Behavior<Command> create(LocalPasswords local, Peers<Command> peers) {
+    return Behaviors.withTimers(timers -> {
+      var actor = new Passwords(local, peers);
+      if (!local.store().get().equals(Rotations.NONE)) {
+        timers.startSingleTimer(new Look(), Duration.ZERO);
+      }
+      return Behaviors.receive(Command.class)
+          .onAnyMessage(command -> {
+            // A cluster that has never rotated a password needs no timer.
+            if (!timers.isTimerActive(new Look())) {
+              timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
+            }
+            actor.on(command);
+            return Behaviors.same();
+          })
+          .onSignal(
+              PostStop.class,
+              _ -> {
+                actor.rotating.ifPresent(Thread::interrupt);
+                return Behaviors.same();
+              })
+          .build();
+    });
+  }
+
+  private void on(Command command) {
+    switch (command) {
+      case Rotate(var request, var replyTo) -> route(request, replyTo::tell);
+      case Forwarded(var from, var id, var request) ->
+          peers.of(from).ifPresent(to -> rotate(request, it -> to.tell(new Answered(id, it))));
+      case Offered(var from, var id, var rotations, var planned) ->
+          peers
+              .of(from)
+              .ifPresent(to ->
+                  Thread.startVirtualThread(
+                      () -> to.tell(new Received(id, local.receive(rotations, planned)))));
+      case Received(var id, var receipt) ->
+          Optional.ofNullable(offers.get(id)).ifPresent(it -> it.complete(receipt));
+      case Answered(var id, var answer) ->
+          Optional.ofNullable(requests.get(id)).ifPresent(it -> it.complete(answer));
+      case Look() ->
+          local
+              .view()
+              .get()
+              .filter(_ -> !local.store().get().equals(Rotations.NONE))
+              .ifPresent(this::look);
+    }
+  }
+
+  private static Optional<String> unsupported(AgentSettings settings) {
+    if (settings.store().isPresent()) {
+      return Optional.of(
+          "the cluster uses etcd. Run `matriarch leave-etcd` first, or change the password"
+              + " manually.");
+    }
+    return Optional.of(
+            "passwords are sent only over TLS. Set cluster.tls and run `matriarch apply-tls`, or"
+                + " change the password manually.")
+        .filter(_ -> settings.cluster().tls().isEmpty());
+  }
+
+  private void route(RotationRequest request, Consumer<OperatorAnswer> reply) {
+    var view = local.view().get();
+    var leader = view.flatMap(NodeView::leader);
+    var refusal =
+        unsupported(local.settings().get()).or(() -> view.flatMap(RotationPolicy::otherVersion));
+    if (refusal.isPresent() || leader.isEmpty()) {
+      reply.accept(OperatorAnswer.notPossible(refusal.orElse("the cluster has no leader.")));
+    } else if (leader.get().equals(self)) {
+      rotate(request, reply);
+    } else {
+      var silence =
+          new OperatorAnswer(
+              OperatorAnswer.Result.UNKNOWN,
+              "the leader %s did not respond. If it has an earlier version, upgrade it. Run the command again."
+                  .formatted(leader.get()));
+      var _ =
+          call(requests, leader.get(), id -> new Forwarded(self, id, request), ROTATION_TIMEOUT)
+              .exceptionally(_ -> silence)
+              .thenAccept(reply);
+    }
+  }
+
+  private void rotate(RotationRequest request, Consumer<OperatorAnswer> reply) {
+    if (rotating.filter(Thread::isAlive).isPresent()) {
+      reply.accept(
+          new OperatorAnswer(OperatorAnswer.Result.BUSY, "another rotation is in progress."));
+      return;
+    }
+    rotating =
+        Optional.of(
+            BlockingWork.start(
+                "rotation",
+                () -> new RotationRun(local, this::offer, request).run(),
+                reply,
+                e -> reply.accept(new OperatorAnswer(OperatorAnswer.Result.FAILED, e.toString()))));
+  }
+
+  private void look(NodeView view) {
+    upkeep.ifPresent(it -> it.look(view));
+    var now = HostClock.now();
+    view.members()
+        .forEach((member, status) -> {
+          var wanted = new Confirmed(status.transport(), local.store().get());
+          if (peers.of(member).isPresent()
+              && !wanted.equals(confirmed.get(member))
+              && now.compareTo(nextOffer.getOrDefault(member, now)) >= 0) {
+            nextOffer.put(member, now.plus(OFFER_AGAIN));
+            var _ =
+                offer(member, List.of())
+                    .thenAccept(it ->
+                        confirmed.put(member, new Confirmed(status.transport(), it.rotations())));
+          }
+        });
+  }
+
+  /** For any thread. It blocks if the member is this one. */
+  private CompletableFuture<Receipt> offer(NodeId member, List<Account> planned) {
+    var rotations = local.store().get();
+    return member.equals(self)
+        ? CompletableFuture.completedFuture(local.receive(rotations, planned))
+        : call(offers, member, id -> new Offered(self, id, rotations, planned), OFFER_TIMEOUT);
+  }
+
+  private <T> CompletableFuture<T> call(
+      Map<UUID, CompletableFuture<T>> open,
+      NodeId member,
+      Function<UUID, Command> message,
+      Duration timeout) {
+    var id = UUID.randomUUID();
+    var answer = new CompletableFuture<T>();
+    open.put(id, answer);
+    peers.of(member).ifPresent(it -> it.tell(message.apply(id)));
+    return answer
+        .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+        .whenComplete((_, _) -> open.remove(id));
+  }
+}

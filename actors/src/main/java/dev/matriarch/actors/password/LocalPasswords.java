@@ -1,0 +1,121 @@
+package dev.matriarch.actors.password;
+
+import dev.matriarch.actors.pgbouncer.Console;
+import dev.matriarch.config.password.RotatedSettings;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.postgres.sql.Roles;
+import dev.matriarch.protocol.password.Account;
+import dev.matriarch.protocol.password.Rotation;
+import dev.matriarch.protocol.password.Rotations;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.status.NodeView;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/**
+ * This member's part in rotations. The methods block.
+ *
+ * @param host empty on a witness
+ */
+public record LocalPasswords(
+    Supplier<AgentSettings> settings,
+    RotationStore store,
+    Optional<PostgresHost> host,
+    Supplier<Optional<NodeView>> view) {
+  static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  /**
+   * Stores what is newer.
+   *
+   * @param planned the accounts to check, because their rotation is about to begin
+   */
+  public Receipt receive(Rotations offered, List<Account> planned) {
+    Optional<String> obstacle;
+    try {
+      store.merge(offered);
+      obstacle =
+          planned.stream()
+              .flatMap(it -> role(it).flatMap(this::usedByPgBouncer).stream())
+              .findFirst();
+    } catch (IOException e) {
+      obstacle = Optional.of("could not store the passwords: %s.".formatted(e));
+    }
+    var logins = new TreeMap<Account, Long>();
+    RotatedSettings.logins(settings.get())
+        .forEach((account, it) ->
+            logins.put(account, Rotation.fingerprint(it.username() + ":" + it.password())));
+    return new Receipt(store.get(), logins, obstacle);
+  }
+
+  private Optional<Credentials> role(Account account) {
+    return Optional.ofNullable(RotatedSettings.roles(settings.get()).get(account));
+  }
+
+  private Optional<String> usedByPgBouncer(Credentials role) {
+    if (!(host.orElseThrow().resources().tools().find()
+        instanceof PostgresInstallation.Search.Found(var tools))) {
+      return Optional.empty();
+    }
+    for (var socket : settings.get().pgBouncer().sockets()) {
+      try (var console = new Console(Console.command(tools, socket))) {
+        for (var row : console.run("SHOW CONFIG", it -> "auth_file".equals(it.get("key")))) {
+          var file = Path.of(row.getOrDefault("value", ""));
+          if (lists(file, role)) {
+            return Optional.of(
+                "PgBouncer has the password of role %s in %s, so its clients would be locked out. Give it a lookup role (postgresql.authentication.pgbouncer), and remove that line."
+                    .formatted(role.username(), file));
+          }
+        }
+      } catch (IOException e) {
+        return Optional.of(
+            "could not check which passwords PgBouncer at %s uses: %s. Run `matriarch doctor`."
+                .formatted(socket, e.getMessage()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static boolean lists(Path file, Credentials role) throws IOException {
+    var name = '"' + role.username().replace("\"", "\"\"") + '"';
+    return Files.isRegularFile(file)
+        && new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+            .lines()
+            .anyMatch(it -> it.strip().startsWith(name));
+  }
+
+  /**
+   * Gives a role on the local primary the password in effect.
+   *
+   * @param always also if its password is unknown, as after a manual change
+   */
+  Outcome alterRole(Account account, boolean always) {
+    // No newer password may take effect between reading this one and setting it.
+    synchronized (store) {
+      var role = role(account).filter(it -> always || !it.fallbacks().isEmpty());
+      if (role.isEmpty()) {
+        return new Outcome.Done("not rotated");
+      }
+      try (var connection = host.orElseThrow().local().open(PgConnection.SHORT_JOB, TIMEOUT)) {
+        return always || Roles.hasFallback(connection, role.get())
+            ? Roles.setPassword(connection, role.get())
+            : new Outcome.Done("unchanged");
+      } catch (SQLException e) {
+        return new Outcome.Failed(
+            "could not set the password of role %s: %s"
+                .formatted(role.get().username(), e.getMessage()));
+      }
+    }
+  }
+}

@@ -1,0 +1,115 @@
+package dev.matriarch.actors.password;
+
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.file.PgPass;
+import dev.matriarch.postgres.password.AcceptedPasswords;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.password.Account;
+import dev.matriarch.protocol.password.Rotations;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.NodeView;
+import java.nio.file.Files;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets PostgreSQL work with rotated passwords after a failover, a restore, or with a lagging
+ * source.
+ */
+public final class PasswordUpkeep {
+  private static final Logger LOG = LoggerFactory.getLogger(PasswordUpkeep.class);
+
+  /** A primary needs a new check only if one of these has changed. */
+  private record Checked(
+      Optional<String> system, Optional<Integer> timeline, Rotations rotations) {}
+
+  private final LocalPasswords local;
+  private final PostgresHost host;
+  private final Map<String, Thread> running = new HashMap<>();
+  private volatile Optional<Checked> checked = Optional.empty();
+  private volatile String lastFailure = "";
+
+  public PasswordUpkeep(LocalPasswords local, PostgresHost host) {
+    this.local = local;
+    this.host = host;
+  }
+
+  /** Begins what is due, and does not block. */
+  public void look(NodeView view) {
+    var self = view.self();
+    begin("pgpass", this::writePgPass);
+    if (self.role() == PgRole.PRIMARY) {
+      var state =
+          Optional.of(new Checked(self.systemIdentifier(), self.timeline(), local.store().get()));
+      if (view.holdsLease() && self.ready() && !view.pause() && !checked.equals(state)) {
+        begin("roles", () -> checked = state.filter(_ -> correctRoles()));
+      }
+    } else if (self.state() != PgState.STOPPED || self.rebuilding().isPresent()) {
+      var role = host.settings().replication();
+      var exceptions = AcceptedPasswords.exceptions(role);
+      view.members().values().stream()
+          .filter(it -> !role.fallbacks().isEmpty() && !it.node().equals(self.node()))
+          .flatMap(it ->
+              it
+                  .postgres()
+                  .filter(server ->
+                      !self.replicates()
+                          || (it.role() == PgRole.PRIMARY && exceptions.containsKey(server)))
+                  .stream())
+          .forEach(server -> begin(server.format(), () -> probe(server, role)));
+    }
+  }
+
+  /** A failover can lose the change of a role, and restored data can predate it. */
+  private boolean correctRoles() {
+    for (var account : Account.values()) {
+      if (local.alterRole(account, false) instanceof Outcome.Failed(var reason)) {
+        warn(reason);
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** The WAL receiver tries only one password, so the agent finds out which. */
+  private void probe(Endpoint server, Credentials role) {
+    try {
+      PgConnection.to(server, role)
+          .openReplication(PgConnection.SHORT_JOB, LocalPasswords.TIMEOUT)
+          .close();
+      writePgPass();
+    } catch (SQLException e) {
+      LOG.debug("could not log in to {} for replication: {}", server, e.getMessage());
+    }
+  }
+
+  private void writePgPass() {
+    var settings = host.settings();
+    if (Files.exists(settings.pgpass())
+        && Files.exists(settings.dataDir())
+        && PgPass.write(settings) instanceof Outcome.Failed(var reason)) {
+      warn(reason);
+    }
+  }
+
+  private void warn(String failure) {
+    if (!failure.equals(lastFailure)) {
+      lastFailure = failure;
+      LOG.warn("{}", failure);
+    }
+  }
+
+  /** Each job has its own thread, so that a dead server delays no other. */
+  private void begin(String job, Runnable work) {
+    running.values().removeIf(it -> !it.isAlive());
+    running.computeIfAbsent(job, _ -> Thread.ofVirtual().name("passwords " + job).start(work));
+  }
+}

@@ -1,0 +1,120 @@
+package dev.matriarch.config.password;
+
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.config.settings.RestApiSettings;
+import dev.matriarch.config.settings.RestApiSettings.Login;
+import dev.matriarch.protocol.password.Account;
+import dev.matriarch.protocol.password.RotationSteps;
+import dev.matriarch.protocol.password.Rotations;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** Puts rotated passwords in place of the configured ones. Doing so again changes nothing. */
+public final class RotatedSettings {
+  private RotatedSettings() {}
+
+  /** With the rotations that this member has stored. */
+  public static AgentSettings load(AgentSettings settings, Consumer<String> warn) {
+    try {
+      var rotations = RotationFile.in(settings.cluster().dataDir()).read();
+      logins(settings)
+          .forEach((account, login) -> {
+            if (RotationSteps.unfinished(rotations.of(account), login.password()).isPresent()) {
+              warn.accept(
+                  "the rotation of the %1$s password has not finished. Run `matriarch password rotate %1$s`."
+                      .formatted(account.text()));
+            }
+          });
+      return of(settings, rotations);
+    } catch (IOException e) {
+      warn.accept(String.valueOf(e.getMessage()));
+      return settings;
+    }
+  }
+
+  /** The accounts that have a password on this member. */
+  public static SortedMap<Account, Login> logins(AgentSettings settings) {
+    var logins = new TreeMap<Account, Login>();
+    roles(settings)
+        .forEach((account, role) ->
+            role.password().ifPresent(it -> logins.put(account, new Login(role.username(), it))));
+    settings.restApi().authentication().ifPresent(it -> logins.put(Account.RESTAPI, it));
+    return logins;
+  }
+
+  public static SortedMap<Account, Credentials> roles(AgentSettings settings) {
+    var roles = new TreeMap<Account, Credentials>();
+    settings
+        .postgresql()
+        .ifPresent(it -> {
+          roles.put(Account.SUPERUSER, it.superuser());
+          roles.put(Account.REPLICATION, it.replication());
+          it.rewind().ifPresent(role -> roles.put(Account.REWIND, role));
+        });
+    return roles;
+  }
+
+  public static AgentSettings of(AgentSettings settings, Rotations rotations) {
+    return settings.with(
+        restApi(settings.restApi(), rotations),
+        settings.postgresql().map(it -> postgresql(it, rotations)));
+  }
+
+  private static RestApiSettings restApi(RestApiSettings it, Rotations rotations) {
+    return new RestApiSettings(
+        it.listen(),
+        it.connectAddress(),
+        it.authentication().map(login -> login(login, rotations)),
+        it.allowlist(),
+        it.tls(),
+        it.httpExtraHeaders(),
+        it.serverTokens(),
+        it.ui(),
+        it.client());
+  }
+
+  private static Login login(Login login, Rotations rotations) {
+    return rotations
+        .replacing(Account.RESTAPI, login.password())
+        .map(it -> new Login(login.username(), it.inEffect(), it.alsoAccepted()))
+        .orElse(login);
+  }
+
+  private static PostgresSettings postgresql(PostgresSettings it, Rotations rotations) {
+    return new PostgresSettings(
+        it.listenAddresses(),
+        it.port(),
+        it.connectAddress(),
+        it.dataDir(),
+        it.configDir(),
+        it.customConf(),
+        it.binDir(),
+        it.pgpass(),
+        role(Account.SUPERUSER, it.superuser(), rotations),
+        role(Account.REPLICATION, it.replication(), rotations),
+        it.rewind().map(role -> role(Account.REWIND, role, rotations)),
+        it.lookup(),
+        it.useUnixSocket(),
+        it.useUnixSocketRepl(),
+        it.parameters(),
+        it.pgHba(),
+        it.pgIdent(),
+        it.usePgRewind(),
+        it.basebackup(),
+        it.pgCtlTimeout());
+  }
+
+  private static Credentials role(Account account, Credentials role, Rotations rotations) {
+    return role.password()
+        .flatMap(it -> rotations.replacing(account, it))
+        .map(it ->
+            new Credentials(
+                role.username(), Optional.of(it.inEffect()), role.tls(), it.fallbacks()))
+        .orElse(role);
+  }
+}

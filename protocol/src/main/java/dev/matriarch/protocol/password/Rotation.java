@@ -1,0 +1,101 @@
+package dev.matriarch.protocol.password;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The latest rotation of one account. The component names are stored, and sent to other agents.
+ *
+ * @param serial counts the account's rotations
+ * @param former the last few passwords, newest first. A server that lags, or was restored, may
+ *     still have one
+ * @param known the fingerprints of this password and of all earlier ones
+ */
+public record Rotation(
+    long serial, Phase phase, String password, List<String> former, List<Long> known) {
+  private static final int FORMER_MAX = 5;
+
+  /** A rotation that a lost leader has only staged yields to one that was activated. */
+  static final Comparator<Rotation> ORDER =
+      Comparator.comparingLong(Rotation::serial)
+          .thenComparing(Rotation::phase)
+          .thenComparing(Rotation::password);
+
+  public enum Phase {
+    /** The old password is in effect, and the new one is known. */
+    STAGED,
+    /** The new password is in effect, and the REST API still accepts the old one. */
+    ACTIVE,
+    DONE
+  }
+
+  public Rotation {
+    Objects.requireNonNull(phase);
+    Objects.requireNonNull(password);
+    former = List.copyOf(former);
+    known = List.copyOf(known);
+  }
+
+  /** Stages {@code password} as the successor of {@code inEffect}. */
+  public static Rotation after(Optional<Rotation> previous, String inEffect, String password) {
+    return new Rotation(
+        previous.map(Rotation::serial).orElse(0L) + 1,
+        Phase.STAGED,
+        password,
+        Stream.concat(Stream.of(inEffect), previous.stream().flatMap(Rotation::all))
+            .distinct()
+            .limit(FORMER_MAX)
+            .toList(),
+        Stream.concat(
+                previous.stream().flatMap(it -> it.known.stream()),
+                Stream.of(inEffect, password).map(Rotation::fingerprint))
+            .distinct()
+            .toList());
+  }
+
+  public Rotation in(Phase next) {
+    return new Rotation(serial, next, password, former, known);
+  }
+
+  /** Whether it overrides a configured password. An unknown one is the operator's later choice. */
+  public boolean replaces(String configured) {
+    return known.contains(fingerprint(configured));
+  }
+
+  public String inEffect() {
+    return phase == Phase.STAGED ? former.getFirst() : password;
+  }
+
+  /** What to try when a PostgreSQL server rejects the password in effect. */
+  public List<String> fallbacks() {
+    return all().filter(it -> !it.equals(inEffect())).toList();
+  }
+
+  /** The second password of the REST API, for members that are one phase ahead or behind. */
+  public Optional<String> alsoAccepted() {
+    return switch (phase) {
+      case STAGED -> Optional.of(password);
+      case ACTIVE -> Optional.of(former.getFirst());
+      case DONE -> Optional.empty();
+    };
+  }
+
+  private Stream<String> all() {
+    return Stream.concat(Stream.of(password), former.stream());
+  }
+
+  /** FNV-1a. It only saves space, and is as confidential as the password. */
+  public static long fingerprint(String text) {
+    return text.chars()
+        .asLongStream()
+        .reduce(0xcbf29ce484222325L, (hash, it) -> (hash ^ it) * 0x100000001b3L);
+  }
+
+  @Override
+  public String toString() {
+    return "Rotation[%d, %s]".formatted(serial, phase);
+  }
+}

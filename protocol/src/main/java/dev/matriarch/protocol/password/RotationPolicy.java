@@ -1,0 +1,73 @@
+package dev.matriarch.protocol.password;
+
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.NodeView;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** When a rotation may take its next step. */
+public final class RotationPolicy {
+  private RotationPolicy() {}
+
+  /** The members that must confirm each phase, including this one. */
+  public static List<NodeId> reachable(NodeView view) {
+    return view.configured().stream().filter(it -> view.statusIfReachable(it).isPresent()).toList();
+  }
+
+  /**
+   * Why the leader must stop.
+   *
+   * @param now on the clock of {@link NodeView#leaseUntil}
+   */
+  public static Optional<String> obstacle(NodeView view, List<Account> accounts, Duration now) {
+    if (!view.holdsLease() || view.leaseUntil().compareTo(now) <= 0 || view.record().isEmpty()) {
+      return Optional.of("%s is no longer the leader.".formatted(view.self().node()));
+    }
+    var voters = view.record().get().voterNodes();
+    if (reachable(view).stream().filter(voters::contains).count() * 2 <= voters.size()) {
+      return Optional.of("a majority of the members must be reachable.");
+    }
+    if (accounts.stream().anyMatch(Account::isRole)) {
+      if (view.settings().standbyCluster().isPresent()) {
+        return Optional.of(
+            "a standby cluster gets its roles from its source. Change the password there, and then"
+                + " in the configuration files here.");
+      }
+      if (view.pause()) {
+        return Optional.of("the cluster is paused. Run `matriarch resume` first.");
+      }
+      if (view.self().role() != PgRole.PRIMARY || view.self().state() != PgState.RUNNING) {
+        return Optional.of("the primary is not running.");
+      }
+    }
+    return otherVersion(view).or(() -> procedure(view));
+  }
+
+  /** An older agent would ignore the new password. */
+  public static Optional<String> otherVersion(NodeView view) {
+    var own = view.self();
+    return Stream.concat(
+            view.members().values().stream(),
+            view.unreachable().values().stream().flatMap(it -> it.last().stream()))
+        .filter(it -> view.configured().contains(it.node()) && !it.version().equals(own.version()))
+        .findFirst()
+        .map(it ->
+            "%s runs version %s, and %s runs %s. Upgrade all agents first."
+                .formatted(it.node(), it.version(), own.node(), own.version()));
+  }
+
+  private static Optional<String> procedure(NodeView view) {
+    return view.members().values().stream()
+        .flatMap(it ->
+            it
+                .procedure()
+                .map(name ->
+                    "%s is running on %s. Wait until it has finished.".formatted(name, it.node()))
+                .stream())
+        .findFirst();
+  }
+}

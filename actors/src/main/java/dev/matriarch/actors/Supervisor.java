@@ -30,6 +30,7 @@ import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.PrimaryDuties;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -291,7 +292,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         server.map(it -> it.sync().read(node)).orElse(Readings.Sync.UNKNOWN),
         publisher.tags(node.dynamic()),
         server.filter(it -> it.writes().isConnected()).isPresent(),
-        publisher.storeFailure());
+        publisher.storeFailure(),
+        server.map(LocalServer::duties).orElse(PrimaryDuties.NONE));
   }
 
   private void tell(NodeEffect.OnElection request) {

@@ -1,5 +1,6 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.protocol.status.PrimaryDuties;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -409,7 +410,7 @@ class WireMessageTest {
                 Set.of(Hindrance.REBUILDING, Hindrance.MUTE),
                 Optional.of("7/node-b"),
                 true,
-                Optional.of("the watchdog is required, and it is not there"))),
+                Optional.of("the watchdog is required, and it is not there"), Optional.of(new PrimaryDuties(true, Optional.of("no keeper"), Optional.of("no stanza"))))),
         Optional.of("no commit has succeeded for 10 s: a commit does not return"),
         Optional.of(B),
         Optional.of(new EarlyFollowers(B, Set.of(A))),

@@ -10,6 +10,7 @@ import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.stage.Stage;
 import dev.matriarch.simulator.world.Clients;
+import dev.matriarch.simulator.world.DutyFaults;
 import dev.matriarch.simulator.world.Slots;
 import dev.matriarch.simulator.world.World;
 import java.util.Arrays;
@@ -70,6 +71,9 @@ public final class SimulationRun {
     try {
       if (hasSlots) {
         world.slots.begin(seed);
+      }
+      if (hasSlots && world.mutation == Mutation.NONE) {
+        DutyFaults.begin(world, seed);
       }
       if (hasClients) {
         world.clients.begin(seed);

@@ -78,6 +78,19 @@ public final class VirtualAddresses implements AutoCloseable {
     this.isPrimary = isPrimary;
   }
 
+  public boolean hasAny() {
+    return !pipes.isEmpty();
+  }
+
+  /** Why this member cannot hold one of its addresses. */
+  public Optional<String> failure() {
+    return pipes.stream().flatMap(it -> problems.about(subject(it)).stream()).findFirst();
+  }
+
+  private static String subject(KeeperPipe pipe) {
+    return "virtual_ip " + pipe.address();
+  }
+
   private void tell(String line) {
     var now = HostClock.now();
     pipes.forEach(it -> it.tell(line, now));
@@ -112,7 +125,7 @@ public final class VirtualAddresses implements AutoCloseable {
       var lasting = failed == FAILED_CHECKS ? problem : Optional.<String>empty();
       if (!lasting.equals(reported)) {
         reported = lasting;
-        problems.report("virtual_ip " + pipe.address(), lasting);
+        problems.report(subject(pipe), lasting);
         lasting.ifPresent(LOG::warn);
         inbox.send(NodeInput.Changed::new);
       }

@@ -2,6 +2,7 @@ package dev.matriarch.actors.server;
 
 import dev.matriarch.actors.address.KeeperPipe;
 import dev.matriarch.actors.address.VirtualAddresses;
+import dev.matriarch.actors.backup.ArchiveAccessWatch;
 import dev.matriarch.actors.backup.Backups;
 import dev.matriarch.actors.operation.CheckpointBeforeStop;
 import dev.matriarch.actors.operation.CurrentOperation;
@@ -35,6 +36,7 @@ import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import java.time.Duration;
@@ -80,6 +82,7 @@ public final class LocalServer {
   private final RewindLoginWatch rewindLogin;
   private final Problems problems = new Problems();
   private final ArchiveWatch archive;
+  private final ArchiveAccessWatch archiveAccess;
   private final Backups backups;
   private final ConfigurationWatch configuration;
   private final PgBouncerKeeper pgBouncer;
@@ -113,6 +116,7 @@ public final class LocalServer {
     stalls = new StallWatch(host, inbox);
     chores = new PrimaryChores(host, inbox, reports, problems, now);
     archive = new ArchiveWatch(host, problems);
+    archiveAccess = new ArchiveAccessWatch(host);
     backups = new Backups(host, problems);
     configuration = new ConfigurationWatch(host, problems);
     pgBouncer = new PgBouncerKeeper(host, inbox, problems);
@@ -124,6 +128,7 @@ public final class LocalServer {
     pgBouncer.close();
     addresses.close();
     backups.close();
+    archiveAccess.close();
   }
 
   public PreparedData upgrade() {
@@ -156,6 +161,10 @@ public final class LocalServer {
 
   public WriteAttempts writes() {
     return writes;
+  }
+
+  public PrimaryDuties duties() {
+    return new PrimaryDuties(addresses.hasAny(), addresses.failure(), archiveAccess.failure());
   }
 
   public Duration stopTimeout() {
@@ -248,6 +257,7 @@ public final class LocalServer {
     operations.turn(node, now);
     var backup = backups.look(node, now);
     archive.look(node, now);
+    archiveAccess.look(node, now);
     configuration.look(node, now);
     addresses.expect(node.servesAsLeader() && !node.followsSource());
     return new Upkeep(

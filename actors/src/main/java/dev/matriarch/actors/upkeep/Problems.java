@@ -26,6 +26,10 @@ public final class Problems {
     problem.ifPresentOrElse(it -> bySubject.put(subject, it), () -> bySubject.remove(subject));
   }
 
+  public Optional<String> about(String subject) {
+    return Optional.ofNullable(bySubject.get(subject));
+  }
+
   /** These problems and the failed operations, ordered by subject. */
   public List<String> with(Failures failures) {
     var all = new TreeMap<>(bySubject);

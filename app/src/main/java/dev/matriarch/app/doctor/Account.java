@@ -34,13 +34,6 @@ public record Account(Optional<String> switchTo) {
     return succeeds("test", "-w", path.toAbsolutePath().toString());
   }
 
-  /** Whether the shell finds the program. It is not run. */
-  boolean canRun(String program) {
-    return program.contains("/")
-        ? succeeds("test", "-x", program)
-        : succeeds("sh", "-c", "command -v -- \"$0\"", program);
-  }
-
   private boolean succeeds(String... argv) {
     return PgCommand.of(switchTo, List.of(argv)).run(TIMEOUT) instanceof PgCommand.Result.Exited it
         && it.code() == 0;

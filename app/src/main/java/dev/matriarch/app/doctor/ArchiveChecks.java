@@ -6,6 +6,7 @@ import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.os.ShellProgram;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.sql.ResultSet;
@@ -15,7 +16,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Whether WAL archiving works on a primary, and could work on a standby after its promotion. The
@@ -37,13 +37,6 @@ record ArchiveChecks(Account account) {
         FROM pg_stat_archiver LEFT JOIN pg_ls_archive_statusdir() ON name LIKE '%.ready'
        GROUP BY last_archived_wal, last_failed_wal\
       """;
-
-  /**
-   * Matches the program after the trap that the agent prepends. Other shell syntax, such as a
-   * variable, is not checked.
-   */
-  private static final Pattern PROGRAM =
-      Pattern.compile("\\s*(?:trap '[^']*' USR1; )?(/[\\w./+-]+|[\\w.+-]+)(?:\\s|$)");
 
   List<Finding> run(PostgresSettings settings, DynamicSettings dynamic, String scope) {
     if (RunningPostmaster.find(settings.dataDir()).isEmpty()) {
@@ -108,14 +101,12 @@ record ArchiveChecks(Account account) {
   }
 
   private Optional<Finding> missingProgram(String name, String command) {
-    var program = PROGRAM.matcher(command);
-    return program.lookingAt() && !account.canRun(program.group(1))
-        ? Optional.of(
+    return ShellProgram.missing(command, account.switchTo())
+        .map(program ->
             ARCHIVE.error(
                 "%s runs %s, which user %s cannot execute on this host"
-                    .formatted(name, program.group(1), account.name()),
-                "Install it on every member, or correct %s.".formatted(name)))
-        : Optional.empty();
+                    .formatted(name, program, account.name()),
+                "Install it on every member, or correct %s.".formatted(name)));
   }
 
   /**

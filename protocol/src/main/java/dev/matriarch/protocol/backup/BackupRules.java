@@ -133,6 +133,31 @@ public final class BackupRules {
     return unavailable(stanza).or(() -> mismatch(stanza, primary)).or(() -> error(stanza));
   }
 
+  /**
+   * Why a member that reads this stanza would not archive where the leader does.
+   *
+   * @param last the leader's last good backup; a later one may have expired it since
+   */
+  public static Optional<String> notShared(
+      Stanza stanza, String systemIdentifier, Optional<BackupReport.Backup> last) {
+    if (!stanza.errors().isEmpty()) {
+      return error(stanza);
+    }
+    if (stanza.databases().isEmpty()) {
+      return Optional.of("its pgBackRest repository has no stanza " + stanza.name());
+    }
+    if (stanza.databases().stream()
+        .anyMatch(it -> !it.systemIdentifier().equals(systemIdentifier))) {
+      return Optional.of(
+          "stanza %s in its pgBackRest repository has another system identifier"
+              .formatted(stanza.name()));
+    }
+    return last.filter(known ->
+            stanza.backups().stream()
+                .noneMatch(it -> it.summary().finishedAt() >= known.finishedAt()))
+        .map(it -> "its pgBackRest repository lacks the leader's backup " + it.label());
+  }
+
   private static Optional<String> error(Stanza stanza) {
     return stanza.errors().stream().findFirst();
   }

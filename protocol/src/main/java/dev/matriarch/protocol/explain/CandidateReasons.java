@@ -60,7 +60,7 @@ final class CandidateReasons {
             reasons.stream(),
             status.rebuilding().stream()
                 .map(it -> "%s from %s: %s".formatted(it.state(), it.source(), it.because())),
-            status.trouble().stream(),
+            status.trouble().stream(), status.duties().failures().stream().map("it "::concat),
             OlderPatroni.risk(cluster, status).stream()
                 .map(it ->
                     "%s, so its promotion can lose acknowledged commits. %s"

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle;
 
+import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.formation.FormationView;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -102,7 +103,7 @@ public final class MemberReport {
         Optional.of(
                 Stream.of(
                         agent.problems().stream(),
-                        FeedRules.problem(node).stream(),
+                        FeedRules.problem(node).stream(), DutyRules.problems(node),
                         SlotRules.problem(node).stream())
                     .flatMap(it -> it)
                     .toList())
@@ -172,7 +173,7 @@ public final class MemberReport {
         hindrances,
         node.orders().fenceFor().map(Ballot::toString),
         node.writes().disk().hasAmpleSpace(),
-        ElectionReport.obstacle(node, now));
+        ElectionReport.obstacle(node, now), Optional.of(DutyRules.of(node)).filter(it -> !it.equals(PrimaryDuties.NONE)));
   }
 
   /** Why the server is down, or why the standby does not stream. */

@@ -19,7 +19,7 @@ import java.util.Set;
 
 /** What logical replication slots change about a node's settings and its candidacy. */
 final class SlotRules {
-  /** A member that has the slots needs less than this to win an election. */
+  /** A preferred member needs less than this to win an election. */
   private static final Duration HEAD_START = Duration.ofSeconds(2);
 
   private SlotRules() {}
@@ -44,7 +44,7 @@ final class SlotRules {
     var isCalm = node.leader().isPresent() && !node.election().view().needsPosition();
     turn.slots =
         new SlotWatch(
-            copies, copying, isCalm ? lacksSlots(node, copies) : watch.lacksSlots(), yieldsUntil);
+            copies, copying, isCalm ? isOutranked(node, copies) : watch.isOutranked(), yieldsUntil);
     if (!turn.dynamic.slots().copying().equals(copying)) {
       turn.dynamic = turn.dynamic.with(turn.dynamic.slots().with(copying));
     }
@@ -82,13 +82,14 @@ final class SlotRules {
   }
 
   /**
-   * Whether this standby is no candidate for now, because its promotion would lose a logical slot
-   * that another standby has. That holds under a leader too: an election may begin before this node
-   * could report a change. A leader that steps down has chosen its successor already.
+   * Whether this standby is no candidate for now, because another {@linkplain
+   * MemberStatus#isPreferredTo is preferred}. That holds under a leader too: an election may begin
+   * before this node could report a change. A leader that steps down has chosen its successor
+   * already.
    */
   static boolean yields(NodeState node, Duration now) {
     var view = node.election().view();
-    return node.slots().lacksSlots()
+    return node.slots().isOutranked()
         && !node.holdsLease()
         && node.slots().yieldsUntil().filter(it -> now.compareTo(it) >= 0).isEmpty()
         && view.departure().filter(Departure::released).isEmpty()
@@ -96,10 +97,11 @@ final class SlotRules {
         && !node.isNamedSuccessor();
   }
 
-  private static boolean lacksSlots(NodeState node, SlotCopies copies) {
+  private static boolean isOutranked(NodeState node, SlotCopies copies) {
     var own = ready(node, copies);
+    var duties = DutyRules.of(node);
     for (var other : node.members().all().values()) {
-      if (!other.node().equals(node.self()) && other.couldKeepMoreSlots(own)) {
+      if (!other.node().equals(node.self()) && other.isPreferredTo(own, duties)) {
         return !node.holdsLease();
       }
     }

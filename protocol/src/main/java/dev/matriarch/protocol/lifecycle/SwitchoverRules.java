@@ -352,6 +352,7 @@ final class SwitchoverRules {
         node.dynamic().maximumLagOnFailoverBytes(),
         node.dynamic().pause(),
         node.readings().storeFailure(),
-        !node.followsSource());
+        !node.followsSource(),
+        DutyRules.of(node));
   }
 }

@@ -108,13 +108,27 @@ public final class SwitchoverPolicy {
     return kind == Kind.SWITCHOVER && view.mode() != SyncMode.OFF && view.sync().isPresent();
   }
 
-  /** A manual failover may lose logical slots, and may have to wait for replay. */
+  /**
+   * A manual failover may lose logical slots, archiving or the virtual IP, and may have to wait for
+   * replay.
+   */
   private static Optional<String> objection(Kind kind, MemberStatus member, SwitchoverView view) {
     return objection(member, view)
         .or(() ->
             kind == Kind.SWITCHOVER
-                ? lostSlots(member, view).or(() -> replayBacklog(member, view))
+                ? lostSlots(member, view)
+                    .or(() -> lostDuty(member, view))
+                    .or(() -> replayBacklog(member, view))
                 : Optional.empty());
+  }
+
+  /** What fails on the leader too is no reason to stay there. */
+  private static Optional<String> lostDuty(MemberStatus member, SwitchoverView view) {
+    return member.duties().failuresBeyond(view.duties()).stream()
+        .findFirst()
+        .map(it ->
+            "%1$s %2$s; to promote it anyway, use `matriarch failover --candidate %1$s`"
+                .formatted(member.node(), it));
   }
 
   private static Optional<String> replayBacklog(MemberStatus member, SwitchoverView view) {

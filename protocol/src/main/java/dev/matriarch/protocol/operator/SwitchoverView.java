@@ -4,6 +4,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +24,7 @@ import java.util.SortedMap;
  * @param lagMaxBytes the maximum replication lag of a candidate
  * @param storeFailure why the leader's calls to etcd fail, if they do
  * @param promotes false in a standby cluster, whose next leader remains a standby
+ * @param duties the leader's own
  */
 public record SwitchoverView(
     NodeId self,
@@ -35,7 +37,8 @@ public record SwitchoverView(
     long lagMaxBytes,
     boolean paused,
     Optional<String> storeFailure,
-    boolean promotes) {
+    boolean promotes,
+    PrimaryDuties duties) {
 
   boolean isSynchronous(MemberStatus member) {
     return sync.filter(member::isIn).isPresent();

@@ -14,19 +14,25 @@ import java.util.stream.Stream;
  * @param fencedFor the ballot, {@code term/candidate}, for which it neither receives nor writes WAL
  * @param roomForWal its WAL disk has ample free space; false if unknown
  * @param obstacle describes a problem of its host, such as a required watchdog that cannot be used
+ * @param duties empty if there is nothing to report
  */
 public record Ability(
     Set<Hindrance> hindrances,
     Optional<String> fencedFor,
     boolean roomForWal,
-    Optional<String> obstacle) {
+    Optional<String> obstacle, Optional<PrimaryDuties> duties) {
   public static final Ability FREE = new Ability(Set.of(), Optional.empty(), true);
 
   public Ability {
     hindrances = OrderedCopy.set(hindrances);
   }
 
-  /** A report without a host problem. */
+  /** A report as older agents send it. */
+public Ability(Set<Hindrance> hindrances, Optional<String> fencedFor, boolean roomForWal, Optional<String> obstacle) {
+this(hindrances, fencedFor, roomForWal, obstacle, Optional.empty());
+}
+
+/** A report without a host problem. */
   public Ability(Set<Hindrance> hindrances, Optional<String> fencedFor, boolean roomForWal) {
     this(hindrances, fencedFor, roomForWal, Optional.empty());
   }

@@ -199,4 +199,23 @@ public record MemberStatus(
         && tags.mayLead()
         && inability().isEmpty();
   }
+
+  @JsonIgnore
+  public PrimaryDuties duties() {
+    return ability.flatMap(Ability::duties).orElse(PrimaryDuties.NONE);
+  }
+
+  /**
+   * Whether this standby should be promoted rather than one with these logical slots and duties.
+   * Slots come first, because their loss cannot be repaired. The relation has no cycle, so some
+   * candidate is always left.
+   */
+  public boolean isPreferredTo(Set<String> otherSlots, PrimaryDuties otherDuties) {
+    return couldKeepMoreSlots(otherSlots)
+        || (duties().areBetterThan(otherDuties)
+            && readySlots().containsAll(otherSlots)
+            && role == PgRole.REPLICA
+            && tags.mayLead()
+            && inability().isEmpty());
+  }
 }

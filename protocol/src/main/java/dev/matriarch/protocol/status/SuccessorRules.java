@@ -47,7 +47,8 @@ public final class SuccessorRules {
 
   /**
    * Chooses the member with the most WAL. Ties go to the higher priority, then the leader's site,
-   * then the first name. A member that would lose a logical slot which another has is skipped.
+   * then the first name. A member is skipped if another {@linkplain MemberStatus#isPreferredTo is
+   * preferred}.
    *
    * @param able the caller's condition for a candidate, in addition to its tags
    * @param byWal ranks the better candidate higher
@@ -68,8 +69,9 @@ public final class SuccessorRules {
             .filter(able)
             .toList();
     return candidates.stream()
-        .filter(
-            it -> candidates.stream().noneMatch(other -> other.couldKeepMoreSlots(it.readySlots())))
+        .filter(it ->
+            candidates.stream()
+                .noneMatch(other -> other.isPreferredTo(it.readySlots(), it.duties())))
         .max(
             byWal
                 .thenComparingInt(it -> it.tags().failoverPriority())

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle;
 
+import dev.matriarch.protocol.status.PrimaryDuties;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
@@ -134,7 +135,7 @@ public final class DrivenNode {
   }
 
   public void decide() {
-    take(new NodeInput.Decide(now, new Readings(guardian, sync, tags, false, Optional.empty())));
+    take(new NodeInput.Decide(now, new Readings(guardian, sync, tags, false, Optional.empty(), PrimaryDuties.NONE)));
   }
 
   /** The effects of this type since the last call for it. */

@@ -8,6 +8,7 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.List;
@@ -97,7 +98,8 @@ class EarlyFollowingTest {
             0,
             false,
             Optional.empty(),
-            true);
+            true,
+            PrimaryDuties.NONE);
     return EarlyFollowing.isClose(B, gone, view);
   }
 

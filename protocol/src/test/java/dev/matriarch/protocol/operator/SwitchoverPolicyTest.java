@@ -14,6 +14,7 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
@@ -267,7 +268,8 @@ class SwitchoverPolicyTest {
         LAG_MAX,
         paused,
         storeFailure,
-        promotes);
+        promotes,
+        PrimaryDuties.NONE);
   }
 
   private static Consumer<Verdict> refused(String text) {

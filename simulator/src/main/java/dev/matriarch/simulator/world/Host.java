@@ -3,6 +3,7 @@ package dev.matriarch.simulator.world;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.simulator.basis.Guardian;
 import dev.matriarch.simulator.basis.HostClock;
 import dev.matriarch.simulator.basis.Program;
@@ -25,6 +26,7 @@ public abstract class Host {
   public HostClock clock;
   public boolean on;
   public Tags fileTags = Tags.NONE;
+  public PrimaryDuties duties = PrimaryDuties.NONE;
 
   /** A fence of its standby takes at least this long. */
   public long fenceMinUs;

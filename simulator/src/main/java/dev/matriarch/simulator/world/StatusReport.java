@@ -43,6 +43,7 @@ final class StatusReport {
             host.witness ? host.world.time.nowUs() : probe.count(),
             node.reported(),
             node.stop(),
+            node.readings().duties(),
             node.replacement().procedure(),
             node.clients());
     if (basis.equals(published)) {

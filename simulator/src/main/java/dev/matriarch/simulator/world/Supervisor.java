@@ -285,7 +285,7 @@ public final class Supervisor {
             .scriptedSync()
             .map(it -> new Readings.Sync(it, true, true, List.of()))
             .orElseGet(sync::read);
-    return new Readings(guardian.read(), setting, host.tags(), true, Optional.empty());
+    return new Readings(guardian.read(), setting, host.tags(), true, Optional.empty(), host.duties);
   }
 
   private void note(Decision decision) {

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.state;
 
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.node.state.HaView;
+import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.sync.SyncState;
 import dev.matriarch.protocol.sync.SyncView;
 import java.util.List;
@@ -13,15 +14,18 @@ import java.util.Optional;
  * @param tags from the agent's configuration file
  * @param commitConnected whether the current commit attempt has opened its connection
  * @param storeFailure why calls to etcd fail, if they do
+ * @param duties the last results of the checks of this host
  */
 public record Readings(
     Guardian guardian,
     Sync sync,
     Tags tags,
     boolean commitConnected,
-    Optional<String> storeFailure) {
+    Optional<String> storeFailure,
+    PrimaryDuties duties) {
   static final Readings NONE =
-      new Readings(Guardian.ABSENT, Sync.UNKNOWN, Tags.NONE, false, Optional.empty());
+      new Readings(
+          Guardian.ABSENT, Sync.UNKNOWN, Tags.NONE, false, Optional.empty(), PrimaryDuties.NONE);
 
   /**
    * The guardian process.

@@ -8,13 +8,14 @@ import java.util.Optional;
 /**
  * What a node remembers about logical replication slots.
  *
- * @param lacksSlots under the last leader, another standby had logical slots that this one lacks
- * @param yieldsUntil while there is no leader: until when members with more slots go first
+ * @param isOutranked under the last leader, another standby had logical slots that this one lacks,
+ *     or was fitter for the duties of a primary
+ * @param yieldsUntil while there is no leader: until when such standbys go first
  */
 public record SlotWatch(
     SlotCopies copies,
     SlotSettings.Copying copying,
-    boolean lacksSlots,
+    boolean isOutranked,
     Optional<Duration> yieldsUntil) {
   public static final SlotWatch NONE =
       new SlotWatch(SlotCopies.NONE, SlotSettings.Copying.NONE, false, Optional.empty());

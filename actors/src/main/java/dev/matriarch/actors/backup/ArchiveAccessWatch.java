@@ -1,0 +1,80 @@
+package dev.matriarch.actors.backup;
+
+import dev.matriarch.config.yaml.Quantity;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.OsUser;
+import dev.matriarch.postgres.os.ShellProgram;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.MemberStatus;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Finds out whether this member could archive WAL as the primary. No method blocks. */
+public final class ArchiveAccessWatch {
+
+  private final PostgresHost host;
+  private final RepeatedCheck<String> program;
+  private final RepeatedCheck<SharedRepository> repository;
+
+  public ArchiveAccessWatch(PostgresHost host) {
+    this.host = host;
+    program =
+        new RepeatedCheck<>(
+            "archive-program",
+            it -> ShellProgram.missing(it, OsUser.of(host.dataDir()).switchTo()));
+    repository = new RepeatedCheck<>("archive-access", it -> it.problemOn(host));
+  }
+
+  /** Worded to follow the member's name. */
+  public Optional<String> failure() {
+    return program
+        .failure()
+        .map("archive_command runs %s, which is missing or not executable"::formatted)
+        .or(() ->
+            repository
+                .failure()
+                .map(
+                    "%s. Compare its pgBackRest configuration and mounts with the leader's"
+                        ::formatted))
+        .map("cannot archive WAL: "::concat);
+  }
+
+  /** Called after each decision. The last results stand while PostgreSQL or the leader is away. */
+  public void look(NodeState node, Duration now) {
+    var isCalm =
+        node.leaderStatus().filter(MemberStatus::ready).isPresent()
+            && node.postgres().status().isPresent();
+    if (!Quantity.truth(parameter(node, "archive_mode").orElse("off")).orElse(true)
+        || parameter(node, "archive_library").isPresent()) {
+      program.reset();
+    } else if (isCalm) {
+      program.look(parameter(node, "archive_command").orElse(""), now);
+    }
+
+    var settings = node.dynamic().backup().filter(_ -> !node.holdsLease());
+    var ofLeader =
+        node.leaderStatus().flatMap(MemberStatus::backup).flatMap(BackupReport::repository);
+    var identifier = node.record().flatMap(ClusterRecord::systemIdentifier);
+    // A repository that the leader cannot use either says nothing about this member.
+    if (settings.isEmpty() || ofLeader.flatMap(BackupReport.Repository::error).isPresent()) {
+      repository.reset();
+    } else if (isCalm && ofLeader.isPresent() && identifier.isPresent()) {
+      repository.look(
+          new SharedRepository(settings.get().stanza(), identifier.get(), ofLeader.get().last()),
+          now);
+    }
+  }
+
+  private Optional<String> parameter(NodeState node, String name) {
+    return Optional.ofNullable(host.settings().parameters().get(name))
+        .or(() -> Optional.ofNullable(node.dynamic().parameters().get(name)))
+        .filter(it -> !it.isBlank());
+  }
+
+  public void close() {
+    program.reset();
+    repository.reset();
+  }
+}

@@ -1,0 +1,42 @@
+package dev.matriarch.protocol.status;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * What a member would fail to do as the primary, although it could accept writes. Each failure is
+ * worded to follow the member's name.
+ */
+public record PrimaryDuties(
+    boolean hasVirtualIp, Optional<String> addressFailure, Optional<String> archiveFailure) {
+
+  public static final PrimaryDuties NONE =
+      new PrimaryDuties(false, Optional.empty(), Optional.empty());
+
+  public PrimaryDuties {
+    addressFailure = addressFailure.map(DisplayText::shortened);
+    archiveFailure = archiveFailure.map(DisplayText::shortened);
+  }
+
+  @JsonIgnore
+  public List<String> failures() {
+    return failuresBeyond(NONE);
+  }
+
+  /** The failures of the duties that {@code other} does not fail as well. */
+  public List<String> failuresBeyond(PrimaryDuties other) {
+    return Stream.concat(
+            addressFailure.filter(_ -> other.addressFailure.isEmpty()).stream(),
+            archiveFailure.filter(_ -> other.archiveFailure.isEmpty()).stream())
+        .toList();
+  }
+
+  /** The address comes first, because clients cannot connect without it. */
+  boolean areBetterThan(PrimaryDuties other) {
+    return addressFailure.isEmpty() == other.addressFailure.isEmpty()
+        ? archiveFailure.isEmpty() && other.archiveFailure.isPresent()
+        : addressFailure.isEmpty();
+  }
+}

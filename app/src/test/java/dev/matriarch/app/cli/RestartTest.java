@@ -367,4 +367,14 @@ final class RestartTest {
       assertThat(agent.posted()).hasSize(2).last().asString().contains("force");
     }
   }
+
+@Test
+void aWitnessIsNoCandidateForASwitchover() throws IOException {
+try (var agent = agent(Map.of())) {
+ type("\nw\ny\n");
+ var invoked = run(agent, "switchover");
+ assertThat(invoked.out()).contains("Candidate ['db2', 'db3']");
+ assertThat(invoked.err()).contains("w is a witness");
+ assertThat(agent.posted()).isEmpty();
+}}
 }

@@ -60,6 +60,8 @@ public record ClusterReport(
       return !isUnreachable() && !json.has("host");
     }
 
+public boolean mayBePromoted() { return !leads() && !isWitness() && !json.path("tags").path("nofailover").asBoolean(); }
+
     /**
      * The address of the member's REST API.
      *

@@ -118,17 +118,11 @@ public final class RollingRestart {
         .or(() ->
             chosen.stream()
                 .filter(it -> it.leads() && !lowersLimits(it))
-                .filter(_ -> cluster.members().stream().noneMatch(RollingRestart::mayLead))
+                .filter(_ -> cluster.members().stream().noneMatch(Member::mayBePromoted))
                 .map(it ->
                     "no other member can replace %s as the leader, so restart it without --rolling"
                         .formatted(it.name()))
                 .findFirst());
-  }
-
-  private static boolean mayLead(Member member) {
-    return !member.leads()
-        && !member.isWitness()
-        && !member.json().path("tags").path("nofailover").asBoolean(false);
   }
 
   /** The first health problem of the cluster; empty if it is healthy. */

@@ -110,8 +110,7 @@ record SwitchoverDialog(
       ClusterReport cluster, Optional<String> named, Optional<String> leader) {
     var names =
         cluster.members().stream()
-            .filter(it -> !leader.equals(Optional.of(it.name())))
-            .filter(it -> !it.json().path("tags").path("nofailover").asBoolean(false))
+            .filter(ClusterReport.Member::mayBePromoted)
             .map(ClusterReport.Member::name)
             .sorted()
             .toList();
@@ -132,6 +131,11 @@ record SwitchoverDialog(
     if (chosen.isPresent() && chosen.equals(leader)) {
       throw new CliFailure(
           "Member %s is already the leader of cluster %s".formatted(chosen.get(), cluster.scope()));
+    }
+    if (chosen.flatMap(cluster::member).filter(ClusterReport.Member::isWitness).isPresent()) {
+      throw new CliFailure(
+          "%s is a witness, which does not run PostgreSQL. Candidates: %s."
+              .formatted(chosen.get(), String.join(", ", names)));
     }
     if (chosen.filter(it -> !names.contains(it)).isPresent()) {
       throw new CliFailure(

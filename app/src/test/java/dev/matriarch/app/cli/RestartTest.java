@@ -368,13 +368,46 @@ final class RestartTest {
     }
   }
 
-@Test
-void aWitnessIsNoCandidateForASwitchover() throws IOException {
-try (var agent = agent(Map.of())) {
- type("\nw\ny\n");
- var invoked = run(agent, "switchover");
- assertThat(invoked.out()).contains("Candidate ['db2', 'db3']");
- assertThat(invoked.err()).contains("w is a witness");
- assertThat(agent.posted()).isEmpty();
-}}
+  @Test
+  void aWitnessIsNoCandidateForASwitchover() throws IOException {
+    try (var agent = agent(Map.of())) {
+      type("\nw\ny\n");
+      var invoked = run(agent, "switchover");
+      assertThat(invoked.out()).contains("Candidate ['db2', 'db3']");
+      assertThat(invoked.err()).contains("w is a witness");
+      assertThat(agent.posted()).isEmpty();
+    }
+  }
+
+  /** The leader lowers a limit, and both standbys have these tags. */
+  private static Invoked lowerLimit(String tags, String xlog) throws IOException {
+    var pending =
+        "'pending_restart_reason': {'max_connections': {'old_value': 99, 'new_value': 50}}";
+    var cluster =
+        leads(1)
+            .replace("\"leader\"", "'leader', " + pending)
+            .replace("\"quorum_standby\"", "'replica', 'tags': " + tags);
+    var status = STATUS.replace("}", ", 'xlog': %s}".formatted(xlog));
+    try (var agent =
+        agent(
+            Map.of(
+                "/cluster", cluster.replace('\'', '"'), "/patroni", status.replace('\'', '"')))) {
+      return run(agent, "restart", "--rolling", "--force", "--timeout", "1");
+    }
+  }
+
+  @Test
+  void aLoweredLimitIsAwaitedExceptOnDelayedReplicas() throws IOException {
+    var behind = "{'location': 9, 'replayed_location': 1}";
+    assertThat(lowerLimit("{}", behind).err()).contains("db2 has not replayed");
+    var delayed = lowerLimit("{'recovery_min_apply_delay': '1h'}", behind);
+    assertThat(delayed.err()).isEmpty();
+    assertThat(delayed.out()).contains("db2 replays WAL late");
+  }
+
+  @Test
+  void noStandbyIsRestartedWhileTheLeadersPositionIsUnknown() throws IOException {
+    assertThat(lowerLimit("{}", "{}").err())
+        .contains("position of db1 is not known", "not restarted: db2, db3");
+  }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.app.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.net.URI;
 import java.util.List;
@@ -60,7 +61,9 @@ public record ClusterReport(
       return !isUnreachable() && !json.has("host");
     }
 
-public boolean mayBePromoted() { return !leads() && !isWitness() && !json.path("tags").path("nofailover").asBoolean(); }
+    public boolean mayBePromoted() {
+      return !leads() && !isWitness() && !json.path("tags").path("nofailover").asBoolean();
+    }
 
     /**
      * The address of the member's REST API.
@@ -78,6 +81,11 @@ public boolean mayBePromoted() { return !leads() && !isWitness() && !json.path("
     public Optional<String> source() {
       return ClusterReport.name(json, "upstream")
           .or(() -> ClusterReport.name(json.path("tags"), "replicatefrom"));
+    }
+
+    /** Whether it is a delayed replica, or replays only the WAL archive. */
+    public boolean lagsOnPurpose() {
+      return json.path("tags").has(Tags.DELAY) || json.path("tags").path("nostream").asBoolean();
     }
 
     public boolean replicates() {

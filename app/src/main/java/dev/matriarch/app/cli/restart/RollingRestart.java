@@ -95,21 +95,35 @@ public final class RollingRestart {
         "Lowering %s requires restarting the primary in place, without a switchover"
             .formatted(String.join(", ", LimitChange.of(leader).lowered())));
     restart(leader, "primary");
-    var end = position(leader, "location").orElse(0L);
     // A standby learns the new limit from the WAL.
+    var end =
+        order
+            .waiting()
+            .forValue(
+                () -> position(leader, "location"),
+                "the WAL position of %s is not known yet".formatted(leader.name()));
     order
         .waiting()
         .until(() ->
             agents.cluster().members().stream()
-                .filter(it -> !it.leads() && !it.isWitness())
+                .filter(it -> !it.leads() && !it.isWitness() && !it.lagsOnPurpose())
                 .filter(
                     it -> it.isUnreachable() || position(it, "replayed_location").orElse(0L) < end)
                 .map(it -> "%s has not replayed the restart yet".formatted(it.name()))
                 .findFirst());
+    agents.cluster().members().stream()
+        .filter(it -> !it.leads() && it.lagsOnPurpose())
+        .forEach(it ->
+            out.println(
+                "  %s replays WAL late. If its restart stays pending, restart it again later"
+                    .formatted(it.name())));
   }
 
   private Optional<Long> position(Member member, String field) {
-    return agents.status(member.agent()).map(it -> it.path("xlog").path(field).asLong());
+    return agents
+        .status(member.agent())
+        .map(it -> it.path("xlog").path(field).asLong())
+        .filter(it -> it > 0);
   }
 
   /** Why the rolling restart cannot begin; empty if it can. */

@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.restart;
 import dev.matriarch.app.cli.client.CliFailure;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -39,5 +40,15 @@ public record Waiting(PrintWriter out, Optional<Duration> limit) {
         throw CliFailure.interrupted();
       }
     }
+  }
+
+  /** As {@link #until}, until {@code source} has a value. */
+  <T> T forValue(Supplier<Optional<T>> source, String reason) {
+    var found = new ArrayList<T>();
+    until(() -> {
+      source.get().ifPresent(found::add);
+      return Optional.of(reason).filter(_ -> found.isEmpty());
+    });
+    return found.getFirst();
   }
 }

@@ -4,7 +4,6 @@ import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.model.Endpoint;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -62,14 +61,15 @@ record Peer(String name, Service service, Endpoint address, State state) {
         });
     settings.store().stream()
         .flatMap(it -> it.members().stream())
-        .forEach(it -> peers.add(new Peer("etcd", Service.ETCD, endpoint(it), State.RUNNING)));
+        .forEach(it ->
+            peers.add(new Peer("etcd", Service.ETCD, Connection.endpoint(it), State.RUNNING)));
     return peers;
   }
 
   private static List<Peer> reported(Member member) {
     var peers = new ArrayList<Peer>();
     if (!member.text("api_url").isEmpty()) {
-      var address = endpoint(Connection.address(member.text("api_url")));
+      var address = Connection.endpoint(Connection.address(member.text("api_url")));
       peers.add(new Peer(member.name(), Service.REST, address, state(!member.isUnreachable())));
     }
     if (member.json().has("host")) {
@@ -96,11 +96,6 @@ record Peer(String name, Service service, Endpoint address, State state) {
 
   private static State state(boolean runs) {
     return runs ? State.RUNNING : State.NOT_RUNNING;
-  }
-
-  private static Endpoint endpoint(URI url) {
-    var usual = url.getScheme().equals("https") ? 443 : 80;
-    return Endpoint.parse(url.getHost() + ":" + (url.getPort() < 0 ? usual : url.getPort()));
   }
 
   @Override

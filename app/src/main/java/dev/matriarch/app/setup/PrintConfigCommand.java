@@ -3,7 +3,7 @@ package dev.matriarch.app.setup;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.config.yaml.ListenAddress;
+import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.protocol.model.Endpoint;
 import java.util.List;
 import java.util.Optional;
@@ -96,10 +96,7 @@ public final class PrintConfigCommand extends ClusterCommand {
   }
 
   private static Endpoint api(ClusterReport.Member member) {
-    var url = member.text("api_url");
-    return ListenAddress.parse(url.replaceAll("^https?://|/.*", ""), usesHttps(member) ? 443 : 80)
-        .flatMap(ListenAddress::endpoint)
-        .orElseThrow(
-            () -> new CliFailure("%s has an invalid api_url: %s".formatted(member.name(), url)));
+
+    return Connection.endpoint(Connection.address(member.text("api_url")));
   }
 }

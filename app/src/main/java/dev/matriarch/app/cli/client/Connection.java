@@ -1,6 +1,7 @@
 package dev.matriarch.app.cli.client;
 
 import dev.matriarch.config.source.ConfigurationSource;
+import dev.matriarch.protocol.model.Endpoint;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -168,6 +169,12 @@ public class Connection {
       throw new CliFailure(notAnAddress(text));
     }
     throw new CliFailure(notAnAddress(text));
+  }
+
+  /** The host and port of an HTTP or HTTPS URL. */
+  public static Endpoint endpoint(URI url) {
+    var usual = url.getScheme().equals("https") ? 443 : 80;
+    return Endpoint.parse(url.getHost() + ":" + (url.getPort() < 0 ? usual : url.getPort()));
   }
 
   private static String notAnAddress(String text) {

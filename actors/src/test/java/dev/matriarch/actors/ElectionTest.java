@@ -44,7 +44,21 @@ class ElectionTest {
   private static final NodeId C = new NodeId("c");
   private static final StoreId STORE = new StoreId("store-of-a");
   private static final Ballot OTHERS = new Ballot(5, B, new StoreId("store-of-b"));
-  private static final ElectionView VACANT = outlook(new LeaseView.Vacant(Optional.empty()));
+  private static final ElectionView VACANT =
+      new ElectionView(
+          new LeaseView.Vacant(Optional.empty()),
+          ElectionOrders.NONE,
+          Optional.empty(),
+          Set.of(),
+          false,
+          false,
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          false,
+          Optional.empty(),
+          Duration.ZERO,
+          Optional.of(STORE));
   private static final Duration TICK = Duration.ofMillis(50);
   private static final RecordChange CHANGE = new RecordChange.Configure(Map.of("n", 1), 2_000);
   private ActorTestKit kit;

@@ -1,6 +1,5 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.protocol.status.PrimaryDuties;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -44,6 +43,7 @@ import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverPhase;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
@@ -410,7 +410,10 @@ class WireMessageTest {
                 Set.of(Hindrance.REBUILDING, Hindrance.MUTE),
                 Optional.of("7/node-b"),
                 true,
-                Optional.of("the watchdog is required, and it is not there"), Optional.of(new PrimaryDuties(true, Optional.of("no keeper"), Optional.of("no stanza"))))),
+                Optional.of("the watchdog is required, and it is not there"),
+                Optional.of(
+                    new PrimaryDuties(true, Optional.of("no keeper"), Optional.of("no stanza"))),
+                Optional.of(STORE))),
         Optional.of("no commit has succeeded for 10 s: a commit does not return"),
         Optional.of(B),
         Optional.of(new EarlyFollowers(B, Set.of(A))),

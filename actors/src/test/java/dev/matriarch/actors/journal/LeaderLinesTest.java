@@ -48,7 +48,8 @@ class LeaderLinesTest {
             departure,
             false,
             Optional.empty(),
-            Duration.ZERO);
+            Duration.ZERO,
+            Optional.empty());
     return lines.changed(
         ME, view, List.of(Statuses.at(ME, "0/5000"), Statuses.at(C, "0/4000")), NOW);
   }

@@ -144,6 +144,9 @@ final class ClusterJson {
     member.scheduledRestart().ifPresent(it -> row.put("scheduled_restart", it));
     putTags(row, member);
     putWork(row, member);
+    if (snapshot.view().lacksVote(member)) {
+      row.put("voting", false);
+    }
     member
         .poolers()
         .ifPresent(it ->

@@ -222,7 +222,8 @@ public record ElectionMachine(
         lease instanceof LeaseView.Vacant ? departure(state, now) : Optional.empty(),
         false,
         state.address().until().filter(_ -> lease instanceof LeaseView.Mine),
-        Duration.ZERO);
+        Duration.ZERO,
+        Optional.of(state.voter().store()));
   }
 
   private Optional<Departure> departure(ElectionState state, Duration now) {

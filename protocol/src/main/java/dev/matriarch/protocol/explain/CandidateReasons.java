@@ -4,7 +4,6 @@ import dev.matriarch.protocol.explain.Explanation.Verdict;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -60,7 +59,8 @@ final class CandidateReasons {
             reasons.stream(),
             status.rebuilding().stream()
                 .map(it -> "%s from %s: %s".formatted(it.state(), it.source(), it.because())),
-            status.trouble().stream(), status.duties().failures().stream().map("it "::concat),
+            status.trouble().stream(),
+            status.duties().failures().stream().map("it "::concat),
             OlderPatroni.risk(cluster, status).stream()
                 .map(it ->
                     "%s, so its promotion can lose acknowledged commits. %s"
@@ -161,7 +161,7 @@ final class CandidateReasons {
         .map("fenced for ballot %s: it receives no WAL until the new leader is running"::formatted)
         .ifPresent(facts::add);
     RehearsalReasons.unverified(cluster, status).ifPresent(facts::add);
-    if (!hasVote(cluster, status.node())) {
+    if (cluster.record().isEmpty() || cluster.view().lacksVote(status)) {
       facts.add("it cannot vote yet: its voter state file is not registered in the cluster record");
     }
     return facts;
@@ -175,17 +175,5 @@ final class CandidateReasons {
     return outside
         ? quorum + ", none of them with more WAL than this member, which is not in the set"
         : quorum;
-  }
-
-  private static boolean hasVote(ExplanationFacts cluster, NodeId node) {
-    return cluster
-        .record()
-        .filter(it ->
-            !it.isElected()
-                || !it.voters()
-                    .stores()
-                    .getOrDefault(node, StoreId.UNKNOWN)
-                    .equals(StoreId.UNKNOWN))
-        .isPresent();
   }
 }

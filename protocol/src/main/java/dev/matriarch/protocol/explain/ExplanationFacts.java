@@ -6,7 +6,6 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
-import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -91,9 +90,10 @@ record ExplanationFacts(
 
   /** The reachable voters other than the leader. */
   List<MemberStatus> votesLeft(VoterSet voters) {
-    return voters.stores().entrySet().stream()
-        .filter(it -> !it.getValue().equals(StoreId.UNKNOWN) && isLeft(it.getKey()))
-        .flatMap(it -> status(it.getKey()).stream())
+    return voters.stores().keySet().stream()
+        .filter(this::isLeft)
+        .flatMap(it -> status(it).stream())
+        .filter(it -> !view.lacksVote(it))
         .toList();
   }
 

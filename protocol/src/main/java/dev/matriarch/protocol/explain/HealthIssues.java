@@ -155,6 +155,14 @@ final class HealthIssues {
       }
       disk(status);
     }
+    if (cluster.view().lacksVote(status)) {
+      about(
+          Severity.WARNING,
+          status,
+          "has no vote",
+          "The leader gives a new member its vote within seconds. Otherwise check that the member's"
+              + " agent and the leader's can reach each other, and see their logs");
+    }
     for (var problem : status.problems().orElse(List.of())) {
       about(Severity.WARNING, status, problem, "");
     }

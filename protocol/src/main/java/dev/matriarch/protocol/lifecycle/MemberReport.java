@@ -1,6 +1,5 @@
 package dev.matriarch.protocol.lifecycle;
 
-import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.formation.FormationView;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -23,6 +22,7 @@ import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.Procedure;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
@@ -103,7 +103,8 @@ public final class MemberReport {
         Optional.of(
                 Stream.of(
                         agent.problems().stream(),
-                        FeedRules.problem(node).stream(), DutyRules.problems(node),
+                        FeedRules.problem(node).stream(),
+                        DutyRules.problems(node),
                         SlotRules.problem(node).stream())
                     .flatMap(it -> it)
                     .toList())
@@ -173,7 +174,9 @@ public final class MemberReport {
         hindrances,
         node.orders().fenceFor().map(Ballot::toString),
         node.writes().disk().hasAmpleSpace(),
-        ElectionReport.obstacle(node, now), Optional.of(DutyRules.of(node)).filter(it -> !it.equals(PrimaryDuties.NONE)));
+        ElectionReport.obstacle(node, now),
+        Optional.of(DutyRules.of(node)).filter(it -> !it.equals(PrimaryDuties.NONE)),
+        node.election().view().store());
   }
 
   /** Why the server is down, or why the standby does not stream. */

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.status;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.matriarch.protocol.model.OrderedCopy;
+import dev.matriarch.protocol.record.StoreId;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -15,12 +16,15 @@ import java.util.stream.Stream;
  * @param roomForWal its WAL disk has ample free space; false if unknown
  * @param obstacle describes a problem of its host, such as a required watchdog that cannot be used
  * @param duties empty if there is nothing to report
+ * @param store the ID of its voter state file
  */
 public record Ability(
     Set<Hindrance> hindrances,
     Optional<String> fencedFor,
     boolean roomForWal,
-    Optional<String> obstacle, Optional<PrimaryDuties> duties) {
+    Optional<String> obstacle,
+    Optional<PrimaryDuties> duties,
+    Optional<StoreId> store) {
   public static final Ability FREE = new Ability(Set.of(), Optional.empty(), true);
 
   public Ability {
@@ -28,11 +32,15 @@ public record Ability(
   }
 
   /** A report as older agents send it. */
-public Ability(Set<Hindrance> hindrances, Optional<String> fencedFor, boolean roomForWal, Optional<String> obstacle) {
-this(hindrances, fencedFor, roomForWal, obstacle, Optional.empty());
-}
+  public Ability(
+      Set<Hindrance> hindrances,
+      Optional<String> fencedFor,
+      boolean roomForWal,
+      Optional<String> obstacle) {
+    this(hindrances, fencedFor, roomForWal, obstacle, Optional.empty(), Optional.empty());
+  }
 
-/** A report without a host problem. */
+  /** A report without a host problem. */
   public Ability(Set<Hindrance> hindrances, Optional<String> fencedFor, boolean roomForWal) {
     this(hindrances, fencedFor, roomForWal, Optional.empty());
   }

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.status;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.time.Duration;
 import java.time.Instant;
@@ -92,6 +93,21 @@ public record NodeView(
   public Optional<MemberStatus> statusIfReachable(NodeId node) {
     return Optional.ofNullable(members.get(node))
         .filter(_ -> leader.filter(node::equals).isPresent() || !unreachable.containsKey(node));
+  }
+
+  /**
+   * Whether the member has no vote in the built-in election: it cannot use its voter state file, or
+   * the record does not name that file.
+   */
+  public boolean lacksVote(MemberStatus member) {
+    var own = member.ability().flatMap(Ability::store);
+    var isMute =
+        member.ability().filter(it -> it.hindrances().contains(Hindrance.MUTE)).isPresent();
+    return record
+        .filter(ClusterRecord::isElected)
+        .map(it -> it.voters().stores().getOrDefault(member.node(), StoreId.UNKNOWN))
+        .filter(it -> isMute || it.equals(StoreId.UNKNOWN) || !own.orElse(it).equals(it))
+        .isPresent();
   }
 
   /** Maintenance mode. */

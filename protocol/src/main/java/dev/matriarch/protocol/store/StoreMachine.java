@@ -169,7 +169,8 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig boot
         lease instanceof LeaseView.Mine mine
             ? Optional.of(mine.until().minus(ADDRESS_MARGIN))
             : Optional.empty(),
-        Duration.ZERO);
+        Duration.ZERO,
+        Optional.empty());
   }
 
   /**

@@ -163,7 +163,13 @@ class ExplanationTest {
         .isEqualTo("it is 101 bytes behind a; maximum_lag_on_failover is 100");
     for (var it : Hindrance.values()) {
       var told = new Ability(Set.of(it), Optional.empty(), true);
-      assertThat(candidate(new One(B).ability(Optional.of(told)))).isEqualTo(Verdict.no(it.text()));
+      assertThat(candidate(new One(B).ability(Optional.of(told))))
+          .isEqualTo(
+              Verdict.no(
+                  it.text()
+                      + (it == Hindrance.MUTE
+                          ? "; no quorum without a (1 of 3 members reachable, 2 required)"
+                          : "")));
     }
   }
 

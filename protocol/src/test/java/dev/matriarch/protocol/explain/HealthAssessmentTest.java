@@ -12,6 +12,7 @@ import dev.matriarch.protocol.explain.HealthAssessment.Severity;
 import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.sync.SyncPolicy;
@@ -122,5 +123,20 @@ class HealthAssessmentTest {
     paused.paused = true;
     assertThat(of(paused).concerns().getFirst().advice())
         .contains("To resume, run: matriarch resume");
+  }
+
+  @Test
+  void aReplacedHostHasNoVoteUntilTheRecordNamesItsStateFile() {
+    var replaced =
+        new Ability(
+            Set.of(),
+            Optional.empty(),
+            true,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.of(new StoreId("new")));
+    assertThat(texts(healthy().hears(new One(B).ability(Optional.of(replaced)))))
+        .contains("b has no vote")
+        .anyMatch(it -> it.contains("no failover would be possible"));
   }
 }

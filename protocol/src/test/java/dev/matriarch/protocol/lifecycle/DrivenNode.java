@@ -1,6 +1,5 @@
 package dev.matriarch.protocol.lifecycle;
 
-import dev.matriarch.protocol.status.PrimaryDuties;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
@@ -32,6 +31,7 @@ import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
@@ -135,7 +135,9 @@ public final class DrivenNode {
   }
 
   public void decide() {
-    take(new NodeInput.Decide(now, new Readings(guardian, sync, tags, false, Optional.empty(), PrimaryDuties.NONE)));
+    take(
+        new NodeInput.Decide(
+            now, new Readings(guardian, sync, tags, false, Optional.empty(), PrimaryDuties.NONE)));
   }
 
   /** The effects of this type since the last call for it. */
@@ -200,7 +202,8 @@ public final class DrivenNode {
                 Optional.empty(),
                 storeFull,
                 Optional.empty(),
-                Duration.ZERO)));
+                Duration.ZERO,
+                Optional.empty())));
   }
 
   public void members(MemberStatus... members) {

@@ -1,61 +1,80 @@
 package dev.matriarch.protocol.lifecycle;
 
-import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.status.Ability;
-import dev.matriarch.protocol.status.SuccessorRules;
-import java.util.Map;
-import dev.matriarch.protocol.status.PrimaryDuties;
-import dev.matriarch.protocol.status.SlotReport;
-import org.junit.jupiter.api.Test;
-import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.StatusBuilder;
-import dev.matriarch.protocol.model.Tags;
-import java.util.Optional;
-import dev.matriarch.protocol.election.state.LeaseView;
-import java.util.Set;
-import java.util.List;
-import static org.assertj.core.api.Assertions.assertThat;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.A;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.B;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.C;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.status.Ability;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.PrimaryDuties;
+import dev.matriarch.protocol.status.SlotReport;
+import dev.matriarch.protocol.status.StatusBuilder;
+import dev.matriarch.protocol.status.SuccessorRules;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
 
 class DutyRulesTest {
 
-private static final PrimaryDuties FINE = new PrimaryDuties(true, Optional.empty(), Optional.empty());
-private static final PrimaryDuties NO_ADDRESS = new PrimaryDuties(true, Optional.of("no address"), Optional.empty());
-private static final PrimaryDuties NO_ARCHIVE = new PrimaryDuties(true, Optional.empty(), Optional.of("no archive"));
+  private static final PrimaryDuties FINE =
+      new PrimaryDuties(true, Optional.empty(), Optional.empty());
+  private static final PrimaryDuties NO_ADDRESS =
+      new PrimaryDuties(true, Optional.of("no address"), Optional.empty());
+  private static final PrimaryDuties NO_ARCHIVE =
+      new PrimaryDuties(true, Optional.empty(), Optional.of("no archive"));
 
-private static MemberStatus member(NodeId node, PrimaryDuties duties, String... slots) {
- var ability = new Ability(Set.of(), Optional.empty(), true, Optional.empty(), Optional.of(duties));
- return StatusBuilder.standby(node, 100).ability(Optional.of(ability)).slots(Optional.of(new SlotReport(List.of(), Set.of(slots)))).build();
-}
+  private static MemberStatus member(NodeId node, PrimaryDuties duties, String... slots) {
+    var ability =
+        new Ability(
+            Set.of(),
+            Optional.empty(),
+            true,
+            Optional.empty(),
+            Optional.of(duties),
+            Optional.empty());
+    return StatusBuilder.standby(node, 100)
+        .ability(Optional.of(ability))
+        .slots(Optional.of(new SlotReport(List.of(), Set.of(slots))))
+        .build();
+  }
 
-private static Optional<NodeId> best(MemberStatus... members) {
- return SuccessorRules.best(A, List.of(members), _ -> true, SuccessorRules.BY_REPORTED_POSITION);
-}
+  private static Optional<NodeId> best(MemberStatus... members) {
+    return SuccessorRules.best(A, List.of(members), _ -> true, SuccessorRules.BY_REPORTED_POSITION);
+  }
 
-@Test
-void slotsComeBeforeTheAddressAndTheAddressBeforeTheArchive() {
- assertThat(best(member(B, FINE), member(C, NO_ADDRESS, "cdc"))).contains(C);
- assertThat(best(member(B, NO_ADDRESS), member(C, NO_ARCHIVE))).contains(C);
- assertThat(best(member(B, NO_ARCHIVE), member(C, FINE))).contains(C);
- assertThat(best(member(B, NO_ADDRESS), member(C, NO_ADDRESS))).contains(B);
-}
+  @Test
+  void slotsComeBeforeTheAddressAndTheAddressBeforeTheArchive() {
+    assertThat(best(member(B, FINE), member(C, NO_ADDRESS, "cdc"))).contains(C);
+    assertThat(best(member(B, NO_ADDRESS), member(C, NO_ARCHIVE))).contains(C);
+    assertThat(best(member(B, NO_ARCHIVE), member(C, FINE))).contains(C);
+    assertThat(best(member(B, NO_ADDRESS), member(C, NO_ADDRESS))).contains(B);
+  }
 
-@Test
-void aCandidateOnTheLeadersSiteNeedsAVirtualIpIfTheLeaderHasOne() {
- var node = new DrivenNode();
- node.lease(new LeaseView.Theirs(B, Samples.record(Samples.TIMELINE)));
- node.members(member(B, PrimaryDuties.NONE));
- assertThat(DutyRules.problems(node.state)).isEmpty();
+  @Test
+  void aCandidateOnTheLeadersSiteNeedsAVirtualIpIfTheLeaderHasOne() {
+    var node = new DrivenNode();
+    node.lease(new LeaseView.Theirs(B, Samples.record(Samples.TIMELINE)));
+    node.members(member(B, PrimaryDuties.NONE));
+    assertThat(DutyRules.problems(node.state)).isEmpty();
 
- node.members(member(B, FINE));
- assertThat(DutyRules.of(node.state).failures()).isEqualTo(DutyRules.problems(node.state).toList()).singleElement().asString().contains("virtual_ip is not set");
+    node.members(member(B, FINE));
+    assertThat(DutyRules.of(node.state).failures())
+        .isEqualTo(DutyRules.problems(node.state).toList())
+        .singleElement()
+        .asString()
+        .contains("virtual_ip is not set");
 
- for (var tags : List.of(new Tags(Map.of(), Optional.of("far")), Tags.NONE.with("nofailover", true))) {
-   node.tags = tags;
-   node.decide();
-   assertThat(DutyRules.of(node.state).failures()).isEmpty();
- }
-}
+    for (var tags :
+        List.of(new Tags(Map.of(), Optional.of("far")), Tags.NONE.with("nofailover", true))) {
+      node.tags = tags;
+      node.decide();
+      assertThat(DutyRules.of(node.state).failures()).isEmpty();
+    }
+  }
 }

@@ -54,7 +54,8 @@ class SlotRulesTest {
             Optional.empty(),
             false,
             Optional.empty(),
-            Duration.ZERO);
+            Duration.ZERO,
+            Optional.empty());
     node.take(new NodeInput.Leadership(node.now, view));
     return node.state.slots().yieldsUntil().orElseThrow().minus(node.now);
   }

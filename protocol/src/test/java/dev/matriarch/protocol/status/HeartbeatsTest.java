@@ -41,7 +41,8 @@ class HeartbeatsTest {
             Optional.empty(),
             false,
             Optional.empty(),
-            Duration.ZERO);
+            Duration.ZERO,
+            Optional.empty());
     seen = seen.seen(view, DetectionSettings.DEFAULT, Duration.ofMillis(ms));
   }
 

@@ -31,6 +31,8 @@ final class MemberNotes {
                 Optional.of(member.text("procedure"))
                     .filter(it -> !it.isEmpty())
                     .map(Procedure::describe),
+                Optional.of("has no vote, so it does not count toward the quorum")
+                    .filter(_ -> !member.json().path("voting").asBoolean(true)),
                 Optional.of(member.text("trouble")).filter(it -> !it.isEmpty()),
                 Optional.of(member.text("rehearsal_failure")).filter(it -> !it.isEmpty()))
             .flatMap(Optional::stream);

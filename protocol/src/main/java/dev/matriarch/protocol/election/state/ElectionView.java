@@ -3,6 +3,7 @@ package dev.matriarch.protocol.election.state;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.record.StoreId;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -25,6 +26,7 @@ import java.util.Set;
  * @param addressUntil until when this leader may hold the virtual IP addresses
  * @param saveTime for operators: how long a recent write of the voter state took; zero if there was
  *     none
+ * @param store the ID of the voter state file; empty with etcd
  */
 public record ElectionView(
     LeaseView lease,
@@ -38,7 +40,8 @@ public record ElectionView(
     Optional<Departure> departure,
     boolean dcsFull,
     Optional<Duration> addressUntil,
-    Duration saveTime) {
+    Duration saveTime,
+    Optional<StoreId> store) {
   private static final Duration SLOW_SAVE = Duration.ofSeconds(1);
 
   public ElectionView {
@@ -66,7 +69,8 @@ public record ElectionView(
         Optional.empty(),
         false,
         Optional.empty(),
-        Duration.ZERO);
+        Duration.ZERO,
+        Optional.empty());
   }
 
   public ElectionView withAddressUntil(Optional<Duration> until) {
@@ -82,7 +86,8 @@ public record ElectionView(
         departure,
         dcsFull,
         until,
-        saveTime);
+        saveTime,
+        store);
   }
 
   public ElectionView withSaveTime(Duration time) {
@@ -98,7 +103,8 @@ public record ElectionView(
         departure,
         dcsFull,
         addressUntil,
-        time);
+        time,
+        store);
   }
 
   /** A warning about a slow save, to be prefixed with the member's name. */
@@ -124,7 +130,8 @@ public record ElectionView(
         departure,
         dcsFull,
         newer.addressUntil,
-        saveTime);
+        saveTime,
+        store);
   }
 
   /**

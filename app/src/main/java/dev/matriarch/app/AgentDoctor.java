@@ -10,6 +10,7 @@ import dev.matriarch.app.doctor.ClusterChecks;
 import dev.matriarch.app.doctor.Finding;
 import dev.matriarch.app.doctor.HostChecks;
 import dev.matriarch.app.doctor.MemberReport;
+import dev.matriarch.app.doctor.RepositoryChecks;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.Expiry;
 import dev.matriarch.config.settings.ReloadedSettings;
@@ -97,6 +98,10 @@ final class AgentDoctor {
               "the host was not checked: its configuration is invalid", "Correct it first."));
     }
     restart().ifPresent(own::add);
+    view.get()
+        .filter(_ -> file.get().postgresql().isPresent())
+        .flatMap(it -> RepositoryChecks.of(host(), it))
+        .ifPresent(own::add);
     return report
         .and(own.stream().map(it -> it.about(file.get().name().value())).toList())
         .and(overview.map(it -> ClusterChecks.concerns(it.path("wellbeing"))).orElse(List.of()));
@@ -146,12 +151,16 @@ final class AgentDoctor {
         .postgresql()
         .filter(it -> RunningPostmaster.find(it.dataDir()).isPresent())
         .map(_ ->
-            new StartCheck(new PostgresHost(file, HostResources.of(file, guardian)))
+            new StartCheck(host())
                 .ofRestart(dynamic.get())
                 .map(why ->
                     Check.RESTART.error(
                         "PostgreSQL would fail to restart: " + why,
                         "Correct that before the next restart or failover."))
                 .orElseGet(() -> Check.RESTART.ok("a trial start of PostgreSQL found no problem")));
+  }
+
+  private PostgresHost host() {
+    return new PostgresHost(file, HostResources.of(file, guardian));
   }
 }

@@ -124,7 +124,7 @@ final class DoctorCommand extends ClusterCommand {
             .filter(name -> agents.filter(it -> it.answers(name)).isEmpty());
     local.ifPresent(name -> reports.put(name, thisHost(source.orElseThrow(), name, agents)));
     var findings = new ArrayList<Finding>();
-    reports.values().forEach(it -> findings.addAll(it.findings()));
+    reports.forEach((name, it) -> findings.addAll(ClusterChecks.reportedBy(name, it, agents)));
     findings.addAll(ClusterChecks.compare(reports));
     agents.ifPresent(it -> findings.addAll(ClusterChecks.of(it, local)));
     return findings;

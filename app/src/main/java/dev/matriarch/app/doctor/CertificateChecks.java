@@ -4,7 +4,16 @@ import static dev.matriarch.app.doctor.Check.CERTIFICATES;
 
 import dev.matriarch.app.tls.Credentials;
 import dev.matriarch.app.tls.Expiry;
+import dev.matriarch.config.pem.PemFile;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.ServedCertificates;
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +49,38 @@ public final class CertificateChecks {
     }
     var text = "%s expires at %s".formatted(subject, expiry.at());
     return expiry.isDue(now) ? CERTIFICATES.warning(text, hint) : CERTIFICATES.ok(text);
+  }
+
+  /** Compares what the local server presents with its file. Empty if it is down or has no TLS. */
+  static Optional<Finding> served(PostgresSettings settings) {
+    if (RunningPostmaster.find(settings.dataDir()).isEmpty()) {
+      return Optional.empty();
+    }
+    var local = PgConnection.local(settings);
+    try (var connection = local.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
+      var query = "SELECT current_setting('ssl_cert_file') WHERE current_setting('ssl')::bool";
+      return Sql.rows(connection, query, it -> it.getString(1)).stream()
+          .findFirst()
+          .map(file ->
+              served(ServedCertificates.of(local.server()), settings.dataDir().resolve(file)));
+    } catch (SQLException e) {
+      return Optional.empty(); // the check of the logins reports that
+    }
+  }
+
+  private static Finding served(List<X509Certificate> chain, Path file) {
+    var hint =
+        "Check ssl_cert_file and ssl_key_file, run `matriarch reload`, and see PostgreSQL's log.";
+    if (chain.isEmpty()) {
+      return CERTIFICATES.error("ssl is on, but the TLS handshake with PostgreSQL failed", hint);
+    }
+    try {
+      return PemFile.read(file).certificates().getFirst().equals(chain.getFirst())
+          ? CERTIFICATES.ok("PostgreSQL serves the certificate in " + file)
+          : CERTIFICATES.warning("PostgreSQL has not loaded the certificate in " + file, hint);
+    } catch (PemFile.Unusable e) {
+      return CERTIFICATES.warning("could not use %s: %s".formatted(file, e.getMessage()), hint);
+    }
   }
 
   /** Whether the agents would accept each other with the files that they have, by member. */

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The checks that compare members, and those that the agents make all the time. */
 public final class ClusterChecks {
@@ -30,6 +31,7 @@ public final class ClusterChecks {
       report.tls().ifPresent(it -> tls.put(name, it));
     });
     var findings = new ArrayList<>(CertificateChecks.betweenAgents(tls));
+    findings.addAll(SharedSettings.compare(reports));
     if (differ(postgres, it -> it.replaceFirst("\\..*", ""))) {
       findings.add(
           VERSIONS.error(
@@ -42,6 +44,31 @@ public final class ClusterChecks {
               "Install the same version everywhere, then run `matriarch restart --rolling`."));
     }
     return findings;
+  }
+
+  /**
+   * The findings of one agent. If it alone has lost the leader, its view of the cluster and of the
+   * other members is replaced by one finding about itself.
+   */
+  public static List<Finding> reportedBy(
+      String name, MemberReport report, Optional<MemberAgents> agents) {
+    var isCutOff =
+        agents.stream()
+            .flatMap(it -> it.answering().stream())
+            .anyMatch(it -> it.name().equals(name) && !it.knowsLeader());
+    var leader = agents.flatMap(it -> it.cluster().leader());
+    if (!isCutOff || leader.isEmpty()) {
+      return report.findings();
+    }
+    var finding =
+        Check.CLUSTER.error(
+            "%s knows no leader, although %s is the leader".formatted(name, leader.get().name()),
+            "Check the agent port in both directions, cluster.members, cluster.tls and the agent's"
+                + " log.");
+    return Stream.concat(
+            report.findings().stream().filter(it -> it.member().equals(name)),
+            Stream.of(finding.about(name)))
+        .toList();
   }
 
   /**

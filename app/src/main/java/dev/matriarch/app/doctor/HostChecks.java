@@ -69,13 +69,15 @@ public record HostChecks(
           findings.addAll(LoginChecks.of(it, dynamic, peers));
           findings.addAll(new ServiceChecks(Path.of("/etc")).run(it));
           findings.add(watchdog(account));
+          CertificateChecks.served(it).ifPresent(findings::add);
           findings.addAll(new ArchiveChecks(account).run(it, dynamic, settings.scope()));
           findings.addAll(new PgBouncerChecks(settings, members).run(it));
         });
     return new MemberReport(
         findings.stream().map(it -> it.about(settings.name().value())).toList(),
         version,
-        Optional.of(new MemberReport.Tls(usesTls, tls.map(Credentials::withoutKey))));
+        Optional.of(new MemberReport.Tls(usesTls, tls.map(Credentials::withoutKey))),
+        SharedSettings.of(settings, dynamic));
   }
 
   private static Optional<String> installation(PostgresSettings local, List<Finding> findings) {

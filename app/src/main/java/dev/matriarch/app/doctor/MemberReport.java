@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -18,8 +19,13 @@ import java.util.stream.Stream;
  *
  * @param postgres the version of the installed PostgreSQL, {@code 17.2}
  * @param tls empty if the host or its configuration could not be read
+ * @param settings see {@link SharedSettings}; empty from an older agent
  */
-public record MemberReport(List<Finding> findings, Optional<String> postgres, Optional<Tls> tls) {
+public record MemberReport(
+    List<Finding> findings,
+    Optional<String> postgres,
+    Optional<Tls> tls,
+    Map<String, String> settings) {
   /**
    * TLS between the agents.
    *
@@ -29,12 +35,12 @@ public record MemberReport(List<Finding> findings, Optional<String> postgres, Op
   public record Tls(boolean inUse, Optional<PublicCredentials> files) {}
 
   public static MemberReport of(List<Finding> findings) {
-    return new MemberReport(findings, Optional.empty(), Optional.empty());
+    return new MemberReport(findings, Optional.empty(), Optional.empty(), Map.of());
   }
 
   public MemberReport and(List<Finding> more) {
     return new MemberReport(
-        Stream.concat(findings.stream(), more.stream()).toList(), postgres, tls);
+        Stream.concat(findings.stream(), more.stream()).toList(), postgres, tls, settings);
   }
 
   public Map<String, Object> json() {
@@ -43,6 +49,7 @@ public record MemberReport(List<Finding> findings, Optional<String> postgres, Op
     postgres.ifPresent(it -> json.put("postgresql_version", it));
     tls.ifPresent(it -> json.put("cluster_tls_in_use", it.inUse()));
     tls.flatMap(Tls::files).ifPresent(it -> json.put("cluster_tls", it.json()));
+    json.put("settings", settings);
     return json;
   }
 
@@ -83,6 +90,9 @@ public record MemberReport(List<Finding> findings, Optional<String> postgres, Op
     return new MemberReport(
         json.path("findings").valueStream().map(Finding::parse).toList(),
         json.optional("postgresql_version").map(JsonNode::asText),
-        json.optional("cluster_tls_in_use").map(it -> new Tls(it.asBoolean(), files)));
+        json.optional("cluster_tls_in_use").map(it -> new Tls(it.asBoolean(), files)),
+        json.path("settings")
+            .propertyStream()
+            .collect(Collectors.toMap(Map.Entry::getKey, it -> it.getValue().asText())));
   }
 }

@@ -8,23 +8,33 @@ import dev.matriarch.actors.pgbouncer.PgBouncerAdvice;
 import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Queries the console of each PgBouncer process as the agent does, and changes nothing.
+ * Queries the console of each PgBouncer process as the agent does, and logs in as a client does.
  *
  * @param members as the cluster reports them; empty if no agent answers
  */
 record PgBouncerChecks(AgentSettings settings, List<Member> members) {
   private static final Pattern VERSION = Pattern.compile("PgBouncer (\\d+)\\.(\\d+)\\.(\\d+)");
+
+  private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(10);
+
+  /** PgBouncer or the server refuses this client, which may be intended for a superuser. */
+  private static final Pattern NOT_ADMITTED =
+      Pattern.compile("authentication failed$|no such user|login rejected|pg_hba.conf");
 
   List<Finding> run(PostgresSettings postgres) {
     return settings.pgBouncer().sockets().stream()
@@ -42,7 +52,12 @@ record PgBouncerChecks(AgentSettings settings, List<Member> members) {
     try (var console = new Console(Console.command(tools, socket))) {
       var findings = new ArrayList<Finding>();
       findings.add(version(name, console.run("SHOW VERSION").toString()));
-      findings.add(target(name, DatabasesFile.loadedTarget(console)));
+      var target = target(name, DatabasesFile.loadedTarget(console));
+      findings.add(target);
+      if (target.status() == Finding.Status.OK
+          && members.stream().anyMatch(it -> it.leads() && it.state().equals("running"))) {
+        findings.add(login(name, postgres, socket));
+      }
       PgBouncerAdvice.of(console.run("SHOW CONFIG"))
           .forEach(it -> findings.add(PGBOUNCER.warning(name + ": " + it.finding(), it.hint())));
       return findings;
@@ -57,6 +72,35 @@ record PgBouncerChecks(AgentSettings settings, List<Member> members) {
                   "could not use the console of %s: %s".formatted(name, e.getMessage()),
                   "Start PgBouncer as PostgreSQL's user, and compare pgbouncer.socket with its"
                       + " unix_socket_dir and listen_port."));
+    }
+  }
+
+  private Finding login(String name, PostgresSettings postgres, Path socket) {
+    if (postgres.superuser().password().isEmpty()) {
+      return PGBOUNCER.note(
+          "no login through %s was tried: the superuser has no password".formatted(name),
+          "Test the login of an application.");
+    }
+    var databases = settings.pgBouncer().databases();
+    var database =
+        databases.containsKey("*") ? PgConnection.MAINTENANCE_DATABASE : databases.firstKey();
+    var login = "log in to database %s through %s".formatted(database, name);
+    try {
+      PgConnection.local(postgres).in(database).checkLoginThrough(socket, LOGIN_TIMEOUT);
+      return PGBOUNCER.ok("the superuser can " + login);
+    } catch (SQLException e) {
+      var text =
+          "the superuser could not %s: %s"
+              .formatted(
+                  login,
+                  e.getCause() instanceof SocketTimeoutException
+                      ? "no answer within %d s".formatted(LOGIN_TIMEOUT.toSeconds())
+                      : e.getMessage());
+      return PGBOUNCER.found(
+          NOT_ADMITTED.matcher(text).find() ? Finding.Status.WARNING : Finding.Status.ERROR,
+          text,
+          "Applications may be locked out too. Check PgBouncer's log, the passwords in its"
+              + " auth_file, its auth_query, and pg_hba.conf of the primary.");
     }
   }
 

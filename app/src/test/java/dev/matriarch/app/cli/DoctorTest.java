@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -199,6 +200,39 @@ final class DoctorTest {
         assertThat(Invoked.run("apply-tls", "--force", "--url", agent.url()).err())
             .contains("could not read cluster.tls of a", "Nothing was changed");
       }
+    }
+  }
+
+  private static RecordedAgent agent(String name, String status, String findings)
+      throws IOException {
+    var answers =
+        new HashMap<>(
+            Map.of(
+                "/cluster",
+                "{'scope': 'main', 'members': [{'name': 'a', 'role': 'leader'}, {'name': 'b',"
+                    + " 'voting': false}]}",
+                "/patroni",
+                "{%s 'patroni': {'scope': 'main', 'name': '%s'}}".formatted(status, name),
+                "/explain",
+                "{}",
+                "/doctor",
+                "{'findings': [%s], 'settings': {'key': '%s'}}".formatted(findings, name)));
+    answers.replaceAll((_, it) -> it.replace('\'', '"'));
+    return RecordedAgent.start(answers);
+  }
+
+  @Test
+  void aMemberThatIsCutOffDoesNotSpeakForTheCluster() throws IOException {
+    var alarm = "{'check': 'cluster', 'status': 'error', 'finding': 'The cluster has no leader'}";
+    try (var a = agent("a", "", "");
+        var b = agent("b", "'cluster_unlocked': true,", alarm)) {
+      assertThat(doctor(file("b", "", ""), "--url", b.url(), "--url", a.url()).out())
+          .contains(
+              "b knows no leader, although a is the leader", "key differs between the members")
+          .doesNotContain("The cluster has no leader");
+      assertThat(Invoked.run("list", "--url", a.url()).out())
+          .contains("b: has no vote")
+          .doesNotContain("a: has no vote");
     }
   }
 }

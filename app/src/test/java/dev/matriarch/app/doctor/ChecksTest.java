@@ -9,6 +9,7 @@ import dev.matriarch.app.tls.Credentials;
 import dev.matriarch.app.tls.PublicCredentials;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.ClusterSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.source.ConfigurationSource;
@@ -21,6 +22,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -139,7 +141,8 @@ final class ChecksTest {
         new MemberReport(
             List.of(),
             Optional.of("16.1"),
-            Optional.of(new MemberReport.Tls(false, Optional.empty())));
+            Optional.of(new MemberReport.Tls(false, Optional.empty())),
+            Map.of());
     assertThat(texts(ClusterChecks.compare(Map.of("a", plain, "b", b)), Status.ERROR))
         .containsExactly(
             "cluster.tls is configured on b only",
@@ -153,11 +156,50 @@ final class ChecksTest {
     return new MemberReport(
         List.of(),
         Optional.of(version),
-        Optional.of(new MemberReport.Tls(true, Optional.of(sent))));
+        Optional.of(new MemberReport.Tls(true, Optional.of(sent))),
+        Map.of());
   }
 
   @Test
   void aFindingStaysOnOneLineWithoutControlCharacters() {
     assertThat(Check.LOGINS.error("a\n\tb\033[2J", "").text()).isEqualTo("a b [2J");
+  }
+
+  private static MemberReport configured(String more, String hba) {
+    var yaml =
+        """
+        {scope: main, name: a, restapi: {listen: 127.0.0.1}, cluster: {members: {a: 127.0.0.1}}, %s
+         postgresql: {listen: '*:5432', connect_address: '127.0.0.1:5432', data_dir: /srv/data, pg_hba: [%s],
+           authentication: {superuser: {password: s}, replication: {username: r, password: r}}}}
+        """
+            .formatted(more, hba);
+    var settings = ((SettingsResult.Loaded) SettingsLoader.parse(yaml)).settings();
+    return new MemberReport(
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        SharedSettings.of(settings, DynamicSettingsReader.read(Map.of()).settings()));
+  }
+
+  @Test
+  void aReplacedHostThatLacksLaterSettingsIsReported() {
+    var pooler = "pgbouncer: {socket: /run/.s.PGSQL.6432},";
+    var hba = "host all all all md5";
+    var reports = new TreeMap<String, MemberReport>();
+    reports.put("a", configured("virtual_ip: 10.0.0.9, " + pooler, hba));
+    reports.put("far", configured("site: far, " + pooler, hba));
+    reports.put("reader", configured("tags: {nofailover: true},", ""));
+    reports.put("older", MemberReport.of(List.of()));
+    assertThat(ClusterChecks.compare(reports)).map(Finding::status).containsExactly(Status.OK);
+
+    reports.put("b", configured("", hba + ", local all all peer"));
+    assertThat(texts(ClusterChecks.compare(reports), Status.WARNING))
+        .containsExactly(
+            "pgbouncer.databases differs between the members: * (a, far); not set (b)",
+            "virtual_ip differs between the members: 10.0.0.9 (a); not set (b)");
+    assertThat(texts(ClusterChecks.compare(reports), Status.NOTE))
+        .singleElement()
+        .asString()
+        .contains("pg_hba differs");
   }
 }

@@ -140,6 +140,35 @@ class BackupTest extends WithPgBackRest {
     }
   }
 
+  @Test
+  void aStandbyWithAnotherRepositoryIsReportedAndPassedOver() throws IOException {
+    configure("backup-unshared", 3);
+    cluster.startAll();
+    var leader = cluster.awaitHealthy();
+    cluster.awaitQuorum(leader, 2);
+    var stray = cluster.others(leader).getFirst();
+    var other = cluster.others(leader).getLast();
+    var file = configuration(stray);
+    Files.writeString(file, Files.readString(file).replace("/repo\n", "/local\n"));
+    createStanza(leader, leader.dataDir());
+    createStanza(stray, stray.dataDir());
+    leader.operate("backup");
+
+    await(
+        "the report",
+        () -> leader.rest().get("/cluster").body().contains("lacks the leader's backup"));
+    assertThatThrownBy(() -> leader.operate("doctor", "-f", "tsv"))
+        .hasMessageContainingAll(
+            stray + "\tarchive\terror\tthis member cannot use the backup repository",
+            other + "\tarchive\tok\tpgBackRest can read",
+            "the members agree on");
+    assertThatThrownBy(() -> leader.operate("switchover", "--candidate", stray.name(), "--force"))
+        .hasMessageContaining(stray + " cannot archive WAL");
+
+    leader.crash();
+    assertThat(cluster.awaitPrimary(cluster.others(leader), TestCluster.TIMEOUT)).isEqualTo(other);
+  }
+
   private static String start(JvmNode leader, String type) {
     var answer =
         leader.rest().post("/backup", "{\"type\": \"%s\"}".formatted(type), Duration.ofSeconds(10));

@@ -27,12 +27,14 @@ final class LocalSocket {
   static Optional<Connection> connect(Path dataDir, String database, Properties properties)
       throws SQLException {
     var socket = PidFile.read(dataDir).flatMap(it -> path(it, dataDir)).filter(Files::exists);
-    if (socket.isEmpty()) {
-      return Optional.empty();
-    }
+    return socket.isEmpty() ? Optional.empty() : connectTo(socket.get(), database, properties);
+  }
+
+  static Optional<Connection> connectTo(Path socket, String database, Properties properties)
+      throws SQLException {
     var local = (Properties) properties.clone();
     PGProperty.SOCKET_FACTORY.set(local, UnixSocketFactory.class.getName());
-    PGProperty.SOCKET_FACTORY_ARG.set(local, socket.get().toString());
+    PGProperty.SOCKET_FACTORY_ARG.set(local, socket.toString());
     PGProperty.SSL_MODE.set(local, "disable");
     var url = "jdbc:postgresql://localhost/" + URLEncoder.encode(database, StandardCharsets.UTF_8);
     return Optional.ofNullable(new Driver().connect(url, local));

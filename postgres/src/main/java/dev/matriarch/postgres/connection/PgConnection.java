@@ -200,6 +200,16 @@ public record PgConnection(
     }
   }
 
+  /** Logs in through a pooler's Unix socket, and runs a query. A pooler rejects session options. */
+  public void checkLoginThrough(Path socket, Duration answerTimeout) throws SQLException {
+    var properties = properties(SHORT_JOB, answerTimeout);
+    PGProperty.PREFER_QUERY_MODE.set(properties, "simple");
+    try (var connection = LocalSocket.connectTo(socket, database, properties).orElseThrow();
+        var statement = connection.createStatement()) {
+      statement.execute("SELECT 1");
+    }
+  }
+
   /** As {@link #open}, to another server on this host, and only by its Unix socket. */
   public Connection openBySocket(Path dataDir, Duration answerTimeout) throws SQLException {
     var properties = properties(SHORT_JOB, answerTimeout);

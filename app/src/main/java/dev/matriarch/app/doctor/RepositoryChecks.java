@@ -1,0 +1,60 @@
+package dev.matriarch.app.doctor;
+
+import dev.matriarch.actors.backup.SharedRepository;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.NodeView;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Reads the pgBackRest repository from this host, and compares it with the leader's report. */
+public final class RepositoryChecks {
+
+  /** Well within the time that the command waits for an agent. */
+  private static final long TIMEOUT_SECONDS = 45;
+
+  private static final String HINT =
+      "All members need the same repository. Compare pgBackRest's configuration, credentials and"
+          + " mounts on their hosts.";
+
+  private RepositoryChecks() {}
+
+  /** Empty without {@code backup.stanza}, and in a standby cluster, which takes no backups. */
+  public static Optional<Finding> of(PostgresHost host, NodeView view) {
+    var identifier =
+        view.record().filter(it -> !it.followsSource()).flatMap(ClusterRecord::systemIdentifier);
+    var last =
+        view.leader()
+            .flatMap(view::statusIfReachable)
+            .flatMap(MemberStatus::backup)
+            .flatMap(BackupReport::repository)
+            .flatMap(BackupReport.Repository::last);
+    return view.settings()
+        .backup()
+        .flatMap(backup ->
+            identifier.map(it -> read(host, new SharedRepository(backup.stanza(), it, last))));
+  }
+
+  private static Finding read(PostgresHost host, SharedRepository repository) {
+    var task = new FutureTask<>(() -> repository.problemOn(host));
+    Thread.ofPlatform().daemon().name("doctor-repository").start(task);
+    try {
+      return task.get(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          .map(it ->
+              Check.ARCHIVE.error("this member cannot use the backup repository: " + it, HINT))
+          .orElseGet(() -> Check.ARCHIVE.ok("pgBackRest can read stanza " + repository.stanza()));
+    } catch (TimeoutException e) {
+      return Check.ARCHIVE.unknown(
+          "pgbackrest info did not finish within %d s".formatted(TIMEOUT_SECONDS), HINT);
+    } catch (InterruptedException | ExecutionException e) {
+      throw new IllegalStateException("could not run pgbackrest info", e);
+    } finally {
+      task.cancel(true);
+    }
+  }
+}

@@ -43,6 +43,7 @@ public enum LifeStep implements Choice {
   FULL_LEADER_DISK,
   LONG_ABSENCE,
   LONG_QUERIES,
+  CLUSTER_STOP,
   REBOOT_ALL,
   POWER_CUT,
   LOSS_OF_ALL_DATA;
@@ -123,6 +124,7 @@ public enum LifeStep implements Choice {
       case FULL_LEADER_DISK -> incidents.fullDisks(List.of(life.leader()));
       case LONG_ABSENCE -> incidents.longAbsence();
       case LONG_QUERIES -> incidents.longQueries();
+      case CLUSTER_STOP -> new ClusterStop(life).run();
       case REBOOT_ALL -> incidents.rebootAll();
       case POWER_CUT -> incidents.powerCut();
       case LOSS_OF_ALL_DATA -> restores.lossOfAllData();

@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -63,6 +64,8 @@ public final class InitCommand implements Callable<Integer> {
               + " instead of failing.")
   private boolean withPgBouncer;
 
+  @Mixin private final ClusterOptions options = new ClusterOptions();
+
   @Option(
       names = "--dir",
       paramLabel = "DIRECTORY",
@@ -81,7 +84,7 @@ public final class InitCommand implements Callable<Integer> {
                 ask(prompt, "Addresses of the members, separated by spaces", "").split("[\\s,]+"))
             : hosts;
     var members = Member.parseAll(written, witnesses);
-    var cluster = new NewCluster(scope, members, admitted(members));
+    var cluster = new NewCluster(scope, members, admitted(members), options);
     var target = new ClusterDirectory(directory.orElse(Path.of(scope)));
     target.create(cluster, members, withPgBouncer);
     if (members.size() == 2) {

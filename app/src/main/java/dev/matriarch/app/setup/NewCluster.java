@@ -21,6 +21,8 @@ import org.yaml.snakeyaml.Yaml;
 final class NewCluster {
   private static final String EXAMPLE_NETWORK = "10.0.0.0/24";
 
+  private static final String EXAMPLE_DATA_DIR = "/var/lib/postgresql/matriarch";
+
   private final String name;
   private final List<Member> members;
   private final List<String> clients;
@@ -31,12 +33,14 @@ final class NewCluster {
   /**
    * @param clients addresses as {@code pg_hba.conf} has them
    */
-  NewCluster(String name, List<Member> members, List<String> clients) {
+  NewCluster(String name, List<Member> members, List<String> clients, ClusterOptions options) {
     this.name = name;
     this.members = members;
     this.clients = clients;
     example =
         shipped("conf/matriarch.yml")
+            .replace(
+                EXAMPLE_DATA_DIR, options.dataDir().map(Path::toString).orElse(EXAMPLE_DATA_DIR))
             .replaceFirst(
                 "(username: postgres\\s+password:) change-me", "$1 " + scalar(superuserPassword))
             .lines()

@@ -245,6 +245,13 @@ class SetupCommandsTest {
   }
 
   @Test
+  void theDataDirectoryCanBeChosen() {
+    succeeds("init main --dir ./c --data-dir /srv/pg/main/ 192.0.2.1");
+
+    assertThat(written("node1").postgresql().orElseThrow().dataDir()).hasToString("/srv/pg/main");
+  }
+
+  @Test
   void twoMembersGetAWarning() {
     assertThat(succeeds("init main --dir ./c 192.0.2.1 192.0.2.2")).contains("survives no failure");
   }
@@ -278,6 +285,9 @@ class SetupCommandsTest {
           main 192.0.2.1 2001:db8::1 | mix IPv4 and IPv6
           main 192.0.2.1 --clients 10.0.0.1 | is not a network
           main 192.0.2.1 --clients 10.0.0.0/33 | is not a network
+          main 192.0.2.1 --data-dir pg/data | an absolute path
+          main 192.0.2.1 --data-dir /data | two levels
+          main 192.0.2.1 --data-dir /srv/../etc | cannot be used
           """)
   void badInputWritesNothing(String arguments, String message) throws IOException {
     changesNothing("init --dir ./c " + arguments, message);

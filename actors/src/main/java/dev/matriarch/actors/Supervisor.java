@@ -246,7 +246,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       journal.ended(result, before);
       failovers.ended(result, now);
     }
-    server.ifPresent(it -> it.pgBouncer().look(node));
+    server.ifPresent(it -> it.routeClients(node));
     step.effects().forEach(effect -> perform(effect, input.now()));
   }
 

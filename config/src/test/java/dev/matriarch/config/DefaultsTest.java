@@ -25,6 +25,7 @@ import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.RoutingSettings;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.nio.file.Path;
@@ -129,7 +130,8 @@ class DefaultsTest {
                 List.of(),
                 new TreeMap<>(),
                 Optional.empty(),
-                Optional.empty()));
+                Optional.empty(),
+                RoutingSettings.NONE));
   }
 
   @Test

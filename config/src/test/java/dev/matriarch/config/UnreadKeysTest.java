@@ -34,7 +34,7 @@ class UnreadKeysTest {
       """
       bootstrap:
         method: restore
-        dcs: {standby_cluster: {host: a}, backup: {stanza: a}}
+        dcs: {standby_cluster: {host: a}, backup: {stanza: a, repository: 's3://abc'}}
         restore: {command: a, no_params: false, keep_existing_recovery_conf: false}
       postgresql:
         create_replica_methods: [script, older]
@@ -76,7 +76,10 @@ class UnreadKeysTest {
           List.of("other"),
           Map.of("other", "DEBUG"),
           Map.of("restore_command", "other"),
-          Map.of("on_start", "other"));
+          Map.of("on_start", "other"),
+          "10.0.0.99",
+          "/.s.PGSQL.7",
+          Map.of("other", "pool_size=7"));
 
   @Test
   void everyKeyChangesTheSettingsOrIsReportedAsWithoutEffect() throws IOException {

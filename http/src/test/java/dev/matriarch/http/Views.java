@@ -22,6 +22,7 @@ import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.RoutingSettings;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.BackupReport;
@@ -320,7 +321,8 @@ public final class Views {
         List.of(),
         new TreeMap<>(),
         Optional.of(new BackupSettings("main", Duration.ofHours(36))).filter(_ -> backsUp),
-        Optional.empty());
+        Optional.empty(),
+        RoutingSettings.NONE);
   }
 
   public Views pendingRestart() {

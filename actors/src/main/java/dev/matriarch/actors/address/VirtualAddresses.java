@@ -11,7 +11,11 @@ import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
@@ -33,11 +37,13 @@ public final class VirtualAddresses implements AutoCloseable {
   /** A keeper's restart, and a new leader's wait for the address lease, are no problem. */
   private static final int FAILED_CHECKS = 4;
 
-  private final List<KeeperPipe> pipes;
+  private final Path directory;
   private final NodeInbox inbox;
   private final Problems problems;
-  private final List<Thread> watchers;
+  private final Map<KeeperPipe, Thread> watchers = new HashMap<>();
   private final CompletableFuture<GuardianClock> clock = new CompletableFuture<>();
+  private volatile List<KeeperPipe> pipes = List.of();
+  private List<String> configured = List.of();
   private volatile boolean isPrimary;
   private volatile Duration heldUntil = Duration.ZERO;
 
@@ -45,12 +51,35 @@ public final class VirtualAddresses implements AutoCloseable {
       Path directory, List<String> addresses, NodeInbox inbox, Problems problems) {
     this.inbox = inbox;
     this.problems = problems;
-    pipes = addresses.stream().map(it -> new KeeperPipe(directory, it)).toList();
-    watchers =
-        pipes.stream()
-            .map(it -> Thread.ofVirtual().name("virtual-ip").unstarted(() -> watch(it)))
-            .toList();
-    watchers.forEach(Thread::start);
+    this.directory = directory;
+    configure(addresses);
+  }
+
+  /** Drops the addresses that are no longer wanted. New ones wait for the next order. */
+  public synchronized void configure(List<String> addresses) {
+    if (addresses.equals(configured)) {
+      return;
+    }
+    var next = new ArrayList<KeeperPipe>();
+    for (var pipe : pipes) {
+      if (addresses.contains(pipe.address())) {
+        next.add(pipe);
+      } else {
+        pipe.tell("drop", HostClock.now());
+        pipe.close();
+        Objects.requireNonNull(watchers.remove(pipe)).interrupt();
+        problems.report(subject(pipe), Optional.empty());
+      }
+    }
+    for (var address : addresses) {
+      if (!configured.contains(address)) {
+        var pipe = new KeeperPipe(directory, address);
+        next.add(pipe);
+        watchers.put(pipe, Thread.ofVirtual().name("virtual-ip").start(() -> watch(pipe)));
+      }
+    }
+    configured = addresses;
+    pipes = List.copyOf(next);
   }
 
   public void perform(NodeEffect.OnAddress order) {
@@ -125,11 +154,17 @@ public final class VirtualAddresses implements AutoCloseable {
       var lasting = failed == FAILED_CHECKS ? problem : Optional.<String>empty();
       if (!lasting.equals(reported)) {
         reported = lasting;
-        problems.report(subject(pipe), lasting);
+        report(pipe, lasting);
         lasting.ifPresent(LOG::warn);
         inbox.send(NodeInput.Changed::new);
       }
       LockSupport.parkNanos(CHECK_INTERVAL.toNanos());
+    }
+  }
+
+  private synchronized void report(KeeperPipe pipe, Optional<String> problem) {
+    if (pipes.contains(pipe)) {
+      problems.report(subject(pipe), problem);
     }
   }
 
@@ -167,7 +202,7 @@ public final class VirtualAddresses implements AutoCloseable {
   /** The last order stands: a paused cluster keeps its addresses, and a deadline ends by itself. */
   @Override
   public void close() {
-    watchers.forEach(Thread::interrupt);
+    watchers.values().forEach(Thread::interrupt);
     pipes.forEach(KeeperPipe::close);
   }
 }

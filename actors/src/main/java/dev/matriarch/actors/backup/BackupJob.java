@@ -1,6 +1,7 @@
 package dev.matriarch.actors.backup;
 
 import dev.matriarch.protocol.backup.BackupRules;
+import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.BackupReport.Result;
@@ -68,10 +69,19 @@ final class BackupJob {
     }
   }
 
+  private Stanza readOrCreateStanza() throws IOException {
+    var stanza = pgBackRest.info();
+    if (!repository.needsCreation(stanza)) {
+      return stanza;
+    }
+    pgBackRest.write("stanza-create", List.of(), _ -> {});
+    return pgBackRest.info();
+  }
+
   /** Returns the label. */
   private String backUp() throws IOException, SQLException, InterruptedException {
     var primary = repository.lineage();
-    var stanza = pgBackRest.info();
+    var stanza = readOrCreateStanza();
     var mismatch = BackupRules.mismatch(stanza, primary);
     var obstacle =
         BackupRules.unavailable(stanza).or(() -> mismatch.filter(_ -> !request.upgradesStanza()));

@@ -27,6 +27,7 @@ public final class Backups {
 
   private final PostgresHost host;
   private final Problems problems;
+  private final PgBackRestFile file;
   private Optional<Watches> watches = Optional.empty();
   private Optional<BackupJob> job = Optional.empty();
   private int problemCount;
@@ -34,10 +35,12 @@ public final class Backups {
   public Backups(PostgresHost host, Problems problems) {
     this.host = host;
     this.problems = problems;
+    file = new PgBackRestFile(host, problems);
   }
 
   /** Called after each decision. Returns what to publish. */
   public Optional<BackupReport> look(NodeState node, Duration now) {
+    file.look(node, now);
     if (!node.holdsLease()) {
       job.ifPresent(it -> it.cancel(node.self() + " is no longer the leader"));
     }
@@ -72,6 +75,11 @@ public final class Backups {
     }
     if (running.isEmpty()) {
       var settings = node.dynamic().backup().orElseThrow();
+      if (settings.repository().isPresent() && !settings.repository().equals(file.repository())) {
+        return new OperatorAnswer(
+            OperatorAnswer.Result.BUSY,
+            "pgBackRest's configuration is not written yet. Try again.");
+      }
       var repository = watch(node, settings).repository();
       job =
           Optional.of(new BackupJob(request, new PgBackRest(host, settings.stanza()), repository));
@@ -109,6 +117,7 @@ public final class Backups {
     var subject =
         new RepositoryWatch.Subject(
             settings.stanza(),
+            settings.repository().flatMap(_ -> file.repository()),
             status.systemIdentifier(),
             status.serverVersion() / 10_000,
             primary.timeline());

@@ -9,6 +9,7 @@ import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.BackupReport.Repository;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
@@ -27,7 +28,12 @@ final class RepositoryWatch {
   private static final Duration AFTER_ERROR = Duration.ofSeconds(30);
 
   /** What is watched. A change of any part makes earlier results meaningless. */
-  record Subject(String stanza, String systemIdentifier, int major, int timeline) {}
+  record Subject(
+      String stanza,
+      Optional<BackupSettings.Repository> configured,
+      String systemIdentifier,
+      int major,
+      int timeline) {}
 
   private final PgBackRest pgBackRest;
   private final Subject subject;
@@ -119,8 +125,19 @@ final class RepositoryWatch {
     return new Repository(
         last.map(Stanza.Backup::summary),
         last.flatMap(hole),
-        BackupRules.problem(stanza, primary),
+        needsCreation(stanza)
+            ? Optional.of(
+                "stanza %s does not exist. Check that the repository is available, and create the stanza with: matriarch backup"
+                    .formatted(stanza.name()))
+            : BackupRules.problem(stanza, primary),
         last.map(it -> BackupRules.others(stanza, primary, it, hole)));
+  }
+
+  /** Whether the next backup creates the stanza. In the operator's own repository it never does. */
+  boolean needsCreation(Stanza stanza) {
+    return subject.configured().isPresent()
+        && stanza.databases().isEmpty()
+        && stanza.errors().isEmpty();
   }
 
   /** Kept, so that checks also work while PostgreSQL restarts. */

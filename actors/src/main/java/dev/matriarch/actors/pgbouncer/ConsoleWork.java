@@ -18,6 +18,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +33,7 @@ final class ConsoleWork implements AutoCloseable {
   private final Path socket;
   private final HoldFile holdFile;
   private final DatabasesFile file;
+  private final Supplier<SortedMap<String, String>> databases;
   private Optional<Console> console = Optional.empty();
 
   /** Whether the console waits for the answer to PAUSE. It accepts nothing else meanwhile. */
@@ -44,7 +47,12 @@ final class ConsoleWork implements AutoCloseable {
   /** Also in the hold file, but the script may have removed that before a late PAUSE. */
   private List<String> resumeCommands = List.of();
 
-  ConsoleWork(PostgresHost host, Path socket, HoldFile holdFile) {
+  ConsoleWork(
+      PostgresHost host,
+      Path socket,
+      HoldFile holdFile,
+      Supplier<SortedMap<String, String>> databases) {
+    this.databases = databases;
     this.host = host;
     this.socket = socket;
     this.holdFile = holdFile;
@@ -82,8 +90,7 @@ final class ConsoleWork implements AutoCloseable {
   private Optional<Endpoint> route(Optional<Endpoint> primary) throws IOException {
     var user = tools().user();
     var before = file.read(user);
-    var databases = host.agent().pgBouncer().databases();
-    var text = primary.map(it -> DatabasesFile.text(it, databases)).orElse(before);
+    var text = primary.map(it -> DatabasesFile.text(it, databases.get())).orElse(before);
     if (!text.equals(before)) {
       file.write(text, user);
     }

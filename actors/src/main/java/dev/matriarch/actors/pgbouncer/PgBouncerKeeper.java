@@ -1,6 +1,7 @@
 package dev.matriarch.actors.pgbouncer;
 
 import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.config.settings.PgBouncerSettings;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
@@ -31,12 +32,30 @@ public final class PgBouncerKeeper implements AutoCloseable {
   private final List<Thread> threads = new ArrayList<>();
   private final List<PoolerReport> reports = new ArrayList<>();
   private volatile PoolerGoal goal = PoolerGoal.NONE;
+  private volatile PgBouncerSettings settings = PgBouncerSettings.NONE;
 
   public PgBouncerKeeper(PostgresHost host, NodeInbox inbox, Problems problems) {
     this.host = host;
     this.inbox = inbox;
     this.problems = problems;
-    for (var socket : host.agent().pgBouncer().sockets()) {
+    configure(host.agent().pgBouncer());
+  }
+
+  /** A pause of a process that is no longer controlled is left to the script. */
+  public synchronized void configure(PgBouncerSettings wanted) {
+    var before = settings.sockets();
+    settings = wanted;
+    if (wanted.sockets().equals(before)) {
+      return;
+    }
+    close();
+    threads.clear();
+    reports.clear();
+    before.forEach(it -> problems.report("pgbouncer " + it, Optional.empty()));
+    if (wanted.sockets().isEmpty()) {
+      inbox.send(now -> new NodeInput.PoolersReported(now, List.of()));
+    }
+    for (var socket : wanted.sockets()) {
       var index = threads.size();
       reports.add(PoolerState.INITIAL.report());
       threads.add(
@@ -58,9 +77,9 @@ public final class PgBouncerKeeper implements AutoCloseable {
     var home = host.resources().guardian();
     var holdFile =
         new HoldFile(
-            home.controlDir().resolve("pgbouncer-hold" + (index == 0 ? "" : "-" + (index + 1))),
+            home.controlDir().resolve("pgbouncer-hold" + holdSuffix(index, socket)),
             home.program().toAbsolutePath().resolveSibling("resume-pgbouncer"));
-    try (var console = new ConsoleWork(host, socket, holdFile)) {
+    try (var console = new ConsoleWork(host, socket, holdFile, () -> settings.databases())) {
       var state = console.initialState();
       report(index, state.report());
       while (!Thread.currentThread().isInterrupted()) {
@@ -85,7 +104,24 @@ public final class PgBouncerKeeper implements AutoCloseable {
     }
   }
 
+  /** The cluster's sockets can change during a pause, which another process must not take over. */
+  private String holdSuffix(int index, Path socket) {
+    if (host.agent().pgBouncer().sockets().isEmpty()) {
+      return "-%08x".formatted(socket.toString().hashCode());
+    }
+    return index == 0 ? "" : "-" + (index + 1);
+  }
+
+  private synchronized void reportProblem(Path socket, Optional<String> problem) {
+    if (threads.contains(Thread.currentThread())) {
+      problems.report("pgbouncer " + socket, problem);
+    }
+  }
+
   private synchronized void report(int index, PoolerReport report) {
+    if (!threads.contains(Thread.currentThread())) {
+      return;
+    }
     reports.set(index, report);
     var all = List.copyOf(reports);
     inbox.send(now -> new NodeInput.PoolersReported(now, all));
@@ -104,7 +140,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
     var problem = problem(socket, routing);
     if (!problem.equals(problem(socket, before.routing()))
         && !Thread.currentThread().isInterrupted()) {
-      problems.report("pgbouncer " + socket, problem);
+      reportProblem(socket, problem);
       problem.ifPresent(LOG::warn);
     }
   }

@@ -2,6 +2,7 @@ package dev.matriarch.actors.request;
 
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.config.dynamic.SynchronousKeys;
@@ -11,6 +12,7 @@ import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.process.ParameterTrial;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.SitePolicy;
@@ -20,6 +22,8 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotOverview;
+import dev.matriarch.protocol.status.Ability;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -84,6 +88,10 @@ public record SettingsWork(
         SitePolicy.refusal(
                 SynchronousKeys.policy(record.config()), proposed.settings().synchronous(), members)
             .ifPresent(refused::add);
+        view.get()
+            .ifPresent(it ->
+                refused.addAll(
+                    refusedForMembers(it, MemberReview.of(record.config(), proposed.config()))));
         host.ifPresent(it -> refused.addAll(refused(it, record.config(), proposed)));
         if (!refused.isEmpty()) {
           yield new OperatorAnswer(Result.WRONG, SettingsChange.Invalid.of(refused).why());
@@ -105,6 +113,24 @@ public record SettingsWork(
         };
       }
     };
+  }
+
+  private List<String> refusedForMembers(NodeView known, MemberReview review) {
+    var hosts =
+        known.members().values().stream()
+            .flatMap(it -> it.postgres().stream())
+            .map(Endpoint::host)
+            .toList();
+    var all =
+        new ArrayList<>(
+            review.unusableAddresses(
+                hosts, host.map(it -> it.settings().listenAddresses()).orElse("*")));
+    for (var member : known.allMembers()) {
+      var status = known.statusIfReachable(member);
+      int version = status.flatMap(MemberStatus::ability).flatMap(Ability::configVersion).orElse(0);
+      review.olderAgent(member.value(), status.isPresent(), version).ifPresent(all::add);
+    }
+    return all;
   }
 
   private Verdict propose(ClusterRecord record, SettingsChange.Proposed proposed) {

@@ -22,6 +22,7 @@ import dev.matriarch.actors.upkeep.StallWatch;
 import dev.matriarch.actors.upkeep.SyncKeeper;
 import dev.matriarch.actors.upkeep.WalReceiverRetry;
 import dev.matriarch.actors.upkeep.WriteAttempts;
+import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.NodeInbox;
@@ -143,8 +144,12 @@ public final class LocalServer {
     return backups;
   }
 
-  public PgBouncerKeeper pgBouncer() {
-    return pgBouncer;
+  /** Called after each step of the node machine, before its effects. */
+  public void routeClients(NodeState node) {
+    var settings = EffectiveRouting.of(host.agent(), node.dynamic());
+    addresses.configure(settings.virtualIps());
+    pgBouncer.configure(settings.pgBouncer());
+    pgBouncer.look(node);
   }
 
   public void perform(NodeEffect.OnAddress order) {

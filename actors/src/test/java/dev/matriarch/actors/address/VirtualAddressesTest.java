@@ -8,6 +8,8 @@ import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.Failures;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -43,5 +45,21 @@ class VirtualAddressesTest {
     } finally {
       keeper.destroy();
     }
+  }
+
+  @Test
+  void dropsOnlyTheAddressThatLeavesTheConfiguration(@TempDir Path folder) throws IOException {
+    var other = "2001:db8::a";
+    var first = Files.createFile(folder.resolve(ADDRESS));
+    var second = Files.createFile(folder.resolve(other));
+    try (var addresses = new VirtualAddresses(folder, List.of(), _ -> {}, new Problems())) {
+      addresses.configure(List.of(ADDRESS, other));
+      addresses.perform(new NodeEffect.KeepAddress());
+      addresses.configure(List.of(other));
+      addresses.perform(new NodeEffect.KeepAddress());
+    }
+
+    assertThat(Files.readString(first)).isEqualToIgnoringWhitespace("keep drop");
+    assertThat(Files.readString(second)).contains("keep").doesNotContain("drop");
   }
 }

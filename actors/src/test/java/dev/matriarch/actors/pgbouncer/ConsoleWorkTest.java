@@ -57,7 +57,10 @@ class ConsoleWorkTest {
 
   private static ConsoleWork work(TestHost host, Path socket) {
     return new ConsoleWork(
-        host.postgres, socket, new HoldFile(host.root().resolve("hold"), Path.of("/bin/true")));
+        host.postgres,
+        socket,
+        new HoldFile(host.root().resolve("hold"), Path.of("/bin/true")),
+        () -> host.agent.pgBouncer().databases());
   }
 
   private <T extends AutoCloseable> T closedLater(T resource) {

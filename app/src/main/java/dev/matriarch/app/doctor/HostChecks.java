@@ -2,6 +2,7 @@ package dev.matriarch.app.doctor;
 
 import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.tls.Credentials;
+import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.WatchdogSettings;
@@ -30,6 +31,10 @@ public record HostChecks(
     DynamicSettings dynamic,
     List<Member> members) {
   static final String AFTER_START = "Run `matriarch doctor` again after the start.";
+
+  public HostChecks {
+    settings = EffectiveRouting.of(settings, dynamic);
+  }
 
   /**
    * Runs the checks inside the agent.

@@ -113,7 +113,8 @@ public final class DynamicSettingsReader {
     }
     var pause = root.flag("pause", false);
     var useSlots = postgresql.flag("use_slots", true);
-    var parameters = parameters(postgresql, warnings);
+    var backup = BackupKeys.read(root, warnings, unused);
+    var parameters = BackupKeys.withArchiving(parameters(postgresql, warnings), backup);
     var settings =
         new DynamicSettings(
             ttl,
@@ -138,8 +139,9 @@ public final class DynamicSettingsReader {
             parameters,
             postgresql.lines("pg_hba"),
             scripts(postgresql, unused),
-            BackupKeys.read(root, warnings, unused),
-            StandbyClusterKeys.read(root, warnings, unused));
+            backup,
+            StandbyClusterKeys.read(root, warnings, unused),
+            RoutingKeys.read(root, warnings, unused));
     postgresql.finish(unusedOfPostgres(), unused);
     root.finish(UNUSED, unused);
     return new Reading(settings, warnings, unused);
@@ -176,6 +178,9 @@ public final class DynamicSettingsReader {
    */
   public static Map<String, Object> withoutLocal(Map<String, Object> configuration) {
     var result = new LinkedHashMap<>(configuration);
+    if (configuration.get("backup") instanceof Map<?, ?> backup) {
+      result.put("backup", BackupKeys.withoutSecrets(backup));
+    }
     if (configuration.get("postgresql") instanceof Map<?, ?> section) {
       var kept = new LinkedHashMap<String, Object>();
       section.forEach((key, value) -> {

@@ -27,7 +27,7 @@ public final class SettingsReview {
   private SettingsReview() {}
 
   /** Why the change is refused, a sentence each. */
-  static List<String> mistakes(Map<String, Object> before, Map<String, Object> after) {
+  public static List<String> mistakes(Map<String, Object> before, Map<String, Object> after) {
     var size = size(after);
     var excess = size.beyond(JsonSize.SETTINGS).filter(_ -> size.beyond(size(before)).isPresent());
     if (excess.isPresent()) {

@@ -1,24 +1,17 @@
 package dev.matriarch.config.section;
 
+import dev.matriarch.config.dynamic.RoutingKeys;
 import dev.matriarch.config.settings.PgBouncerSettings;
 import dev.matriarch.config.yaml.Section;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 
 /** Reads {@code pgbouncer}. */
 public final class PgBouncerSection {
-  private static final Pattern SOCKET = Pattern.compile("[.]s[.]PGSQL[.][1-9][0-9]{0,4}");
-  private static final Pattern OPTION =
-      Pattern.compile("\\G\\s*(\\w+)\\s*=\\s*(?:'(?:[^']|'')*+'|[^\\s']+)(?=\\s|$)");
-  private static final Set<String> RESERVED = Set.of("host", "port", "connect_query");
-
   private PgBouncerSection() {}
 
   public static PgBouncerSettings read(Section root, boolean hasPostgres) {
@@ -31,9 +24,7 @@ public final class PgBouncerSection {
     if (!hasPostgres) {
       root.problem("pgbouncer", "Remove this section. A witness cannot control PgBouncer.");
     }
-    var isValid =
-        settings.sockets().stream()
-            .allMatch(it -> it.isAbsolute() && SOCKET.matcher("" + it.getFileName()).matches());
+    var isValid = settings.sockets().stream().allMatch(RoutingKeys::isSocket);
     if (settings.sockets().isEmpty() || !isValid) {
       section.problem(
           "socket",
@@ -55,30 +46,12 @@ public final class PgBouncerSection {
     var databases = new TreeMap<String, String>();
     for (var name : section.keys()) {
       var options = section.text(name).orElse("").strip();
-      problem(name, options).ifPresent(it -> section.problem(name, it));
+      RoutingKeys.databaseProblem(name, options).ifPresent(it -> section.problem(name, it));
       databases.put(name, options);
     }
     if (databases.isEmpty()) {
       databases.put("*", "");
     }
     return Collections.unmodifiableSortedMap(databases);
-  }
-
-  private static Optional<String> problem(String name, String options) {
-    if (name.isEmpty() || (name + options).chars().anyMatch(Character::isISOControl)) {
-      return Optional.of("Specify a database name and its options on one line.");
-    }
-    if (name.equals("pgbouncer")) {
-      return Optional.of("Choose another name. This one is PgBouncer's console.");
-    }
-    var found = OPTION.matcher(options).results().toList();
-    if ((found.isEmpty() ? 0 : found.getLast().end()) < options.length()) {
-      return Optional.of("Specify options as in pgbouncer.ini, such as 'dbname=app pool_size=20'.");
-    }
-    return found.stream()
-        .map(it -> it.group(1))
-        .filter(RESERVED::contains)
-        .findFirst()
-        .map("Remove %s. The agent sets host, port and connect_query."::formatted);
   }
 }

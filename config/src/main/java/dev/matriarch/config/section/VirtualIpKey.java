@@ -1,5 +1,6 @@
 package dev.matriarch.config.section;
 
+import dev.matriarch.config.dynamic.RoutingKeys;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.config.yaml.Section;
@@ -44,7 +45,7 @@ public final class VirtualIpKey {
             .toList();
     var seen = new HashSet<InetAddress>();
     for (var text : texts) {
-      var address = ListenAddress.literal(text).filter(it -> isUsable(text, it));
+      var address = RoutingKeys.virtualIp(text);
       if (address.isEmpty()) {
         root.problem(
             KEY,
@@ -56,7 +57,7 @@ public final class VirtualIpKey {
         root.problem(KEY, "Choose an unused address. %s belongs to a member.".formatted(text));
       } else if (postgres
           .flatMap(it -> it.listen)
-          .filter(it -> !it.hosts().contains("*") && !covers(it.hosts(), text))
+          .filter(it -> !RoutingKeys.covers(it.hosts(), text))
           .isPresent()) {
         findings.warn(
             "PostgreSQL does not accept connections on the virtual IP address %s. Use * in"
@@ -65,20 +66,5 @@ public final class VirtualIpKey {
       }
     }
     return texts;
-  }
-
-  /**
-   * Whether PostgreSQL listens on the matching wildcard. Listing the virtual IP does not work: it
-   * is not assigned when PostgreSQL starts.
-   */
-  private static boolean covers(List<String> hosts, String address) {
-    return hosts.contains(address.contains(":") ? "::" : "0.0.0.0");
-  }
-
-  /** The keeper rejects the reserved ranges, which begin with zero or are above multicast. */
-  private static boolean isUsable(String text, InetAddress address) {
-    return ListenAddress.isUnicast(address)
-        && !address.isLinkLocalAddress()
-        && !text.matches("[0:].*|2[45]\\d\\..*");
   }
 }

@@ -11,6 +11,7 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
@@ -239,6 +240,7 @@ final class ClusterJson {
           }
           row.put("progress", progress);
         });
+    member.ability().flatMap(Ability::configVersion).ifPresent(it -> row.put("config_version", it));
     member.trouble().ifPresent(it -> row.put("trouble", it));
     member.procedure().ifPresent(it -> row.put("procedure", it));
     member.problems().ifPresent(it -> row.put("problems", it));

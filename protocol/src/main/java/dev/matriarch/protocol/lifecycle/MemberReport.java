@@ -17,6 +17,7 @@ import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.postgres.WalSource;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
@@ -176,7 +177,8 @@ public final class MemberReport {
         node.writes().disk().hasAmpleSpace(),
         ElectionReport.obstacle(node, now),
         Optional.of(DutyRules.of(node)).filter(it -> !it.equals(PrimaryDuties.NONE)),
-        node.election().view().store());
+        node.election().view().store(),
+        Optional.of(DynamicSettings.VERSION));
   }
 
   /** Why the server is down, or why the standby does not stream. */

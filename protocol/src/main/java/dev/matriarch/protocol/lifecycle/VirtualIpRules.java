@@ -19,7 +19,9 @@ final class VirtualIpRules {
 
   /** Gives the keeper its order. Called before each decision, and when the lease is renewed. */
   static void advance(NodeTurn turn) {
-    if (!turn.member.hasVirtualIp()) {
+    if (!hasAddresses(turn)) {
+      // The agent drops an address as soon as it leaves the configuration.
+      use(turn, new AddressUse.Unused());
       return;
     }
     var node = turn.node();
@@ -49,6 +51,11 @@ final class VirtualIpRules {
     }
   }
 
+  private static boolean hasAddresses(NodeTurn turn) {
+    return turn.member.hasVirtualIp()
+        || (!turn.member.witness() && !turn.dynamic.routing().virtualIps().isEmpty());
+  }
+
   private static void extend(NodeTurn turn, NodeState node) {
     var until = node.election().view().addressUntil().filter(it -> !turn.hasCome(it));
     var outlivesLease =
@@ -64,7 +71,7 @@ final class VirtualIpRules {
 
   /** Drops the addresses, and returns whether the lease may be released. */
   static boolean areGone(NodeTurn turn) {
-    if (!turn.member.hasVirtualIp()) {
+    if (!hasAddresses(turn)) {
       return true;
     }
     return switch (turn.clients.address()) {

@@ -1,11 +1,34 @@
 package dev.matriarch.protocol.settings;
 
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * The {@code backup} section of the dynamic configuration.
  *
  * @param stanza of pgBackRest
  * @param maxAge the age at which the last good backup is overdue
+ * @param repository present if the agents configure pgBackRest
  */
-public record BackupSettings(String stanza, Duration maxAge) {}
+public record BackupSettings(String stanza, Duration maxAge, Optional<Repository> repository) {
+
+  /** For a pgBackRest that the operator configures. */
+  public BackupSettings(String stanza, Duration maxAge) {
+    this(stanza, maxAge, Optional.empty());
+  }
+
+  /**
+   * Where backups and WAL are stored.
+   *
+   * @param path a directory of each host, or of the bucket
+   * @param retention the number of full backups to keep
+   */
+  public record Repository(String path, Optional<Bucket> bucket, int retention) {}
+
+  /**
+   * An S3 bucket. Its keys are on the hosts.
+   *
+   * @param endpoint {@code HOST} or {@code HOST:PORT}; empty for Amazon's
+   */
+  public record Bucket(String name, String region, Optional<String> endpoint) {}
+}

@@ -57,7 +57,11 @@ public record DynamicSettings(
     List<String> pgHba,
     SortedMap<String, List<String>> scripts,
     Optional<BackupSettings> backup,
-    Optional<StandbyCluster> standbyCluster) {
+    Optional<StandbyCluster> standbyCluster,
+    RoutingSettings routing) {
+
+  /** Rises with keys that every member must understand. Each agent reports it. */
+  public static final int VERSION = 1;
 
   public DynamicSettings with(SlotSettings other) {
     return new DynamicSettings(
@@ -82,6 +86,7 @@ public record DynamicSettings(
         pgHba,
         scripts,
         backup,
-        standbyCluster);
+        standbyCluster,
+        routing);
   }
 }

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * @param obstacle describes a problem of its host, such as a required watchdog that cannot be used
  * @param duties empty if there is nothing to report
  * @param store the ID of its voter state file
+ * @param configVersion which keys of the dynamic configuration its agent understands
  */
 public record Ability(
     Set<Hindrance> hindrances,
@@ -24,7 +25,8 @@ public record Ability(
     boolean roomForWal,
     Optional<String> obstacle,
     Optional<PrimaryDuties> duties,
-    Optional<StoreId> store) {
+    Optional<StoreId> store,
+    Optional<Integer> configVersion) {
   public static final Ability FREE = new Ability(Set.of(), Optional.empty(), true);
 
   public Ability {
@@ -37,7 +39,7 @@ public record Ability(
       Optional<String> fencedFor,
       boolean roomForWal,
       Optional<String> obstacle) {
-    this(hindrances, fencedFor, roomForWal, obstacle, Optional.empty(), Optional.empty());
+    this(hindrances, fencedFor, roomForWal, obstacle, Optional.empty(), Optional.empty(), Optional.empty());
   }
 
   /** A report without a host problem. */

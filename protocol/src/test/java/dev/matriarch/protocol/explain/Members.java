@@ -16,6 +16,7 @@ import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.RoutingSettings;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.FailoverLog;
@@ -65,7 +66,8 @@ public final class Members {
         List.of(),
         new TreeMap<>(),
         Optional.empty(),
-        Optional.empty());
+        Optional.empty(),
+        RoutingSettings.NONE);
   }
 
   public static final NodeId A = new NodeId("a");

@@ -29,6 +29,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.RoutingSettings;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PrimaryDuties;
@@ -43,6 +44,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Feeds inputs to a node machine, by default that of member a, and records the effects. */
 public final class DrivenNode {
@@ -118,7 +120,11 @@ public final class DrivenNode {
         List.of(),
         new TreeMap<>(),
         Optional.empty(),
-        Optional.empty());
+        Optional.empty(),
+        new RoutingSettings(
+            Stream.ofNullable(config.get("virtual_ip")).map(String::valueOf).toList(),
+            List.of(),
+            new TreeMap<>()));
   }
 
   /** Every step is taken twice, which shows that it has not changed the state that it was given. */

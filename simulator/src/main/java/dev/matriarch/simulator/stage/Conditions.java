@@ -6,6 +6,7 @@ import dev.matriarch.protocol.postgres.WritePath;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.RoutingSettings;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Guardian;
@@ -77,6 +78,7 @@ public record Conditions(
         List.of(),
         Collections.emptySortedMap(),
         Optional.empty(),
-        Optional.of(SOURCE).filter(_ -> StandbyCluster.isIn(config)));
+        Optional.of(SOURCE).filter(_ -> StandbyCluster.isIn(config)),
+        RoutingSettings.NONE);
   }
 }

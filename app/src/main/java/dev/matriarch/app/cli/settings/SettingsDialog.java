@@ -4,6 +4,7 @@ import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.dynamic.SettingsReview;
@@ -12,6 +13,7 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Shows a change of the dynamic configuration as a diff, asks for confirmation, and applies it.
@@ -70,6 +72,8 @@ public record SettingsDialog(
     if (!show(wanted)) {
       return;
     }
+    var review = MemberReview.of(current, wanted);
+    requireCurrentAgents(review);
     if (!dialect.isPatroni()) {
       SettingsReview.withoutEffect(current, wanted, this::usesEtcd)
           .forEach(it -> out.println("warning: " + it));
@@ -85,6 +89,29 @@ public record SettingsDialog(
       case 200 -> out.println("Configuration changed");
       case 400 -> throw new CliFailure("the configuration was rejected:\n" + reply.text());
       default -> throw new CliFailure("%s (status %d)".formatted(reply.text(), reply.status()));
+    }
+    if (review.needsRoot()) {
+      out.println("Now run as root on each member with PostgreSQL: matriarch install");
+    }
+  }
+
+  /** An older leader would store the keys as those of another tool. */
+  private void requireCurrentAgents(MemberReview review) {
+    if (review.newKeys().isEmpty()) {
+      return;
+    }
+    // Each agent is asked about itself, because an older one does not pass the version on.
+    for (var member : agents.cluster().members()) {
+      var status =
+          Optional.of(member)
+              .filter(it -> !it.isUnreachable())
+              .flatMap(it -> agents.status(it.agent()));
+      var refusal =
+          status.flatMap(
+              it -> review.olderAgent(member.name(), true, it.path("config_version").asInt()));
+      if (refusal.isPresent()) {
+        throw new CliFailure(refusal.get());
+      }
     }
   }
 

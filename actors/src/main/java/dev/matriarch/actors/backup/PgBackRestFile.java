@@ -1,0 +1,129 @@
+package dev.matriarch.actors.backup;
+
+import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.file.SecretFile;
+import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.postgres.os.OsUser;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.settings.BackupSettings;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Keeps {@code pgbackrest.conf} in the agent's directory in line with {@code backup.repository}.
+ * {@code matriarch install} makes it pgBackRest's configuration.
+ */
+public final class PgBackRestFile {
+  private static final Duration RETRY = Duration.ofSeconds(5);
+  private static final String SUBJECT = "pgbackrest.conf";
+
+  private record Source(DynamicSettings dynamic, PostgresSettings own, boolean isOfRecord) {}
+
+  private final PostgresHost host;
+  private final Problems problems;
+  private final Latest<Optional<Source>> written = new Latest<>(Optional.empty());
+  private Optional<Thread> running = Optional.empty();
+  private volatile Duration retryAt = Duration.ZERO;
+
+  PgBackRestFile(PostgresHost host, Problems problems) {
+    this.host = host;
+    this.problems = problems;
+  }
+
+  public static Path path(AgentSettings settings) {
+    return settings.cluster().dataDir().resolve(SUBJECT);
+  }
+
+  /** Does not block. Without a repository the file stays, so that the backups can still be read. */
+  void look(NodeState node, Duration now) {
+    if (node.dynamic().backup().flatMap(BackupSettings::repository).isEmpty()) {
+      problems.report(SUBJECT, Optional.empty());
+      return;
+    }
+    var source = new Source(node.dynamic(), host.settings(), node.record().isPresent());
+    if (running.filter(Thread::isAlive).isEmpty()
+        && now.compareTo(retryAt) >= 0
+        && !written.get().equals(Optional.of(source))) {
+      running =
+          Optional.of(Thread.ofPlatform().daemon().name(SUBJECT).start(() -> write(source, now)));
+    }
+  }
+
+  /** The repository that the file is known to name. */
+  Optional<BackupSettings.Repository> repository() {
+    return written.get().flatMap(it -> it.dynamic().backup()).flatMap(BackupSettings::repository);
+  }
+
+  private void write(Source source, Duration now) {
+    var path = path(host.agent());
+    try {
+      var text = text(source.dynamic(), source.own());
+      // Until the record is read, the values are those of bootstrap.dcs, which may be outdated.
+      if (Files.notExists(path) || (source.isOfRecord() && !Files.readString(path).equals(text))) {
+        try (var next =
+            SecretFile.of(host.agentDir(), text, OsUser.of(host.dataDir()).switchTo())) {
+          Files.move(next.path(), path, StandardCopyOption.ATOMIC_MOVE);
+        }
+      }
+      written.set(Optional.of(source));
+      problems.report(SUBJECT, Optional.empty());
+    } catch (IOException | IllegalStateException e) {
+      retryAt = now.plus(RETRY);
+      problems.report(SUBJECT, Optional.of("could not write %s: %s".formatted(path, e)));
+    }
+  }
+
+  /** Requires a repository. */
+  static String text(DynamicSettings dynamic, PostgresSettings own) {
+    var backup = dynamic.backup().orElseThrow();
+    var repository = backup.repository().orElseThrow();
+    var lines =
+        new ArrayList<>(
+            List.of(
+                "# Written by Matriarch. Put your own options into /etc/pgbackrest/conf.d.",
+                "[global]",
+                "repo1-path=" + repository.path(),
+                "repo1-retention-full=" + repository.retention(),
+                "start-fast=y"));
+    repository.bucket().ifPresent(it -> lines.addAll(options(it)));
+    lines.addAll(
+        List.of(
+            "",
+            "[" + backup.stanza() + "]",
+            "pg1-path=" + own.dataDir(),
+            "pg1-port=" + own.port(),
+            "pg1-user=" + own.superuser().username()));
+    var sockets =
+        EffectiveParameters.of(dynamic, own, "").getOrDefault("unix_socket_directories", "");
+    Stream.of(sockets.split(",", -1))
+        .map(String::strip)
+        .filter(it -> it.matches("/.*"))
+        .findFirst()
+        .ifPresent(it -> lines.add("pg1-socket-path=" + it));
+    return String.join("\n", lines) + "\n";
+  }
+
+  private static List<String> options(BackupSettings.Bucket bucket) {
+    // A wildcard certificate does not cover a bucket name with dots.
+    var isInPath = bucket.endpoint().isPresent() || bucket.name().contains(".");
+    return List.of(
+        "repo1-type=s3",
+        "repo1-s3-bucket=" + bucket.name(),
+        "repo1-s3-region=" + bucket.region(),
+        "repo1-s3-endpoint="
+            + bucket.endpoint().orElseGet(() -> "s3.%s.amazonaws.com".formatted(bucket.region())),
+        "repo1-s3-uri-style=" + (isInPath ? "path" : "host"));
+  }
+}

@@ -1,0 +1,99 @@
+package dev.matriarch.config.dynamic;
+
+import dev.matriarch.config.yaml.ListenAddress;
+import dev.matriarch.protocol.settings.BackupSettings;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Checks a change of the dynamic configuration against the members that have to apply it. */
+public record MemberReview(DynamicSettings before, DynamicSettings after) {
+
+  public static MemberReview of(Map<String, Object> before, Map<String, Object> after) {
+    return new MemberReview(
+        DynamicSettingsReader.read(before).settings(),
+        DynamicSettingsReader.read(after).settings());
+  }
+
+  /** The keys that the change introduces, and that an older agent would ignore. */
+  public List<String> newKeys() {
+    var keys = keys(after);
+    keys.removeAll(keys(before));
+    return keys;
+  }
+
+  private static List<String> keys(DynamicSettings settings) {
+    var keys = new ArrayList<String>();
+    var routing = settings.routing();
+    settings
+        .backup()
+        .flatMap(BackupSettings::repository)
+        .ifPresent(_ -> keys.add("backup.repository"));
+    if (!routing.poolerSockets().isEmpty() || !routing.poolerDatabases().isEmpty()) {
+      keys.add("pgbouncer");
+    }
+    if (!routing.virtualIps().isEmpty()) {
+      keys.add("virtual_ip");
+    }
+    return keys;
+  }
+
+  /**
+   * Why the change is refused because of this member.
+   *
+   * @param version the {@link DynamicSettings#VERSION} that it reports, or zero
+   */
+  public Optional<String> olderAgent(String member, boolean isReachable, int version) {
+    if (version > 0 || newKeys().isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "%s cannot be set for the whole cluster: %s %s"
+            .formatted(
+                String.join(", ", newKeys()),
+                member,
+                isReachable
+                    ? "runs Patroni or an older version of Matriarch. Upgrade all agents first."
+                    : "is unreachable, and may have an older version of Matriarch. Start or remove"
+                          + " it first."));
+  }
+
+  /**
+   * Why the new virtual IP addresses would not work, a sentence each.
+   *
+   * @param hosts of the members
+   * @param listening PostgreSQL's {@code listen_addresses}
+   */
+  public List<String> unusableAddresses(List<String> hosts, String listening) {
+    var problems = new ArrayList<String>();
+    var added = new ArrayList<>(after.routing().virtualIps());
+    added.removeAll(before.routing().virtualIps());
+    for (var address : added) {
+      if (hosts.stream()
+          .map(ListenAddress::literal)
+          .anyMatch(ListenAddress.literal(address)::equals)) {
+        problems.add(
+            "virtual_ip: %s belongs to a member. Choose an unused address.".formatted(address));
+      } else if (!RoutingKeys.covers(List.of(listening.split(", *", -1)), address)) {
+        problems.add(
+            "virtual_ip: PostgreSQL does not listen on %s. First use * in postgresql.listen."
+                .formatted(address));
+      }
+    }
+    return problems;
+  }
+
+  /** Whether root has something to do on each host after the change. */
+  public boolean needsRoot() {
+    return !rootsPart(before).equals(rootsPart(after));
+  }
+
+  private static List<Object> rootsPart(DynamicSettings settings) {
+    return List.of(
+        settings.routing().virtualIps(),
+        settings.routing().poolerSockets(),
+        settings.backup().flatMap(BackupSettings::repository).map(it -> it.bucket().isPresent()));
+  }
+}

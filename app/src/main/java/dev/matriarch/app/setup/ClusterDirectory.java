@@ -40,8 +40,9 @@ record ClusterDirectory(Path path) {
     return new MemberFolder(path.resolve(member.name()));
   }
 
-  void create(NewCluster cluster, List<Member> members, boolean withPgBouncer) {
+  void create(NewCluster cluster, List<Member> members, ClusterOptions options) {
     requireAbsent(path, "Specify another directory with --dir.");
+    var keys = options.s3Keys();
     var ca = Openssl.newCa();
     var files =
         new PrivateFiles()
@@ -51,13 +52,14 @@ record ClusterDirectory(Path path) {
     for (var member : members) {
       var folder = folder(member);
       folder.put(Openssl.newMember(member, Openssl.MEMBER_DAYS, ca), ca.certificate(), files);
-      var configuration = cluster.configuration(member);
-      if (withPgBouncer && !member.isWitness()) {
-        configuration += NewPgBouncer.SECTION;
+      if (!member.isWitness()) {
+        keys.ifPresent(it -> files.put(folder.file(S3Keys.FILE), it));
+      }
+      if (options.withPgBouncer() && !member.isWitness()) {
         NewPgBouncer.put(cluster, folder, files);
       }
-      files.put(folder.file(MemberFolder.CONFIGURATION), configuration);
-      files.put(folder.file("haproxy.cfg"), cluster.haproxy(withPgBouncer));
+      files.put(folder.file(MemberFolder.CONFIGURATION), cluster.configuration(member));
+      files.put(folder.file("haproxy.cfg"), cluster.haproxy(options.withPgBouncer()));
     }
     files.write();
   }

@@ -1,8 +1,16 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.config.dynamic.MemberReview;
+import dev.matriarch.config.dynamic.SettingsReview;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options of {@code init} that go into the members' configuration. */
@@ -15,6 +23,107 @@ final class ClusterOptions {
               + " the mount point.")
   private Optional<Path> dataDir = Optional.empty();
 
+  @Option(
+      names = "--pgbouncer",
+      description =
+          "Also configure a PgBouncer on each member, so that clients wait during a switchover"
+              + " instead of failing.")
+  private boolean withPgBouncer;
+
+  @Option(
+      names = "--virtual-ip",
+      paramLabel = "ADDRESS",
+      description =
+          "An unused address in the members' subnet, which moves with the primary; may be"
+              + " repeated.")
+  private List<String> virtualIps = new ArrayList<>();
+
+  @Option(
+      names = "--tls",
+      description = "Require TLS from clients on other hosts, with the members' certificates.")
+  private boolean withTls;
+
+  @Option(
+      names = "--backup",
+      paramLabel = "REPOSITORY",
+      description =
+          "Archive WAL and take daily backups with pgBackRest: to a directory that all members"
+              + " share, or to s3://BUCKET/PATH.")
+  private Optional<String> repository = Optional.empty();
+
+  @Option(
+      names = "--s3-region",
+      paramLabel = "REGION",
+      description = "The bucket's region (default: us-east-1).")
+  private Optional<String> region = Optional.empty();
+
+  @Option(
+      names = "--s3-endpoint",
+      paramLabel = "HOST[:PORT]",
+      description = "The HTTPS endpoint of the bucket (default: Amazon's).")
+  private Optional<String> endpoint = Optional.empty();
+
+  @Mixin private final S3Keys keys = new S3Keys();
+
+  boolean withPgBouncer() {
+    return withPgBouncer;
+  }
+
+  boolean withTls() {
+    return withTls;
+  }
+
+  boolean withBackups() {
+    return repository.isPresent();
+  }
+
+  List<String> virtualIps() {
+    return virtualIps;
+  }
+
+  Optional<String> s3Keys() {
+    return keys.options();
+  }
+
+  /**
+   * The keys for {@code bootstrap.dcs}.
+   *
+   * @throws CliFailure if the agents would not accept them
+   */
+  Map<String, Object> dynamic(String scope, List<Member> members) {
+    var config = new LinkedHashMap<String, Object>();
+    if (!virtualIps.isEmpty()) {
+      config.put("virtual_ip", virtualIps);
+    }
+    if (withPgBouncer) {
+      config.put("pgbouncer", Map.of("socket", NewPgBouncer.SOCKET));
+    }
+    repository.ifPresent(it -> config.put("backup", backup(scope, it)));
+    var problems = new ArrayList<>(SettingsReview.mistakes(Map.of(), config));
+    problems.addAll(
+        MemberReview.of(Map.of(), config)
+            .unusableAddresses(members.stream().map(Member::host).toList(), "*"));
+    if (repository.filter(it -> it.startsWith("s3://")).isEmpty()
+        && (region.isPresent() || endpoint.isPresent() || keys.isGiven())) {
+      problems.add("the options for S3 require --backup s3://BUCKET/PATH.");
+    }
+    if (!problems.isEmpty()) {
+      throw new CliFailure(
+          String.join("\n", problems)
+              .replace("virtual_ip", "--virtual-ip")
+              .replace("backup.repository", "--backup")
+              .replace("backup.s3_", "--s3-"));
+    }
+    return config;
+  }
+
+  private Map<String, Object> backup(String stanza, String location) {
+    var section = new TreeMap<String, Object>(Map.of("stanza", stanza, "repository", location));
+    region.ifPresent(it -> section.put("s3_region", it));
+    endpoint.ifPresent(it -> section.put("s3_endpoint", it));
+    return section;
+  }
+
   /** The agent renames data directories, so the parent must be one that postgres can own. */
   Optional<Path> dataDir() {
     if (dataDir
@@ -23,8 +132,8 @@ final class ClusterOptions {
         .isPresent()) {
       throw new CliFailure(
           ("--data-dir: \"%s\" cannot be used. Specify an absolute path such as"
-               + " /srv/postgresql/main, with at least two levels, without spaces, and outside"
-               + " /var/lib/matriarch.")
+                  + " /srv/postgresql/main, with at least two levels, without spaces, and outside"
+                  + " /var/lib/matriarch.")
               .formatted(dataDir.get()));
     }
     return dataDir;

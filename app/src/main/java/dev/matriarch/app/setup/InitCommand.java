@@ -57,13 +57,6 @@ public final class InitCommand implements Callable<Integer> {
               + " repeated (default: the subnets of each member).")
   private List<String> clients = new ArrayList<>();
 
-  @Option(
-      names = "--pgbouncer",
-      description =
-          "Also configure a PgBouncer on each member, so that clients wait during a switchover"
-              + " instead of failing.")
-  private boolean withPgBouncer;
-
   @Mixin private final ClusterOptions options = new ClusterOptions();
 
   @Option(
@@ -86,7 +79,7 @@ public final class InitCommand implements Callable<Integer> {
     var members = Member.parseAll(written, witnesses);
     var cluster = new NewCluster(scope, members, admitted(members), options);
     var target = new ClusterDirectory(directory.orElse(Path.of(scope)));
-    target.create(cluster, members, withPgBouncer);
+    target.create(cluster, members, options);
     if (members.size() == 2) {
       spec.commandLine().getErr().println("warning: " + SettingsWarnings.TWO_MEMBERS);
     }
@@ -103,7 +96,7 @@ public final class InitCommand implements Callable<Integer> {
     return Stream.concat(
             clients.isEmpty() ? Stream.of(SAME_NETWORK) : clients.stream(),
             members.stream()
-                .filter(it -> withPgBouncer && !it.isWitness())
+                .filter(it -> options.withPgBouncer() && !it.isWitness())
                 .map(it -> it.address().isEmpty() ? SAME_NETWORK : NewCluster.hbaAddress(it)))
         .toList();
   }
@@ -144,9 +137,8 @@ public final class InitCommand implements Callable<Integer> {
     1. Copy each folder to its host, where the package must be installed:
     %s
     2. On each host, as root (FOLDER is the copy; remove it afterwards):
-         matriarch install FOLDER
-         systemctl enable --now matriarch
-    %s3. Watch the cluster start with "matriarch list" on any member, then connect:
+         %s
+    3. Watch the cluster start with "matriarch list" on any member, then connect:
          PGPASSFILE=%s psql 'host=%s user=postgres target_session_attrs=read-write'
 
     The members must reach each other on the ports 5432, 7400 and 8008.
@@ -164,26 +156,46 @@ public final class InitCommand implements Callable<Integer> {
                             word(target.folder(it).path()),
                             it.isIpv6() ? "'[" + it.host() + "]'" : it.host()))
                 .collect(Collectors.joining("\n")),
-            withPgBouncer ? pgBouncerSteps() : "",
+            hostSteps(),
             word(target.pgpass()),
             cluster.withPostgres().map(Member::host).collect(Collectors.joining(",")),
             clients.isEmpty()
-                ? "the members' subnets (see pg_hba in matriarch.yml)"
+                ? "the members' subnets (see pg_hba in `matriarch show-config`)"
                 : String.join(", ", clients),
-            withPgBouncer
-                ? """
-                Applications connect to port 6432 of any member, or to port 5002 of HAProxy.
-                PgBouncer accepts passwords from any address; restrict these ports with a firewall.
-                """
-                : "",
+            notes(target),
             target.caKey(),
             Openssl.MEMBER_DAYS);
   }
 
-  private static String pgBouncerSteps() {
-    return NewPgBouncer.commands("FOLDER").stream()
-        .collect(
-            Collectors.joining("\n     ", "   Then, on each host with PostgreSQL:\n     ", "\n"));
+  private String hostSteps() {
+    var packages =
+        (options.withBackups() ? " pgbackrest" : "")
+            + (options.withPgBouncer() ? " pgbouncer" : "");
+    return "matriarch install --start FOLDER"
+        + (packages.isEmpty()
+            ? ""
+            : "\n   Hosts with PostgreSQL first need these packages:" + packages);
+  }
+
+  private String notes(ClusterDirectory target) {
+    var notes = new StringBuilder();
+    if (options.withPgBouncer()) {
+      notes.append(
+          "Applications connect to port 6432 of any member, or to port 5002 of HAProxy.\n");
+      notes.append(
+          "PgBouncer accepts passwords from any address; restrict these ports with a firewall.\n");
+    }
+    if (options.withTls()) {
+      notes.append(
+          "Clients verify the servers with sslmode=verify-ca and %s.\n"
+              .formatted(target.path().resolve(MemberFolder.CA)));
+    }
+    if (options.withBackups()) {
+      notes.append(
+          "Once the cluster is running, run \"matriarch backup\". WAL is not archived before"
+              + " that.\n");
+    }
+    return notes.toString();
   }
 
   /** Quotes a path for the shell if necessary. */

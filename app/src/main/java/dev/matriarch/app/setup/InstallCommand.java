@@ -27,25 +27,42 @@ import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code install}: puts a member's folder in place on its host. It starts nothing. */
+/**
+ * {@code install}: puts a member's folder in place on its host, and sets up the services that the
+ * cluster uses.
+ */
 @Command(
     name = "install",
-    description = "Install a member's folder from \"matriarch init\" on this host.",
+    description = {
+      "Install a member's folder, and set up backups, PgBouncer and the virtual IP on this host.",
+      "Run it as root, and again without FOLDER after changing these settings."
+    },
     mixinStandardHelpOptions = true)
 public final class InstallCommand implements Callable<Integer> {
   private static final Path ETC = Path.of("/etc/matriarch");
+  private static final String AGENT_UNIT = "matriarch.service";
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  @Parameters(paramLabel = "FOLDER", description = "The folder of this host's member.")
-  private Path folder = Path.of("");
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "FOLDER",
+      description = "The folder of this host's member, from \"matriarch init\".")
+  private Optional<Path> folder = Optional.empty();
+
+  @Option(names = "--start", description = "Also enable and start the agent.")
+  private boolean start;
+
+  @Mixin private final S3Keys keys = new S3Keys();
 
   @Option(
       names = "--certificates",
@@ -68,26 +85,105 @@ public final class InstallCommand implements Callable<Integer> {
   /** What the operator has to confirm. */
   private final List<String> warnings = new ArrayList<>();
 
+  private final HostPlan plan = new HostPlan(Path.of("/"));
+
   @Override
   public Integer call() {
-    var source = new MemberFolder(folder);
+    if (((onlyCertificates || to.isPresent()) && (folder.isEmpty() || start))
+        || (onlyCertificates && keys.isGiven())) {
+      throw new CliFailure(
+          "--certificates and --to require FOLDER, and set up no services. Run \"matriarch"
+              + " install\" separately for those.");
+    }
     var target = new MemberFolder(to.orElse(ETC).toAbsolutePath().normalize());
+    if (Files.exists(target.path()) && !Files.isWritable(target.path())) {
+      throw new CliFailure("could not write to %s. Run this as root.".formatted(target.path()));
+    }
+    if (folder.isEmpty()) {
+      updateHost(target);
+    } else if (onlyCertificates) {
+      installCertificates(source(), target);
+    } else {
+      installMember(source(), target);
+    }
+    if (plan.obstacles().isEmpty()) {
+      return CommandLine.ExitCode.OK;
+    }
+    var left =
+        "this host is not completely set up:\n%sThen run: matriarch install%s"
+            .formatted(String.join("\n", plan.obstacles()).indent(2), start ? " --start" : "");
+    if (start || folder.isEmpty()) {
+      throw new CliFailure(left);
+    }
+    spec.commandLine().getErr().println("warning: " + left);
+    return CommandLine.ExitCode.OK;
+  }
+
+  private MemberFolder source() {
+    var source = new MemberFolder(folder.orElseThrow());
     if (!Files.isRegularFile(source.file(CERTIFICATE))) {
       throw new CliFailure(
           "could not find %s. Specify the folder of one member, as created by \"matriarch init\"."
               .formatted(source.file(CERTIFICATE)));
     }
-    if (Files.exists(target.path()) && !Files.isWritable(target.path())) {
-      throw new CliFailure("could not write to %s. Run this as root.".formatted(target.path()));
-    }
     source.requireConsistent();
     checkValidity(source);
-    if (onlyCertificates) {
-      installCertificates(source, target);
-    } else {
-      installMember(source, target);
+    return source;
+  }
+
+  private void updateHost(MemberFolder installed) {
+    if (Files.notExists(installed.file(CONFIGURATION))) {
+      throw new CliFailure(
+          "no member is installed in %s. Specify its folder: matriarch install FOLDER"
+              .formatted(installed.path()));
     }
-    return CommandLine.ExitCode.OK;
+    var settings = settings(PrivateFiles.read(installed.file(CONFIGURATION)), installed);
+    var files = new PrivateFiles();
+    planHost(settings, installed, installed, files);
+    confirm();
+    write(files, installed);
+    changeHost();
+    if (plan.obstacles().isEmpty()) {
+      say("The host of %s is up to date.".formatted(settings.name()));
+    }
+  }
+
+  private void planHost(
+      AgentSettings settings, MemberFolder source, MemberFolder target, PrivateFiles files) {
+    // Installed keys may be newer than those of the folder.
+    var s3 =
+        keys.options()
+            .or(() ->
+                Stream.of(target, source)
+                    .map(it -> it.file(S3Keys.FILE))
+                    .filter(it -> Files.exists(it))
+                    .findFirst()
+                    .map(PrivateFiles::read));
+    s3.ifPresent(it -> files.put(target.file(S3Keys.FILE), it));
+    if (to.isEmpty() && settings.postgresql().isPresent()) {
+      var setup = new HostSetup(plan, settings);
+      // Later, a missing directory means that a volume is not mounted.
+      if (Files.notExists(target.file(CONFIGURATION))) {
+        setup.prepareDataDirectory();
+      }
+      var pgBouncer = HostPlan.textOf(source.file(NewPgBouncer.CONFIGURATION));
+      setup
+          .dynamic(source.file(CONFIGURATION), spec)
+          .ifPresent(it -> setup.prepareServices(it, s3.isPresent(), pgBouncer));
+    }
+    warnings.addAll(plan.changes());
+  }
+
+  private void changeHost() {
+    if (start) {
+      plan.link(AGENT_UNIT);
+      plan.systemctl("enable", "--now", AGENT_UNIT);
+    }
+    plan.changeFiles();
+    plan.changeUnits();
+    if (start && plan.obstacles().isEmpty()) {
+      say("The agent is running. Watch the cluster with \"matriarch list\".");
+    }
   }
 
   private void installMember(MemberFolder source, MemberFolder target) {
@@ -122,6 +218,7 @@ public final class InstallCommand implements Callable<Integer> {
                   + " service's data is kept, and does not become part of the cluster.")
               .formatted(PackagedService.UNIT));
     }
+    planHost(settings, source, target, files);
     confirm();
     write(files, target);
     say(
@@ -130,25 +227,17 @@ public final class InstallCommand implements Callable<Integer> {
     if (disables) {
       PackagedService.disable();
     }
-    var hasPgBouncer = Files.exists(source.file(NewPgBouncer.CONFIGURATION));
+    changeHost();
     // The certificate commands find the members by their folders beside the CA.
-    var isOriginal = Files.exists(new ClusterDirectory(folder.resolve("..")).caKey());
-    say(
-        hasPgBouncer || isOriginal
-            ? "Start the agent:"
-            : "Remove %s, which contains passwords, and start the agent:".formatted(folder));
-    say(
-        to.isEmpty()
-            ? "  systemctl enable --now matriarch"
-            : "  matriarch run " + target.file(CONFIGURATION));
-    if (hasPgBouncer) {
+    if (Files.notExists(new ClusterDirectory(source.path().resolve("..")).caKey())) {
+      say("Remove %s, which contains passwords.".formatted(source.path()));
+    }
+    if (!start) {
+      say("Start the agent:");
       say(
-          "Then install PgBouncer and replace its configuration (the old files are kept with the"
-              + " suffix ~):");
-      NewPgBouncer.commands(InitCommand.word(folder)).forEach(it -> say("  " + it));
-      if (!isOriginal) {
-        say("Finally remove %s, which contains passwords.".formatted(folder));
-      }
+          to.isEmpty()
+              ? "  systemctl enable --now matriarch"
+              : "  matriarch run " + target.file(CONFIGURATION));
     }
   }
 
@@ -171,6 +260,22 @@ public final class InstallCommand implements Callable<Integer> {
         replaces
             ? "A running agent uses the new files within a minute."
             : "To use them, set member.crt, member.key and ca.crt in cluster.tls.");
+    if (to.isEmpty()) {
+      reloadIfServing(AGENT_UNIT, target.file(CONFIGURATION));
+      reloadIfServing("pgbouncer.service", plan.etc("pgbouncer/" + NewPgBouncer.CONFIGURATION));
+    }
+  }
+
+  /** PostgreSQL and PgBouncer read their certificate only at a reload. */
+  private void reloadIfServing(String unit, Path configuration) {
+    var serves =
+        HostPlan.textOf(configuration)
+            .lines()
+            .anyMatch(it -> it.contains("_cert_file") && it.contains(ETC + "/" + CERTIFICATE));
+    if (serves && HostPlan.ask("systemctl", "is-active", unit).isPresent()) {
+      HostPlan.require(List.of("systemctl", "reload", unit));
+      say("Reloaded %s, so that clients get the new certificate.".formatted(unit));
+    }
   }
 
   /**

@@ -9,9 +9,12 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.Yaml;
 
 /**
@@ -19,6 +22,7 @@ import org.yaml.snakeyaml.Yaml;
  * passwords. Their comments and all other values stay.
  */
 final class NewCluster {
+  private static final String HBA_LINE = "    - ";
   private static final String EXAMPLE_NETWORK = "10.0.0.0/24";
 
   private static final String EXAMPLE_DATA_DIR = "/var/lib/postgresql/matriarch";
@@ -29,6 +33,8 @@ final class NewCluster {
   private final String superuserPassword = password();
   private final Credentials lookup = new Credentials("pgbouncer_lookup", Optional.of(password()));
   private final List<String> example;
+  private final ClusterOptions options;
+  private final Map<String, Object> dynamic;
 
   /**
    * @param clients addresses as {@code pg_hba.conf} has them
@@ -37,6 +43,8 @@ final class NewCluster {
     this.name = name;
     this.members = members;
     this.clients = clients;
+    this.options = options;
+    dynamic = options.dynamic(name, members);
     example =
         shipped("conf/matriarch.yml")
             .replace(
@@ -75,8 +83,8 @@ final class NewCluster {
   }
 
   private Stream<String> adapted(String line, Member own) {
-    if (line.startsWith("    - ")) {
-      return hba(line, own);
+    if (line.startsWith(HBA_LINE)) {
+      return Stream.empty();
     }
     var key = line.substring(0, line.indexOf(':') + 1);
     return switch (key.strip()) {
@@ -94,6 +102,10 @@ final class NewCluster {
               "      username: " + lookup.username(),
               "      password: " + scalar(lookup.password().orElseThrow()),
               line);
+      case "maximum_lag_on_failover:" -> Stream.concat(Stream.of(line), block(dynamic, 4));
+      case "use_pg_rewind:" -> Stream.concat(Stream.of(line), block(Map.of("pg_hba", hba()), 6));
+      case "pg_hba:" ->
+          block(options.withTls() ? Map.of("parameters", tlsParameters()) : Map.of(), 2);
       case "node2:", "node3:" -> Stream.empty();
       default -> Stream.of(line);
     };
@@ -104,20 +116,63 @@ final class NewCluster {
   }
 
   /** A host name may resolve to IPv6, which PostgreSQL does not include in 0.0.0.0. */
-  private static String anyAddress(Member own, int port) {
+  private String anyAddress(Member own, int port) {
+    if (port == 5432
+        && options.virtualIps().stream().anyMatch(it -> it.contains(":") != own.isIpv6())) {
+      return "*";
+    }
     if (own.isIpv6()) {
       return "[::]";
     }
     return own.address().isEmpty() && port == 5432 ? "*" : "0.0.0.0";
   }
 
-  private Stream<String> hba(String line, Member own) {
-    if (line.contains("127.0.0.1/32") && (own.isIpv6() || own.address().isEmpty())) {
-      return Stream.of(line, line.replace("127.0.0.1/32", "::1/128"));
+  private static Stream<String> block(Map<String, ?> keys, int indent) {
+    var style = new DumperOptions();
+    style.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
+    style.setSplitLines(false);
+    return keys.isEmpty() ? Stream.empty() : new Yaml(style).dump(keys).indent(indent).lines();
+  }
+
+  /** PostgreSQL's parameters for {@code --tls}; empty without it. */
+  Map<String, String> tlsParameters() {
+    return options.withTls()
+        ? new TreeMap<>(
+            Map.of(
+                "ssl",
+                "on",
+                "ssl_cert_file",
+                "/etc/matriarch/" + MemberFolder.CERTIFICATE,
+                "ssl_key_file",
+                "/etc/matriarch/" + MemberFolder.KEY))
+        : Map.of();
+  }
+
+  /**
+   * The example's lines. They go into the dynamic configuration, which a member's own would hide.
+   */
+  List<String> hba() {
+    return example.stream()
+        .filter(it -> it.startsWith(HBA_LINE))
+        .flatMap(it -> hbaLines(it.substring(HBA_LINE.length())))
+        .distinct()
+        .toList();
+  }
+
+  private Stream<String> hbaLines(String line) {
+    if (!line.contains(EXAMPLE_NETWORK)) {
+      var mayUseIpv6 = withPostgres().anyMatch(it -> !anyAddress(it, 5432).equals("0.0.0.0"));
+      return mayUseIpv6
+          ? Stream.of(line, line.replace("127.0.0.1/32", "::1/128"))
+          : Stream.of(line);
     }
+    // The replication role needs a database connection to synchronize logical slots.
+    var rule =
+        line.replace(" replication ", " replication,postgres ")
+            .replaceFirst("^host", options.withTls() ? "hostssl" : "host");
     var addresses =
         line.contains(" all all ") ? clients.stream() : withPostgres().map(NewCluster::hbaAddress);
-    return addresses.map(it -> line.replace(EXAMPLE_NETWORK, it)).distinct();
+    return addresses.map(it -> rule.replace(EXAMPLE_NETWORK, it));
   }
 
   /** PostgreSQL matches a host name only if the reverse lookup returns exactly that name. */

@@ -1,28 +1,54 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.config.yaml.Quantity;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What {@code init --pgbouncer} adds to a new cluster. The paths are those of Debian's package. */
+/**
+ * PgBouncer's own files, made from the shipped example. The paths are those of Debian's package.
+ */
 final class NewPgBouncer {
   static final String CONFIGURATION = "pgbouncer.ini";
-  private static final String USERS = "userlist.txt";
-
-  static final String SECTION =
-      """
-
-      pgbouncer:
-        socket: /var/run/postgresql/.s.PGSQL.6432
-      """;
+  static final String USERS = "userlist.txt";
+  static final String SOCKET = "/var/run/postgresql/.s.PGSQL.6432";
 
   private NewPgBouncer() {}
 
   static void put(NewCluster cluster, MemberFolder folder, PrivateFiles files) {
     files
-        .put(folder.file(CONFIGURATION), NewCluster.shipped("conf/" + CONFIGURATION))
+        .put(folder.file(CONFIGURATION), configuration(cluster.tlsParameters(), cluster.hba()))
         .put(folder.file(USERS), userlist(cluster.lookup()));
+  }
+
+  /** Serves PostgreSQL's certificate, and requires TLS if a line of {@code pg_hba.conf} does. */
+  static String configuration(Map<String, String> parameters, List<String> hba) {
+    var example = NewCluster.shipped("conf/" + CONFIGURATION);
+    var certificate = parameters.getOrDefault("ssl_cert_file", "");
+    var key = parameters.getOrDefault("ssl_key_file", "");
+    if (!Quantity.truth(parameters.getOrDefault("ssl", "off")).orElse(false)
+        || !Stream.of(certificate, key).allMatch(it -> it.matches("/[\\w./@+-]+"))) {
+      return example;
+    }
+    var tls =
+        """
+
+        client_tls_sslmode = %1$s
+        client_tls_cert_file = %2$s
+        client_tls_key_file = %3$s
+        server_tls_sslmode = require
+        ; These modes verify no peer, but PgBouncer does not start without a CA file, and the host may have no default one.
+        client_tls_ca_file = %2$s
+        server_tls_ca_file = %2$s
+        """
+            .formatted(requiresTls(hba) ? "require" : "prefer", certificate, key);
+    return example.replaceFirst("(?m)^pidfile .*\n", "$0" + tls);
+  }
+
+  static boolean requiresTls(List<String> hba) {
+    return hba.stream().anyMatch(it -> it.strip().startsWith("hostssl"));
   }
 
   /** The content of {@code auth_file}, for the role that is {@code auth_user}. */
@@ -30,17 +56,5 @@ final class NewPgBouncer {
     return Stream.of(role.username(), role.password().orElse(""))
         .map(it -> '"' + it.replace("\"", "\"\"") + '"')
         .collect(Collectors.joining(" ", "", "\n"));
-  }
-
-  /**
-   * The commands that follow the agent's first start, which creates the included file. The operator
-   * runs them, because they replace files of another package.
-   */
-  static List<String> commands(String folder) {
-    return List.of(
-        "apt-get install pgbouncer",
-        "install -b -o postgres -m 600 %s/{%s,%s} /etc/pgbouncer"
-            .formatted(folder, CONFIGURATION, USERS),
-        "systemctl restart pgbouncer");
   }
 }

@@ -11,8 +11,11 @@ import dev.matriarch.app.generate.ThisHost;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.SettingsWarnings;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -117,7 +120,11 @@ class SetupCommandsTest {
     var settings =
         loaded(text(path + "/matriarch.yml").replace("/etc/matriarch", "" + folder.resolve(path)));
     assertThat(SettingsWarnings.of(settings)).isEmpty();
-    return settings;
+    return EffectiveRouting.of(settings, dynamic(settings));
+  }
+
+  private static DynamicSettings dynamic(AgentSettings settings) {
+    return DynamicSettingsReader.read(settings.bootstrap().dcs()).settings();
   }
 
   private String init() {
@@ -141,9 +148,10 @@ class SetupCommandsTest {
       assertThat(settings.cluster().members()).hasSize(3);
       assertThat(settings.restApi().connectAddress()).hasToString(host + ":8008");
       assertThat(postgres.connectAddress()).hasToString(host + ":5432");
-      assertThat(postgres.pgHba())
+      assertThat(postgres.pgHba()).isEmpty();
+      assertThat(dynamic(settings).pgHba())
           .contains("host all all samenet scram-sha-256")
-          .contains("host replication replicator 192.0.2.3/32 scram-sha-256")
+          .contains("host replication,postgres replicator 192.0.2.3/32 scram-sha-256")
           .contains("host postgres rewinder 192.0.2.1/32 scram-sha-256");
       assertThat(text("c/superuser.pgpass"))
           .isEqualTo("*:*:*:postgres:" + postgres.superuser().password().orElseThrow() + "\n");
@@ -171,9 +179,9 @@ class SetupCommandsTest {
     var postgres = written("on").postgresql().orElseThrow();
     assertThat(written("db1").scope()).isEqualTo("no");
     assertThat(postgres.listenAddresses()).isEqualTo("*");
-    assertThat(postgres.pgHba())
+    assertThat(dynamic(written("w")).pgHba())
         .contains("host all all 10.1.0.0/16 scram-sha-256", "host all all fd00::/64 scram-sha-256")
-        .containsOnlyOnce("host replication replicator all scram-sha-256")
+        .containsOnlyOnce("host replication,postgres replicator all scram-sha-256")
         .noneMatch(it -> it.contains("samenet"));
     assertThat(written("w").postgresql()).isEmpty();
     assertThat(text("c/w/haproxy.cfg"))
@@ -216,7 +224,7 @@ class SetupCommandsTest {
         .endsWith("%include " + DatabasesFile.of(settings).path() + "\n");
     assertThat(text("c/db2/userlist.txt")).isEqualTo("\"pgbouncer_lookup\" \"%s\"\n", password);
     assertThat(mode(Path.of("c/db2/userlist.txt"))).isEqualTo("rw-------");
-    assertThat(postgres.pgHba())
+    assertThat(dynamic(settings).pgHba())
         .contains(
             "host all all 10.1.0.0/16 scram-sha-256",
             "host all all 192.0.2.1/32 scram-sha-256",
@@ -228,10 +236,7 @@ class SetupCommandsTest {
         .contains("bind *:5000", "bind *:5002", "server node1 192.0.2.1:6432 check port 8008")
         .endsWith("server db2 db2.example.com:6432 check port 8008\n")
         .doesNotContain("10.0.0.", "Append");
-    assertThat(printed).contains("restart pgbouncer", "firewall").doesNotContain(password);
-    assertThat(succeeds("install --force --to ./etc ./c/node1"))
-        .contains(folder + "/c/node1/{pgbouncer.ini,userlist.txt} /etc/pgbouncer");
-    assertThat(succeeds("install --force --to ./w ./c/w")).doesNotContain("PgBouncer");
+    assertThat(printed).contains("packages: pgbouncer", "firewall").doesNotContain(password);
   }
 
   @Test
@@ -249,6 +254,30 @@ class SetupCommandsTest {
     succeeds("init main --dir ./c --data-dir /srv/pg/main/ 192.0.2.1");
 
     assertThat(written("node1").postgresql().orElseThrow().dataDir()).hasToString("/srv/pg/main");
+  }
+
+  @Test
+  void sharedSettingsAreDynamicAndTheKeysOfS3AreNot() throws IOException {
+    Files.writeString(folder.resolve("keys"), "id:very/secret\n");
+    var printed =
+        succeeds(
+            "init main --dir ./c --tls --pgbouncer --virtual-ip 2001:db8::9 --backup s3://abc/pg"
+                + " --s3-key-file ./keys 192.0.2.1 192.0.2.2 --witness w=192.0.2.3");
+    succeeds("install --force --to ./etc ./c/node1");
+
+    var settings = written("node1");
+    assertThat(dynamic(settings)).isEqualTo(dynamic(written("w")));
+    assertThat(dynamic(settings).parameters()).containsEntry("archive_mode", "on");
+    assertThat(dynamic(settings).pgHba())
+        .allMatch(it -> it.matches("local .*|hostssl .*|.* (127.0.0.1/32|::1/128) .*"));
+    assertThat(settings.virtualIps()).containsExactly("2001:db8::9");
+    assertThat(settings.postgresql().orElseThrow().listenAddresses()).isEqualTo("*");
+    assertThat(text("c/node1/pgbouncer.ini")).contains("client_tls_sslmode = require");
+    assertThat(printed + text("etc/matriarch.yml"))
+        .doesNotContain("very/secret")
+        .contains("ssl_key_file: '" + folder);
+    assertThat(text("etc/s3-keys.conf")).contains("repo1-s3-key-secret=very/secret\n");
+    assertThat(folder.resolve("c/w/s3-keys.conf")).doesNotExist();
   }
 
   @Test
@@ -285,6 +314,11 @@ class SetupCommandsTest {
           main 192.0.2.1 2001:db8::1 | mix IPv4 and IPv6
           main 192.0.2.1 --clients 10.0.0.1 | is not a network
           main 192.0.2.1 --clients 10.0.0.0/33 | is not a network
+          main 192.0.2.1 --virtual-ip 192.0.2.1 | belongs to a member
+          main 192.0.2.1 --virtual-ip 192.0.2.9/24 | --virtual-ip is not
+          main 192.0.2.1 --backup relative | --backup is not
+          main 192.0.2.1 --backup /b --s3-region a | require --backup s3
+          main 192.0.2.1 --backup s3://abc --s3-key-file /dev/null | ACCESS_KEY:SECRET_KEY
           main 192.0.2.1 --data-dir pg/data | an absolute path
           main 192.0.2.1 --data-dir /data | two levels
           main 192.0.2.1 --data-dir /srv/../etc | cannot be used

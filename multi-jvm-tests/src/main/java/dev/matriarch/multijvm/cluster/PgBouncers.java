@@ -48,7 +48,10 @@ public final class PgBouncers {
   public static PgBouncers ofInit(TestCluster cluster, String program) {
     var poolers = new PgBouncers(cluster, program);
     for (var node : cluster.dataNodes()) {
-      node.edit("/var/run/postgresql", node.folder().toString());
+      // The hosts share one file system, so each overrides the cluster's socket.
+      node.edit(
+          "\ncluster:\n",
+          "\npgbouncer:\n  socket: %s/.s.PGSQL.6432\ncluster:\n".formatted(node.folder()));
       poolers.install(node);
     }
     return poolers;

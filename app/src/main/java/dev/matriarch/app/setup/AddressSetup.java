@@ -1,0 +1,53 @@
+package dev.matriarch.app.setup;
+
+import java.util.List;
+import java.util.Optional;
+
+/** Runs a keeper for each virtual IP address, and no others. */
+record AddressSetup(HostPlan plan) {
+  private static final String USER = "matriarch-address";
+  private static final String UNIT = USER + "@";
+
+  void prepare(List<String> addresses) {
+    var units = addresses.stream().map(AddressSetup::unit).toList();
+    plan.enabled(UNIT).stream().filter(it -> !units.contains(it)).forEach(plan::disable);
+    if (addresses.isEmpty() || !plan.requireProgram("ip", "iproute2 or iproute")) {
+      return;
+    }
+    if (HostPlan.ask("getent", "passwd", USER).isEmpty()) {
+      plan.run("useradd", "--system", "--user-group", "--shell", "/usr/sbin/nologin", USER);
+    }
+    plan.link(unit(""));
+    for (var address : addresses) {
+      var family = address.contains(":") ? "-6" : "-4";
+      var problem =
+          problem(
+              HostPlan.ask("ip", "-o", family, "route", "show", "match", address).orElse(""),
+              HostPlan.ask("ip", "-o", family, "route", "show", "via", address).orElse(""),
+              HostPlan.ask("ip", "-o", family, "address", "show", "to", address).orElse(""));
+      problem.ifPresentOrElse(
+          it ->
+              plan.leave(
+                  "the virtual IP address %s %s. Set virtual_ip to an unused address in the members' subnet."
+                      .formatted(address, it)),
+          () -> plan.enable(unit(address)));
+    }
+  }
+
+  /** Judges what {@code ip} shows: the routes to the address, those through it, and the address. */
+  static Optional<String> problem(String routesTo, String routesThrough, String assigned) {
+    if (!routesThrough.isEmpty()) {
+      return Optional.of("is a gateway");
+    }
+    if (!assigned.isEmpty() && !assigned.contains("preferred_lft 0sec")) {
+      return Optional.of("belongs to this host");
+    }
+    return routesTo.lines().anyMatch(it -> it.matches("\\S+/\\d+ dev .*"))
+        ? Optional.empty()
+        : Optional.of("is in no subnet of this host");
+  }
+
+  private static String unit(String address) {
+    return UNIT + address + ".service";
+  }
+}

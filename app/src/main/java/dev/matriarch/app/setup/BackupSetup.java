@@ -1,0 +1,98 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.actors.backup.PgBackRestFile;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.settings.BackupSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Points pgBackRest at the file that the agent writes, and schedules the backups. Root never
+ * creates or changes the repository, because its path comes from the dynamic configuration.
+ */
+record BackupSetup(HostPlan plan, AgentSettings settings) {
+  private static final String TIMER = "matriarch-backup-";
+
+  /** The lines of the file that pgBackRest's packages install. */
+  private static final Pattern PACKAGED =
+      Pattern.compile("\\s*(#.*|\\[global]|repo1?-path=/var/lib/pgbackrest)?\\s*");
+
+  /**
+   * Adds to the plan.
+   *
+   * @param hasKeys whether the keys for S3 are or will be in {@code /etc/matriarch}
+   */
+  void prepare(Optional<BackupSettings> backup, boolean hasKeys) {
+    if (backup.isEmpty()) {
+      plan.enabled(TIMER).forEach(plan::disable);
+    }
+    var repository = backup.flatMap(BackupSettings::repository);
+    if (repository.isEmpty() || !plan.requireProgram("pgbackrest", "pgbackrest")) {
+      return;
+    }
+    var file = plan.etc("pgbackrest/pgbackrest.conf");
+    var inUse = Files.exists(file, LinkOption.NOFOLLOW_LINKS) ? file : plan.etc("pgbackrest.conf");
+    var agents = PgBackRestFile.path(settings);
+    if (!isLink(file, agents)
+        && !HostPlan.textOf(inUse).lines().allMatch(PACKAGED.asMatchPredicate())) {
+      plan.leave(
+          ("%s has your own settings, so backup.repository does not apply to this host. Move the"
+               + " file away, and put additional options into %s.")
+              .formatted(inUse, plan.etc("pgbackrest/conf.d")));
+      return;
+    }
+    link(file, agents);
+    if (hasKeys) {
+      link(
+          plan.etc("pgbackrest/conf.d/matriarch-" + S3Keys.FILE),
+          plan.etc("matriarch/" + S3Keys.FILE));
+    }
+    checkAccess(repository.get(), hasKeys);
+    plan.link("matriarch-backup@.service");
+    for (var timer : List.of(TIMER + "full.timer", TIMER + "diff.timer")) {
+      plan.link(timer);
+      plan.enable(timer);
+    }
+  }
+
+  private void checkAccess(BackupSettings.Repository repository, boolean hasKeys) {
+    var included = plan.etc("pgbackrest/conf.d");
+    if (repository.bucket().isEmpty()) {
+      if (!HostPlan.postgresCanWriteTo(Path.of(repository.path()))) {
+        plan.leave(
+            "user postgres cannot write to the backup repository %s. Mount the shared directory there, and make postgres its owner."
+                .formatted(repository.path()));
+      }
+    } else if (!hasKeys
+        && HostPlan.names(included)
+            .filter(it -> it.endsWith(".conf"))
+            .noneMatch(it -> HostPlan.textOf(included.resolve(it)).contains("repo1-s3-key"))) {
+      plan.leave("this host has no keys for S3. Specify them with --s3-key-file.");
+    }
+  }
+
+  private void link(Path link, Path target) {
+    if (isLink(link, target)) {
+      return;
+    }
+    plan.announce("%s will become a link to %s.".formatted(link, target));
+    var directory = link.resolve("..").normalize();
+    if (Files.notExists(directory)) {
+      plan.run("install", "-d", "-m", "755", directory.toString());
+    }
+    plan.run("ln", "-sT", "--backup=numbered", target.toString(), link.toString());
+  }
+
+  private static boolean isLink(Path link, Path target) {
+    try {
+      return Files.readSymbolicLink(link).equals(target);
+    } catch (IOException _) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,157 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.app.cli.client.CliFailure;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** What root will do on this host. Making a plan changes nothing. */
+final class HostPlan {
+  private final Path root;
+  private final List<String> changes = new ArrayList<>();
+  private final List<String> obstacles = new ArrayList<>();
+  private final List<Runnable> steps = new ArrayList<>();
+  private final List<List<String>> unitCommands = new ArrayList<>();
+
+  /** Plans for the system whose {@code /etc} is in this directory. */
+  HostPlan(Path root) {
+    this.root = root;
+  }
+
+  Path etc(String name) {
+    return root.resolve("etc").resolve(name);
+  }
+
+  /** For the operator to confirm, a sentence each. */
+  List<String> changes() {
+    return changes;
+  }
+
+  /** What is left to the operator, a sentence each. */
+  List<String> obstacles() {
+    return obstacles;
+  }
+
+  void announce(String change) {
+    changes.add(change);
+  }
+
+  void leave(String obstacle) {
+    obstacles.add(obstacle);
+  }
+
+  void add(Runnable step) {
+    steps.add(step);
+  }
+
+  void run(String... command) {
+    add(() -> require(List.of(command)));
+  }
+
+  /** Runs after all other steps. */
+  void systemctl(String... arguments) {
+    unitCommands.add(Stream.concat(Stream.of("systemctl"), Stream.of(arguments)).toList());
+  }
+
+  /** Whether a package's program is installed; if not, that is left to the operator. */
+  boolean requireProgram(String program, String ofPackage) {
+    var isInstalled =
+        Stream.of("usr/local/bin", "usr/bin", "usr/sbin", "sbin")
+            .anyMatch(it -> Files.exists(root.resolve(it).resolve(program)));
+    if (!isInstalled) {
+      leave("%s is not installed. Install the package %s.".formatted(program, ofPackage));
+    }
+    return isInstalled;
+  }
+
+  /** The enabled units whose names begin like this. */
+  List<String> enabled(String prefix) {
+    return Stream.of("multi-user", "timers")
+        .flatMap(it -> names(etc("systemd/system/" + it + ".target.wants")))
+        .filter(it -> it.startsWith(prefix))
+        .toList();
+  }
+
+  /** Enables and starts a unit, unless the operator has masked it. */
+  void enable(String unit) {
+    var own = etc("systemd/system/" + unit);
+    if (Files.exists(own) && own.toFile().length() == 0) {
+      return;
+    }
+    if (enabled(unit).isEmpty()) {
+      announce(unit + " will be enabled and started.");
+    }
+    systemctl("enable", "--now", unit);
+  }
+
+  /** Stops a unit that is no longer configured, unless another agent on this host may need it. */
+  void disable(String unit) {
+    if (names(etc("matriarch"))
+        .noneMatch(it -> it.endsWith(".yml") && !it.equals(MemberFolder.CONFIGURATION))) {
+      announce(unit + " will be stopped and disabled, because the cluster does not use it.");
+      systemctl("disable", "--now", unit);
+    }
+  }
+
+  /** Makes a unit of the archive known to systemd. A package installs its units itself. */
+  void link(String unit) {
+    var shipped = Path.of(System.getProperty("matriarch.home", ""), "systemd", unit);
+    if (Files.exists(shipped) && Files.notExists(etc("systemd/system/" + unit))) {
+      systemctl("link", "/opt/matriarch/systemd/" + unit);
+    }
+  }
+
+  void changeFiles() {
+    steps.forEach(Runnable::run);
+  }
+
+  /** A service that fails must not keep the others, or the agent, from starting. */
+  void changeUnits() {
+    for (var command : unitCommands) {
+      try {
+        require(command);
+      } catch (CliFailure e) {
+        leave(String.valueOf(e.getMessage()));
+      }
+    }
+  }
+
+  static Stream<String> names(Path directory) {
+    return Stream.ofNullable(directory.toFile().list()).flatMap(Arrays::stream).sorted();
+  }
+
+  /** Empty for a missing file. */
+  static String textOf(Path file) {
+    return Files.exists(file) ? PrivateFiles.read(file) : "";
+  }
+
+  /** The output of a command that changes nothing; empty if it fails. */
+  static Optional<String> ask(String... command) {
+    return ProgramRun.of(List.of(command), Path.of("/"))
+        .filter(it -> it.status() == 0)
+        .map(it -> it.output().strip());
+  }
+
+  static String[] asPostgres(String... command) {
+    return Stream.concat(
+            Stream.of("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--"),
+            Stream.of(command))
+        .toArray(String[]::new);
+  }
+
+  static boolean postgresCanWriteTo(Path directory) {
+    return ask(asPostgres("test", "-w", directory + "/.")).isPresent();
+  }
+
+  static void require(List<String> command) {
+    ProgramRun.of(command, Path.of("/"))
+        .orElseThrow(() ->
+            new CliFailure(
+                "could not run %s. Check that it is installed.".formatted(command.getFirst())))
+        .requireSuccess();
+  }
+}

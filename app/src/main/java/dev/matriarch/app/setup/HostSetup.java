@@ -1,0 +1,75 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.Connection;
+import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.EffectiveRouting;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.file.AgentDirectory;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Model.CommandSpec;
+
+/**
+ * Plans all that root must do on the host of a member with PostgreSQL, apart from its own files.
+ */
+record HostSetup(HostPlan plan, AgentSettings settings) {
+
+  /** The agent creates and renames directories beside the data directory. */
+  void prepareDataDirectory() {
+    var parent = settings.postgresql().orElseThrow().dataDir().resolve("..").normalize();
+    if (HostPlan.postgresCanWriteTo(parent)) {
+      return;
+    }
+    if (!Files.isSymbolicLink(parent)
+        && !Files.isRegularFile(parent)
+        && HostPlan.names(parent).allMatch("lost+found"::equals)) {
+      plan.announce(
+          "%s will be a directory of user postgres. If it needs a volume, mount that first."
+              .formatted(parent));
+      plan.run("install", "-d", "-o", "postgres", "-g", "postgres", parent.toString());
+    } else {
+      plan.leave(
+          "user postgres cannot write to %s, the parent of the data directory. Change its owner."
+              .formatted(parent));
+    }
+  }
+
+  /**
+   * See {@link BackupSetup#prepare} and {@link PgBouncerSetup#prepare} for the last two arguments.
+   */
+  void prepareServices(DynamicSettings dynamic, boolean hasKeys, String pgBouncerFile) {
+    var effective = EffectiveRouting.of(settings, dynamic);
+    new PgBouncerSetup(plan, effective, dynamic).prepare(pgBouncerFile);
+    new AddressSetup(plan).prepare(effective.virtualIps());
+    new BackupSetup(plan, effective).prepare(dynamic.backup(), hasKeys);
+  }
+
+  /**
+   * The running cluster's dynamic configuration, without invalid values. A host whose agent has
+   * never run falls back to {@code bootstrap.dcs}.
+   *
+   * @param file names the agents
+   */
+  Optional<DynamicSettings> dynamic(Path file, CommandSpec command) {
+    try (var agents = TargetCluster.agents(new Connection(Optional.of(file), List.of()), command)) {
+      return Optional.of(
+          DynamicSettingsReader.read(TargetCluster.settings(agents, List.of(settings.scope())))
+              .settings());
+    } catch (CliFailure e) {
+      if (Files.exists(AgentDirectory.control(settings.cluster().dataDir()))) {
+        plan.leave("backups, PgBouncer and the virtual IP were not checked: " + e.getMessage());
+        return Optional.empty();
+      }
+      command
+          .commandLine()
+          .getOut()
+          .println("No running cluster was found; using the settings in bootstrap.dcs.");
+      return Optional.of(DynamicSettingsReader.read(settings.bootstrap().dcs()).settings());
+    }
+  }
+}

@@ -1,0 +1,150 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.actors.pgbouncer.DatabasesFile;
+import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.dynamic.RoutingKeys;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Configures and starts the packaged PgBouncer. In a file that already includes the agent's, only
+ * the port is changed.
+ */
+record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dynamic) {
+  private static final String UNIT = "pgbouncer.service";
+
+  /**
+   * Adds to the plan.
+   *
+   * @param prepared the {@code pgbouncer.ini} of the member's folder; empty if it has none
+   */
+  void prepare(String prepared) {
+    var current = HostPlan.textOf(file(NewPgBouncer.CONFIGURATION));
+    var isSetUp =
+        current
+            .lines()
+            .anyMatch(
+                it -> it.strip().matches("%include\\s+" + Pattern.quote(included().toString())));
+    var sockets = settings.pgBouncer().sockets();
+    if (sockets.isEmpty()) {
+      if (isSetUp) {
+        plan.enabled(UNIT).forEach(plan::disable);
+      }
+      return;
+    }
+    if (sockets.size() > 1
+        || !sockets.getFirst().toString().matches("(/var)?/run/postgresql/[^/]+")) {
+      if (!sockets.stream().allMatch(it -> Files.exists(it))) {
+        plan.leave(
+            "only one PgBouncer with its socket in /var/run/postgresql is set up automatically."
+                + " Configure and start yours.");
+      }
+      return;
+    }
+    if (plan.requireProgram("pgbouncer", "pgbouncer")) {
+      var text = isSetUp ? Optional.of(current) : firstSetUp(prepared);
+      text.map(it -> with(it, "listen_port", "" + RoutingKeys.port(sockets.getFirst())))
+          .ifPresent(it -> start(current, it));
+    }
+  }
+
+  /** Returns the configuration, unless something is missing. */
+  private Optional<String> firstSetUp(String prepared) {
+    var postgres = settings.postgresql().orElseThrow();
+    var hba = postgres.pgHba().isEmpty() ? dynamic.pgHba() : postgres.pgHba();
+    var text =
+        prepared.isEmpty()
+            ? NewPgBouncer.configuration(
+                EffectiveParameters.of(dynamic, postgres, settings.scope()), hba)
+            : prepared;
+    var role = postgres.lookup();
+    if (role.isEmpty()) {
+      plan.leave(
+          "PgBouncer has no lookup role. Set postgresql.authentication.pgbouncer on all members, or"
+              + " install PgBouncer's files yourself.");
+    } else if (HostPlan.ask("systemctl", "show", "--value", "-p", "User", UNIT)
+        .filter(it -> !it.equals("postgres"))
+        .isPresent()) {
+      plan.leave(
+          UNIT
+              + " does not run as postgres. Change its user, and configure it as"
+              + " production/pgbouncer.md in the manual describes.");
+    } else if (NewPgBouncer.requiresTls(hba) && !text.contains("client_tls_sslmode")) {
+      plan.leave(
+          "pg_hba requires TLS, and PgBouncer has no certificate. Set ssl, and absolute paths in"
+              + " ssl_cert_file and ssl_key_file, in postgresql.parameters.");
+    } else {
+      replace(NewPgBouncer.USERS, NewPgBouncer.userlist(role.get()));
+      return Optional.of(
+          with(text, "auth_user", role.get().username())
+              .replace("/var/lib/matriarch/pgbouncer.ini", included().toString()));
+    }
+    return Optional.empty();
+  }
+
+  private void start(String current, String wanted) {
+    if (Files.notExists(settings.cluster().dataDir(), LinkOption.NOFOLLOW_LINKS)) {
+      plan.run(
+          "install",
+          "-d",
+          "-o",
+          "postgres",
+          "-g",
+          "postgres",
+          settings.cluster().dataDir().toString());
+    }
+    if (Files.notExists(included())) {
+      // PgBouncer does not start without it.
+      plan.run(HostPlan.asPostgres("touch", included().toString()));
+    }
+    replace(NewPgBouncer.CONFIGURATION, wanted);
+    // The socket is missing after a run that failed between the file and the restart.
+    if (!wanted.equals(current) || Files.notExists(settings.pgBouncer().sockets().getFirst())) {
+      plan.announce(UNIT + " will be restarted, which disconnects its clients.");
+      plan.systemctl("restart", UNIT);
+    }
+    plan.enable(UNIT);
+  }
+
+  private void replace(String name, String text) {
+    var file = file(name);
+    if (HostPlan.textOf(file).equals(text)) {
+      return;
+    }
+    plan.announce(
+        "%s will be replaced. The old file is kept with a suffix such as .~1~.".formatted(file));
+    // Staged in root's own directory; install(1) follows no link at the destination.
+    var staged = plan.etc("matriarch/." + name);
+    plan.add(() -> new PrivateFiles().put(staged, text).write());
+    plan.run(
+        "install",
+        "-DT",
+        "--backup=numbered",
+        "-o",
+        "postgres",
+        "-m",
+        "600",
+        staged.toString(),
+        file.toString());
+    plan.run("rm", staged.toString());
+  }
+
+  private static String with(String text, String key, String value) {
+    return text.replaceFirst(
+        "(?m)^(%s *= *)\\S+".formatted(key), "$1" + Matcher.quoteReplacement(value));
+  }
+
+  private Path file(String name) {
+    return plan.etc("pgbouncer/" + name);
+  }
+
+  private Path included() {
+    return DatabasesFile.of(settings).path();
+  }
+}

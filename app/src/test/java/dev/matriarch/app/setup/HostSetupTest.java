@@ -1,0 +1,132 @@
+package dev.matriarch.app.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.config.SettingsLoader;
+import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Root's work on the files of a host in a temporary directory. No unit is changed. */
+@EnabledIfSystemProperty(named = "user.name", matches = "root")
+class HostSetupTest {
+  private static final String INI = "etc/pgbouncer/pgbouncer.ini";
+
+  @TempDir private Path root = Path.of("");
+
+  @BeforeEach
+  void installPackages() throws IOException {
+    System.setProperty("matriarch.home", "../deploy/src/main/dist");
+    Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwxr-xr-x"));
+    write("usr/bin/pgbackrest", "");
+    write("usr/sbin/pgbouncer", "");
+    write("etc/pgbackrest.conf", "[global]\nrepo1-path=/var/lib/pgbackrest\n\n#[main]\n");
+    write(INI, "; packaged\n");
+  }
+
+  @AfterEach
+  void forgetTheExamples() {
+    System.clearProperty("matriarch.home");
+  }
+
+  private void write(String file, String text) {
+    new PrivateFiles().put(root.resolve(file), text).write();
+  }
+
+  private HostPlan install(String dynamic) {
+    var file =
+        """
+        scope: main
+        name: a
+        restapi: {listen: '127.0.0.1:8008', connect_address: '127.0.0.1:8008'}
+        cluster: {members: {a: '127.0.0.1:7400'}, data_dir: %1$s/state}
+        bootstrap: {dcs: {%2$s}}
+        postgresql:
+          listen: 127.0.0.1:5432
+          connect_address: 127.0.0.1:5432
+          data_dir: %1$s/volume/data
+          authentication:
+            superuser: {username: postgres, password: a}
+            replication: {username: replicator, password: b}
+            pgbouncer: {username: lookup, password: c}
+        """
+            .formatted(root, dynamic);
+    var result = SettingsLoader.parse(file);
+    assertThat(result).isInstanceOf(SettingsResult.Loaded.class);
+    var settings = ((SettingsResult.Loaded) result).settings();
+    var setup = new HostSetup(new HostPlan(root), settings);
+    setup.prepareDataDirectory();
+    setup.prepareServices(
+        DynamicSettingsReader.read(settings.bootstrap().dcs()).settings(), false, "");
+    setup.plan().changeFiles();
+    return setup.plan();
+  }
+
+  @Test
+  void pgBouncerIsSetUpOnceAndThenOnlyItsPortChanges() {
+    assertThat(install("pgbouncer: {socket: /run/postgresql/.s.PGSQL.6432}").obstacles()).isEmpty();
+    write(INI, "; edited\n" + PrivateFiles.read(root.resolve(INI)));
+    install("pgbouncer: {socket: /run/postgresql/.s.PGSQL.6433}");
+    install("pgbouncer: {socket: /run/postgresql/.s.PGSQL.6433}");
+
+    assertThat(root.resolve(INI))
+        .content()
+        .contains("; edited", "listen_port = 6433\n", "auth_user = lookup\n");
+    assertThat(root.resolve(INI + ".~1~")).hasContent("; packaged");
+    assertThat(root.resolve(INI + ".~3~")).doesNotExist();
+    assertThat(root.resolve("state/pgbouncer.ini")).exists();
+  }
+
+  @Test
+  void rootNeverCreatesTheRepository() {
+    var backup = "backup: {stanza: a, repository: %s/backup}".formatted(root);
+
+    assertThat(install(backup).obstacles().toString())
+        .contains("cannot write to the backup repository");
+    assertThat(root.resolve("backup")).doesNotExist();
+    assertThat(root.resolve("etc/pgbackrest/pgbackrest.conf")).isSymbolicLink();
+    assertThat(install(backup).changes()).allMatch(it -> it.contains(".timer"));
+    assertThat(install("backup: {stanza: a, repository: 's3://abc'}").obstacles().toString())
+        .contains("--s3-key-file");
+  }
+
+  @Test
+  void theOperatorsFilesAreLeftAlone() throws IOException {
+    write("etc/pgbackrest.conf", "[global]\nrepo1-path=/own\n");
+    write("volume/other", "");
+
+    assertThat(install("backup: {stanza: a, repository: /b}").obstacles().toString())
+        .contains("your own settings", "Change its owner");
+    assertThat(root.resolve("etc/pgbackrest")).doesNotExist();
+    assertThat(Files.getOwner(root.resolve("volume")).getName()).isEqualTo("root");
+  }
+
+  @Test
+  void anUnusedKeeperIsDisabledUnlessThereIsAnotherAgent() {
+    write("etc/systemd/system/multi-user.target.wants/matriarch-address@192.0.2.9.service", "");
+    assertThat(install("").changes().toString()).contains("192.0.2.9.service will be stopped");
+
+    write("etc/matriarch/second.yml", "");
+    assertThat(install("").changes()).isEmpty();
+  }
+
+  @Test
+  void onlyAnUnusedAddressOfALocalSubnetGetsAKeeper() {
+    var local = "192.0.2.0/24 dev eth0 proto kernel";
+
+    assertThat(AddressSetup.problem(local, "", "")).isEmpty();
+    assertThat(AddressSetup.problem(local, "", "valid_lft 2sec preferred_lft 0sec")).isEmpty();
+    assertThat(AddressSetup.problem(local, "", "preferred_lft forever"))
+        .contains("belongs to this host");
+    assertThat(AddressSetup.problem(local, "default dev eth0", "")).contains("is a gateway");
+    assertThat(AddressSetup.problem("default via 192.0.2.1 dev eth0", "", "")).isPresent();
+  }
+}

@@ -80,14 +80,19 @@ public final class VirtualIp {
       node.edit("0.0.0.0:5432", "'*:5432'");
       node.edit(
           "  pg_hba:\n", "  pg_hba:\n    - host all all %s/128 trust\n".formatted(CLIENTS_IPV6));
-      // MATRIARCH_JAVA_OPTIONS would make the agent start without the AOT cache.
-      node.setEnvironment(
-          "JDK_JAVA_OPTIONS",
-          "-Dmatriarch.address.directory=" + pipes(cluster.folder(), cluster.number(node)));
+      usePipes(cluster, node);
     }
     var ip = byKeepers(cluster.network(), cluster.folder(), cluster.logs(), addresses);
     hosts.forEach(it -> ip.boot(cluster.number(it)));
     return ip;
+  }
+
+  /** From its next start on, the agent finds the keepers of its host. */
+  public static void usePipes(TestCluster cluster, JvmNode node) {
+    // MATRIARCH_JAVA_OPTIONS would make the agent start without the AOT cache.
+    node.setEnvironment(
+        "JDK_JAVA_OPTIONS",
+        "-Dmatriarch.address.directory=" + pipes(cluster.folder(), cluster.number(node)));
   }
 
   /** Without agents; nothing runs before {@link #boot}. */

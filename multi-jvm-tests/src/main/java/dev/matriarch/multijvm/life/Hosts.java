@@ -6,6 +6,7 @@ import dev.matriarch.multijvm.cluster.PgBouncers;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.cluster.Unpacked;
+import dev.matriarch.multijvm.cluster.VirtualIp;
 import dev.matriarch.multijvm.fault.SmallDisk;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
@@ -92,6 +93,9 @@ final class Hosts {
                 cluster.directory("locks-" + node),
                 node.dataDir(),
                 node.folder()));
+    VirtualIp.usePipes(cluster, node);
+    node.setEnvironment("PGBACKREST_LOCK_PATH", cluster.directory("locks-" + node).toString());
+    node.setEnvironment("PGBACKREST_LOG_LEVEL_FILE", "off");
     node.setEnvironment("PGBACKREST_CONFIG", pgBackRestFile(node).toString());
     node.setEnvironment("PATH", pgBackRest.getParent() + ":" + System.getenv("PATH"));
   }
@@ -131,7 +135,7 @@ final class Hosts {
     return node.folder().resolve("etc");
   }
 
-  private Path pgBackRestFile(JvmNode node) {
+  Path pgBackRestFile(JvmNode node) {
     return cluster.folder().resolve(node + ".pgbackrest.conf");
   }
 

@@ -16,6 +16,9 @@ public enum LifeStep implements Choice {
   FAILOVER,
   PARAMETER,
   RELOAD,
+  CLIENT_ACCESS,
+  VIRTUAL_IP,
+  BACKUP_REPOSITORY,
   PASSWORDS,
   CERTIFICATES,
   RESTART,
@@ -97,6 +100,9 @@ public enum LifeStep implements Choice {
       case FAILOVER -> routine.changeLeader("failover");
       case PARAMETER -> routine.parameter();
       case RELOAD -> routine.reload();
+      case CLIENT_ACCESS -> new SharedSettings(life).clientAccess();
+      case VIRTUAL_IP -> new SharedSettings(life).virtualIp();
+      case BACKUP_REPOSITORY -> new SharedSettings(life).backupRepository();
       case PASSWORDS -> routine.passwords();
       case CERTIFICATES -> routine.certificates();
       case RESTART -> life.matriarch("restart --force");

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.password;
 
+import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.actors.pgbouncer.Console;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
@@ -68,7 +69,9 @@ public record LocalPasswords(
         instanceof PostgresInstallation.Search.Found(var tools))) {
       return Optional.empty();
     }
-    for (var socket : settings.get().pgBouncer().sockets()) {
+    var own = settings.get();
+    var effective = view.get().map(it -> EffectiveRouting.of(own, it.settings())).orElse(own);
+    for (var socket : effective.pgBouncer().sockets()) {
       try (var console = new Console(Console.command(tools, socket))) {
         for (var row : console.run("SHOW CONFIG", it -> "auth_file".equals(it.get("key")))) {
           var file = Path.of(row.getOrDefault("value", ""));

@@ -413,7 +413,8 @@ class WireMessageTest {
                 Optional.of("the watchdog is required, and it is not there"),
                 Optional.of(
                     new PrimaryDuties(true, Optional.of("no keeper"), Optional.of("no stanza"))),
-                Optional.of(STORE), Optional.of(1))),
+                Optional.of(STORE),
+                Optional.of(1))),
         Optional.of("no commit has succeeded for 10 s: a commit does not return"),
         Optional.of(B),
         Optional.of(new EarlyFollowers(B, Set.of(A))),

@@ -51,7 +51,8 @@ public final class KeeperPipe implements AutoCloseable {
         fd == -EACCES
             ? "Make the agent's user the owner of %s. Run: systemctl edit --full matriarch-address@"
                 .formatted(path)
-            : "Run `matriarch install` as root, or: systemctl enable --now matriarch-address@" + address);
+            : "Run `matriarch install` as root, or: systemctl enable --now matriarch-address@"
+                + address);
   }
 
   /** Whether a keeper has yet to read something. */

@@ -1,7 +1,7 @@
 package dev.matriarch.actors.password;
 
-import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.actors.pgbouncer.Console;
+import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;

@@ -49,7 +49,10 @@ class KeeperPipeTest {
   void reachesAKeeperThatStartsLateOrRestarts() throws IOException {
     try (var pipe = new KeeperPipe(folder, ADDRESS)) {
       pipe.tell("keep", Duration.ZERO);
-      assertThat(pipe.probe()).contains("Run `matriarch install` as root, or: systemctl enable --now matriarch-address@fd00::9");
+      assertThat(pipe.probe())
+          .contains(
+              "Run `matriarch install` as root, or: systemctl enable --now"
+                  + " matriarch-address@fd00::9");
       for (var line : new String[] {"keep", "drop"}) {
         try (var keeper = startKeeper()) {
           pipe.tell(line, Duration.ZERO);

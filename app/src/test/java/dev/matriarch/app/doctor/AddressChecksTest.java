@@ -19,6 +19,8 @@ class AddressChecksTest {
           .isEqualTo(Check.VIRTUAL_IP.ok("the keeper of 10.0.0.9 is running"));
     }
     assertThat(checks.run("10.0.0.9").hint())
-        .isEqualTo("Run `matriarch install` as root, or: systemctl enable --now matriarch-address@10.0.0.9");
+        .isEqualTo(
+            "Run `matriarch install` as root, or: systemctl enable --now"
+                + " matriarch-address@10.0.0.9");
   }
 }

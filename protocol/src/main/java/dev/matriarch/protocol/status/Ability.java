@@ -39,7 +39,14 @@ public record Ability(
       Optional<String> fencedFor,
       boolean roomForWal,
       Optional<String> obstacle) {
-    this(hindrances, fencedFor, roomForWal, obstacle, Optional.empty(), Optional.empty(), Optional.empty());
+    this(
+        hindrances,
+        fencedFor,
+        roomForWal,
+        obstacle,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty());
   }
 
   /** A report without a host problem. */

@@ -134,7 +134,8 @@ class HealthAssessmentTest {
             true,
             Optional.empty(),
             Optional.empty(),
-            Optional.of(new StoreId("new")), Optional.of(1));
+            Optional.of(new StoreId("new")),
+            Optional.of(1));
     assertThat(texts(healthy().hears(new One(B).ability(Optional.of(replaced)))))
         .contains("b has no vote")
         .anyMatch(it -> it.contains("no failover would be possible"));

@@ -37,7 +37,8 @@ class DutyRulesTest {
             true,
             Optional.empty(),
             Optional.of(duties),
-            Optional.empty(), Optional.of(1));
+            Optional.empty(),
+            Optional.of(1));
     return StatusBuilder.standby(node, 100)
         .ability(Optional.of(ability))
         .slots(Optional.of(new SlotReport(List.of(), Set.of(slots))))

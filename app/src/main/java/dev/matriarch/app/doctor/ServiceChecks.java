@@ -13,14 +13,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Looks for services that would start a PostgreSQL in the agent's data directory, or on its port,
- * at the next boot: those of Debian's postgresql-common, and Patroni.
+ * at the next boot: those of Debian's postgresql-common, those of the RPMs, and Patroni.
  *
  * @param etc {@code /etc}
  */
 record ServiceChecks(Path etc) {
+  private static final String ENABLED = "systemd/system/multi-user.target.wants/";
+
   List<Finding> run(PostgresSettings settings) {
     var findings = new ArrayList<Finding>();
     try {
@@ -37,6 +40,17 @@ record ServiceChecks(Path etc) {
               "Compare the output of `pg_lsclusters` with postgresql.data_dir and"
                   + " postgresql.listen."));
     }
+    for (var unit : enabledPostgresUnits()) {
+      try {
+        rpmConflict(unit, settings).ifPresent(findings::add);
+      } catch (IOException | UncheckedIOException e) {
+        findings.add(
+            SERVICES.unknown(
+                "could not read the settings of %s: %s".formatted(unit, e),
+                "Compare its data directory and port with postgresql.data_dir and"
+                    + " postgresql.listen."));
+      }
+    }
     if (isEnabled("patroni")) {
       findings.add(
           SERVICES.warning(
@@ -45,7 +59,7 @@ record ServiceChecks(Path etc) {
     }
     return findings.isEmpty()
         ? List.of(
-            SERVICES.ok("neither Debian's service nor Patroni starts this PostgreSQL at boot"))
+            SERVICES.ok("neither a packaged service nor Patroni starts this PostgreSQL at boot"))
         : findings;
   }
 
@@ -66,19 +80,69 @@ record ServiceChecks(Path etc) {
                 .formatted(cluster.resolve("start.conf"))
             : "Run `systemctl disable %s`.".formatted(unit);
     var data = last(conf, "data_directory[ \\t=]+'([^']*)'").map(Path::of);
+    return conflict("Debian's " + unit, data, port(conf).orElse("5432"), hint, settings);
+  }
+
+  /** Such a unit names its data directory in PGDATA, and fails to start if that is empty. */
+  private Optional<Finding> rpmConflict(String unit, PostgresSettings settings) throws IOException {
+    var data = variable(unit, "PGDATA").map(Path::of);
+    if (data.isEmpty()) {
+      return Optional.empty();
+    }
+    var conf = data.get().resolve("postgresql.conf");
+    if (Files.notExists(conf) && !isSame(data.get(), settings.dataDir())) {
+      return Optional.empty();
+    }
+    var port =
+        port(data.get().resolve("postgresql.auto.conf"))
+            .orElse(port(conf).orElse(variable(unit, "PGPORT").orElse("5432")));
+    return conflict(unit, data, port, "Run `systemctl disable %s`.".formatted(unit), settings);
+  }
+
+  private List<String> enabledPostgresUnits() {
+    return names(etc.resolve(ENABLED), "postgresql([-@].+)?\\.service");
+  }
+
+  /** An environment variable of an enabled unit, after its drop-in files. */
+  private Optional<String> variable(String unit, String name) throws IOException {
+    var pattern = "Environment=.*\\b" + name + "=\"?([^\\s\"]+)";
+    var local = etc.resolve("systemd/system/" + unit);
+    var value = last(Files.exists(local) ? local : etc.resolve(ENABLED + unit), pattern);
+    var dropIns = local.resolveSibling(unit + ".d");
+    for (var file : names(dropIns, ".*\\.conf")) {
+      var later = last(dropIns.resolve(file), pattern);
+      value = later.isPresent() ? later : value;
+    }
+    return value;
+  }
+
+  private static List<String> names(Path directory, String pattern) {
+    return Stream.ofNullable(directory.toFile().list())
+        .flatMap(Stream::of)
+        .filter(it -> it.matches(pattern))
+        .sorted()
+        .toList();
+  }
+
+  private static Optional<String> port(Path conf) throws IOException {
+    return last(conf, "port[ \\t=]+'?(\\d+)");
+  }
+
+  private static Optional<Finding> conflict(
+      String unit, Optional<Path> data, String port, String hint, PostgresSettings settings)
+      throws IOException {
     if (data.isPresent() && isSame(data.get(), settings.dataDir())) {
       return Optional.of(
           SERVICES.error(
-              "Debian's %s starts PostgreSQL in postgresql.data_dir at boot, which can cause a second primary"
+              "%s starts PostgreSQL in postgresql.data_dir at boot, which can cause a second primary"
                   .formatted(unit),
               hint));
     }
-    return Optional.of(last(conf, "port[ \\t=]+'?(\\d+)").orElse("5432"))
+    return Optional.of(port)
         .filter(Integer.toString(settings.port())::equals)
-        .map(port ->
+        .map(_ ->
             SERVICES.error(
-                "Debian's %s starts another PostgreSQL on port %s at boot".formatted(unit, port),
-                hint));
+                "%s starts another PostgreSQL on port %s at boot".formatted(unit, port), hint));
   }
 
   private static boolean isSame(Path one, Path other) throws IOException {
@@ -88,7 +152,7 @@ record ServiceChecks(Path etc) {
   }
 
   private boolean isEnabled(String unit) {
-    var link = etc.resolve("systemd/system/multi-user.target.wants/" + unit + ".service");
+    var link = etc.resolve(ENABLED + unit + ".service");
     return Files.exists(link, LinkOption.NOFOLLOW_LINKS);
   }
 

@@ -187,7 +187,9 @@ public final class InstallCommand implements Callable<Integer> {
   }
 
   private void installMember(MemberFolder source, MemberFolder target) {
-    var configuration = PrivateFiles.read(source.file(CONFIGURATION));
+    var configuration =
+        HostLayout.ofThisHost()
+            .withDataDirectory(PrivateFiles.read(source.file(CONFIGURATION)), Files::exists);
     var settings = settings(withTlsFilesIn(source, configuration), source);
     var texts = new LinkedHashMap<Path, String>();
     TLS_FILES.forEach(it -> texts.put(target.file(it), PrivateFiles.read(source.file(it))));
@@ -211,12 +213,13 @@ public final class InstallCommand implements Callable<Integer> {
           "this is the folder of %s at %s, which is not an address of this host."
               .formatted(settings.name(), host));
     }
-    var disables = to.isEmpty() && settings.postgresql().isPresent() && PackagedService.isInUse();
-    if (disables) {
+    List<PackagedService> packaged =
+        to.isEmpty() && settings.postgresql().isPresent() ? PackagedService.inUse() : List.of();
+    for (var service : packaged) {
       warnings.add(
           ("%s will be stopped and disabled, because the agent runs its own PostgreSQL. The"
                   + " service's data is kept, and does not become part of the cluster.")
-              .formatted(PackagedService.UNIT));
+              .formatted(service.unit()));
     }
     planHost(settings, source, target, files);
     confirm();
@@ -224,9 +227,7 @@ public final class InstallCommand implements Callable<Integer> {
     say(
         "Installed %s of cluster %s in %s."
             .formatted(settings.name(), settings.scope(), target.path()));
-    if (disables) {
-      PackagedService.disable();
-    }
+    packaged.forEach(PackagedService::disable);
     changeHost();
     // The certificate commands find the members by their folders beside the CA.
     if (Files.notExists(new ClusterDirectory(source.path().resolve("..")).caKey())) {

@@ -48,7 +48,11 @@ final class NewCluster {
     example =
         shipped("conf/matriarch.yml")
             .replace(
-                EXAMPLE_DATA_DIR, options.dataDir().map(Path::toString).orElse(EXAMPLE_DATA_DIR))
+                EXAMPLE_DATA_DIR,
+                options
+                    .dataDir()
+                    .map(Path::toString)
+                    .orElse(HostLayout.ofThisHost().dataDirectory()))
             .replaceFirst(
                 "(username: postgres\\s+password:) change-me", "$1 " + scalar(superuserPassword))
             .lines()

@@ -1,32 +1,43 @@
 package dev.matriarch.app.setup;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The systemd service of the PostgreSQL packages. Debian starts it at installation, with an empty
- * cluster on the port that the agent's PostgreSQL needs.
+ * A systemd service of the PostgreSQL packages, which by default uses the port that the agent's
+ * PostgreSQL needs. Debian starts it at installation.
  */
-final class PackagedService {
-  static final String UNIT = "postgresql.service";
+record PackagedService(String unit) {
+  /** PostgreSQL's own RPMs have one unit for each major version. */
+  private static final Pattern UNIT = Pattern.compile("(?m)^postgresql(-[\\d.]+)?\\.service");
 
-  private PackagedService() {}
-
-  /** Whether it is running, or would start at the next boot. False without systemd. */
-  static boolean isInUse() {
-    return answers("is-active", "active") || answers("is-enabled", "enabled");
+  /** Those that are running, or would start at the next boot. Empty without systemd. */
+  static List<PackagedService> inUse() {
+    return systemctl("list-unit-files", "--no-legend", "--full", "postgresql*").stream()
+        .flatMap(it -> UNIT.matcher(it.output()).results())
+        .map(it -> new PackagedService(it.group()))
+        .filter(it -> it.answers("is-active", "active") || it.answers("is-enabled", "enabled"))
+        .toList();
   }
 
   /** Stops and disables the service. Its data directories are kept. */
-  static void disable() {
-    systemctl("disable", UNIT).ifPresent(ProgramRun::requireSuccess);
-    // Debian's unit only triggers one unit for each cluster, and does not wait for them.
-    systemctl("stop", UNIT, "postgresql@*.service").ifPresent(ProgramRun::requireSuccess);
+  void disable() {
+    systemctl("disable", unit).ifPresent(ProgramRun::requireSuccess);
+    // Debian's unit only triggers one unit for each cluster, and does not wait for them. Red Hat's
+    // units of that name are independent.
+    var stop =
+        switch (HostLayout.ofThisHost()) {
+          case DEBIAN -> systemctl("stop", unit, "postgresql@*.service");
+          case RED_HAT -> systemctl("stop", unit);
+        };
+    stop.ifPresent(ProgramRun::requireSuccess);
   }
 
-  private static boolean answers(String question, String state) {
-    return systemctl(question, UNIT)
+  private boolean answers(String question, String state) {
+    return systemctl(question, unit)
         .filter(it -> it.output().lines().anyMatch(state::equals))
         .isPresent();
   }

@@ -64,13 +64,15 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
                 EffectiveParameters.of(dynamic, postgres, settings.scope()), hba)
             : prepared;
     var role = postgres.lookup();
+    var layout = HostLayout.ofThisHost();
+    var otherUser =
+        HostPlan.ask("systemctl", "show", "--value", "-p", "User", UNIT)
+            .filter(it -> !it.equals("postgres"));
     if (role.isEmpty()) {
       plan.leave(
           "PgBouncer has no lookup role. Set postgresql.authentication.pgbouncer on all members, or"
               + " install PgBouncer's files yourself.");
-    } else if (HostPlan.ask("systemctl", "show", "--value", "-p", "User", UNIT)
-        .filter(it -> !it.equals("postgres"))
-        .isPresent()) {
+    } else if (otherUser.filter(it -> !it.equals(layout.pgBouncerUser())).isPresent()) {
       plan.leave(
           UNIT
               + " does not run as postgres. Change its user, and configure it as"
@@ -80,12 +82,22 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
           "pg_hba requires TLS, and PgBouncer has no certificate. Set ssl, and absolute paths in"
               + " ssl_cert_file and ssl_key_file, in postgresql.parameters.");
     } else {
+      otherUser.ifPresent(_ -> runAsPostgres());
       replace(NewPgBouncer.USERS, NewPgBouncer.userlist(role.get()));
       return Optional.of(
-          with(text, "auth_user", role.get().username())
+          with(layout.withPgBouncerLog(text), "auth_user", role.get().username())
               .replace("/var/lib/matriarch/pgbouncer.ini", included().toString()));
     }
     return Optional.empty();
+  }
+
+  /** PgBouncer must read the agent's files, and admits only its own user without a password. */
+  private void runAsPostgres() {
+    var dropIn = plan.etc("systemd/system/" + UNIT + ".d/matriarch.conf");
+    plan.announce("%s will run as postgres, as set in %s.".formatted(UNIT, dropIn));
+    var shipped = Path.of(System.getProperty("matriarch.home", ""), "conf/pgbouncer-user.conf");
+    plan.run("install", "-DT", "-m", "644", shipped.toString(), dropIn.toString());
+    plan.run("systemctl", "daemon-reload");
   }
 
   private void start(String current, String wanted) {

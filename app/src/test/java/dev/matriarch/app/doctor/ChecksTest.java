@@ -55,6 +55,31 @@ final class ChecksTest {
   }
 
   @Test
+  void aUnitOfTheRpmsIsAnErrorIfItStartsAtBootOnTheSamePortOrData() throws IOException {
+    var checks = new ServiceChecks(folder);
+    write(
+        "systemd/system/multi-user.target.wants/postgresql-17.service",
+        "[Service]\nEnvironment=PGDATA=%s/data/\n# Environment=PGDATA=/srv/data\n"
+            .formatted(folder));
+    assertThat(checks.run(postgres())).map(Finding::status).containsExactly(Status.OK);
+
+    write("data/postgresql.conf", "#port = 1\n");
+    assertThat(texts(checks.run(postgres()), Status.ERROR))
+        .containsExactly("postgresql-17.service starts another PostgreSQL on port 5432 at boot");
+
+    write("data/postgresql.auto.conf", "port = '5433'\n");
+    assertThat(checks.run(postgres())).map(Finding::status).containsExactly(Status.OK);
+
+    write(
+        "systemd/system/postgresql-17.service.d/override.conf",
+        "[Service]\nEnvironment=\"A=b\" \"PGDATA=/srv/data\"\n");
+    assertThat(texts(checks.run(postgres()), Status.ERROR))
+        .singleElement()
+        .asString()
+        .contains("second primary");
+  }
+
+  @Test
   void aDebianClusterIsAnErrorIfItStartsAtBootOnTheSamePortOrData() throws IOException {
     var checks = new ServiceChecks(folder);
     write("postgresql/15/main/postgresql.conf", "#port = 1\nport = 5432 # comment\n");

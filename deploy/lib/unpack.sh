@@ -34,15 +34,14 @@ unpack_once() {
   [[ -d $1 ]] || "$1" "${unpack_probe:---version}" >&2 || { rm -rf "$target"; die 'its binaries do not run on this machine'; }
 }
 
-# unpack_debian PACKAGE RELEASE... extracts the package and its libraries into $work/tree, from the mirror that this host's apt uses.
-# The last release has the package.
-unpack_debian() {
-  local key=/usr/share/keyrings/debian-archive-keyring.gpg mirror release name inst names apt
+# unpack_sources RELEASE... sets $apt, the options with which apt-get uses these releases, from the mirror that this host's apt uses.
+unpack_sources() {
+  local key=/usr/share/keyrings/debian-archive-keyring.gpg mirror release name
   command -v apt-get >/dev/null || die 'apt-get is not available'
   mirror=$(apt-get --print-uris update | sed -n "s#^'\(.*/debian\)/dists/.*#\1#p" | sort | head -n 1)
   [[ -n $mirror ]] || die 'no Debian mirror is configured for apt-get'
   mkdir -p "$work"/{lists/partial,archives/partial,tree}
-  for release in "${@:2}"; do
+  for release in "$@"; do
     [[ $release != *-security ]] && name=$mirror || name=$mirror-security
     echo "deb [signed-by=$key] $name $release main"
   done >"$work/sources.list"
@@ -52,11 +51,22 @@ unpack_debian() {
   done >"$work/status"
   apt=(-q -t "$release" -o Dir::Etc::sourcelist="$work/sources.list" -o Dir::Etc::sourceparts=- -o Dir::State::lists="$work/lists"
     -o Dir::State::status="$work/status" -o Dir::Cache="$work" -o Acquire::Languages=none -o APT::Sandbox::User=root)
+}
+
+# unpack_debian PACKAGE RELEASE... extracts the package and its libraries into $work/tree. The last release has the package.
+unpack_debian() {
+  local inst names apt
+  unpack_sources "${@:2}"
   try apt-get "${apt[@]}" update
   inst=$(apt-get "${apt[@]}" -s --no-install-recommends install "$1" patchelf 2>&1) || die "$(tail -n 3 <<<"$inst")"
   # All but PostgreSQL's JIT compiler.
   mapfile -t names < <(awk '$1 == "Inst" && $2 !~ /^lib(llvm|z3)/ { print $2 }' <<<"$inst")
-  try env --chdir="$work/archives" apt-get "${apt[@]}" download "${names[@]}"
+  unpack_packages "${names[@]}"
+}
+
+unpack_packages() {
+  local name
+  try env --chdir="$work/archives" apt-get "${apt[@]}" download "$@"
   for name in "$work"/archives/*.deb; do
     dpkg-deb -x "$name" "$work/tree"
   done

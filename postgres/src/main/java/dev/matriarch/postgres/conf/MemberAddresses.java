@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * must not wait for DNS.
  */
 public final class MemberAddresses {
-  private static final Duration RESOLVE_EVERY = Duration.ofSeconds(30);
+  private static final Duration RESOLVE_EVERY = Duration.ofSeconds(2);
 
   /** A name that cannot be resolved keeps its last addresses. */
   private final Map<String, List<InetAddress>> resolved = new ConcurrentHashMap<>();

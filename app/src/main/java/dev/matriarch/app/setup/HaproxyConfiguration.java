@@ -1,8 +1,13 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.protocol.model.Endpoint;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -45,6 +50,9 @@ record HaproxyConfiguration(List<Server> servers) {
     var main =
         adapted("haproxy/haproxy.cfg", Optional.empty())
             .replaceFirst("(?m)^# Replace the addresses with those of your members. ", "# ");
+    if (areNamesInDns(Path.of("/etc/hosts"))) {
+      main = followingDns(main);
+    }
     if (pgBouncerPort.isEmpty()) {
       return main;
     }
@@ -53,6 +61,43 @@ record HaproxyConfiguration(List<Server> servers) {
             .replaceFirst(it -> "" + (Integer.parseInt(it.group()) + 1000))
         + adapted("haproxy/pgbouncer.cfg", pgBouncerPort)
             .replaceFirst(" Append this section .*", "");
+  }
+
+  /** HAProxy's own resolver uses neither search domains nor the hosts file. */
+  boolean areNamesInDns(Path hostsFile) {
+    var names =
+        servers.stream()
+            .map(it -> it.postgres().host().toLowerCase(Locale.ROOT))
+            .filter(it -> ListenAddress.literal(it).isEmpty())
+            .toList();
+    if (names.isEmpty() || !names.stream().allMatch(it -> it.contains("."))) {
+      return false;
+    }
+    try {
+      var entries = Files.readString(hostsFile).toLowerCase(Locale.ROOT).replaceAll("#.*", "");
+      return Pattern.compile("\\s+").splitAsStream(entries).noneMatch(names::contains);
+    } catch (IOException _) {
+      return Files.notExists(hostsFile);
+    }
+  }
+
+  /** Makes HAProxy start although a name is unknown, and notice new addresses. */
+  static String followingDns(String configuration) {
+    return configuration.replaceFirst(
+        "(?m)^defaults\n",
+        """
+        # Asks the name servers directly. If the members' names are only in /etc/hosts, remove this section and the next "default-server".
+        resolvers dns
+            parse-resolv-conf
+            hold valid 1s
+            # Keeps the addresses during a DNS outage.
+            hold timeout 7d
+            hold refused 7d
+            hold other 7d
+
+        defaults
+            default-server resolvers dns init-addr libc,none resolve-prefer ipv4 resolve-opts allow-dup-ip
+        """);
   }
 
   private String adapted(String file, Optional<Integer> port) {

@@ -7,6 +7,7 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.WatchdogSettings;
 import dev.matriarch.postgres.guardian.Watchdog;
+import dev.matriarch.postgres.os.ContainerLimits;
 import dev.matriarch.postgres.os.Priority;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -45,6 +46,13 @@ public record HostChecks(
     var peers = Peer.of(settings, members);
     var findings = new ArrayList<>(PortChecks.outgoing(peers));
     findings.add(priority());
+    if (ContainerLimits.OWN.hasCpuQuota()) {
+      findings.add(
+          Check.PRIORITY.warning(
+              "the container has a CPU quota, so busy queries also throttle the agent and the"
+                  + " guardian",
+              "Use cpuset or cpu_shares instead of cpus."));
+    }
     return report(findings, peers, Account.OWN, usesTls);
   }
 

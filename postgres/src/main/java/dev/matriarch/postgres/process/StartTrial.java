@@ -2,6 +2,7 @@ package dev.matriarch.postgres.process;
 
 import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.file.ParameterText;
+import dev.matriarch.postgres.os.ContainerLimits;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import java.io.IOException;
@@ -106,7 +107,7 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
       return Optional.empty();
     }
     return debug.memory.isPresent() || output.contains(HALTED)
-        ? debug.memory.flatMap(StartTrial::tooLarge)
+        ? debug.memory.flatMap(it -> tooLarge(it, ContainerLimits.OWN))
         : Optional.of(
             output
                 .lines()
@@ -115,13 +116,16 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
   }
 
   /** Linux refuses a mapping larger than RAM and swap, unless it is set to overcommit always. */
-  private static Optional<String> tooLarge(long bytes) {
+  static Optional<String> tooLarge(long bytes, ContainerLimits container) {
     try {
-      var kilobytes =
-          Files.readAllLines(Path.of("/proc/meminfo")).stream()
-              .filter(it -> it.startsWith("MemTotal:") || it.startsWith("SwapTotal:"))
-              .mapToLong(it -> Long.parseLong(it.replaceAll("\\D", "")))
-              .sum();
+      // A container is killed once it uses too much. Huge pages do not count toward its limit.
+      var limit = container.memory();
+      if (limit.isPresent() && bytes > limit.get() + 1024 * hostKilobytes("Hugetlb")) {
+        return Optional.of(
+            "it needs %d MB of shared memory, and the container is limited to %d MB. Reduce shared_buffers, or raise the limit."
+                .formatted(bytes >> 20, limit.get() >> 20));
+      }
+      var kilobytes = hostKilobytes("MemTotal") + hostKilobytes("SwapTotal");
       return bytes / 1024 <= kilobytes
               || Files.readAllLines(Path.of("/proc/sys/vm/overcommit_memory")).contains("1")
           ? Optional.empty()
@@ -131,6 +135,13 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
     } catch (IOException _) {
       return Optional.empty();
     }
+  }
+
+  private static long hostKilobytes(String key) throws IOException {
+    return Files.readAllLines(Path.of("/proc/meminfo")).stream()
+        .filter(it -> it.startsWith(key + ":"))
+        .mapToLong(it -> Long.parseLong(it.replaceAll("\\D", "")))
+        .sum();
   }
 
   /** Keeps debug lines out of the error message, because they include the server's environment. */

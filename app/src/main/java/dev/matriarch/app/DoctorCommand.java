@@ -93,7 +93,7 @@ final class DoctorCommand extends ClusterCommand {
             Check.CLUSTER.unknown(
                 "the cluster was not checked: " + failure.getMessage(),
                 "That is expected before the first start. Otherwise check `systemctl status"
-                    + " matriarch`."));
+                    + " matriarch`, or the container's log."));
       }
       findings.addAll(examine(source, agents));
     } finally {
@@ -166,7 +166,7 @@ final class DoctorCommand extends ClusterCommand {
         findings.add(
             Check.AGENT.warning(
                 "the agent has run on this host before, but is not responding",
-                "Check `systemctl status matriarch` and the agent's log."));
+                "Check the agent's log, and `systemctl status matriarch` or its container."));
       }
     } else {
       findings.add(

@@ -66,7 +66,9 @@ final class RecoverMajorityCommand extends ClusterCommand {
       recover(settings, path, store);
       return 0;
     } catch (FileInUseException running) {
-      throw new CliFailure("the agent is running. Stop it first with `systemctl stop matriarch`.");
+      throw new CliFailure(
+          "the agent is running. Stop it first with `systemctl stop matriarch`, or stop its"
+              + " container.");
     }
   }
 

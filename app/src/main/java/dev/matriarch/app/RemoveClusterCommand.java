@@ -78,7 +78,8 @@ final class RemoveClusterCommand extends ClusterCommand {
         Files.move(file, kept);
       } catch (FileInUseException e) {
         throw new CliFailure(
-            "the agent is running. Stop it first with `systemctl stop matriarch`.");
+            "the agent is running. Stop it first with `systemctl stop matriarch`, or stop its"
+                + " container.");
       } catch (IOException e) {
         throw new CliFailure("could not rename %s: %s".formatted(file, e));
       }

@@ -79,7 +79,7 @@ const live = new Live(draw, (failed, known) => {
       el('p', { class: 'mark alarm', 'aria-hidden': 'true' }, '?'),
       el('div', {},
         el('h1', {}, 'No member is reachable'),
-        el('p', {}, 'The information below is out of date. Check the network connection to the members, and check their agents with: systemctl status matriarch')));
+        el('p', {}, 'The information below is out of date. Check the network connection to the members, and their matriarch services or containers.')));
   }
 });
 

@@ -142,8 +142,7 @@ final class HealthIssues {
               Severity.WARNING,
               Optional.of(node),
               node + " is unreachable",
-              Optional.of(
-                  "Check its host, the network and its agent: systemctl status matriarch")));
+              Optional.of("Check its host, the network, and its matriarch service or container.")));
       return;
     }
     var status = heard.get();

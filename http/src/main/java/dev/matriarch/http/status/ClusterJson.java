@@ -60,6 +60,22 @@ final class ClusterJson {
     return cluster;
   }
 
+  /**
+   * As {@link #cluster}, with only the members that report a timeline. check_patroni fails on
+   * others.
+   */
+  static Map<String, Object> withTimelines(NodeSnapshot snapshot) {
+    var cluster = cluster(snapshot);
+    cluster.put(
+        "members",
+        snapshot.view().allMembers().stream()
+            .flatMap(node -> snapshot.view().statusIfReachable(node).stream())
+            .filter(it -> it.timeline().isPresent())
+            .map(it -> member(snapshot, it))
+            .toList());
+    return cluster;
+  }
+
   private static Map<String, Object> lossOf(LeaderLoss forecast) {
     var loss = new LinkedHashMap<String, Object>();
     forecast.successor().ifPresent(it -> loss.put("successor", it.value()));

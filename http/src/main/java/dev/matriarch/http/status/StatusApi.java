@@ -2,6 +2,7 @@ package dev.matriarch.http.status;
 
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
+import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -25,6 +26,13 @@ public final class StatusApi {
   private static final int BAD_GATEWAY = 502;
   private static final int UNAVAILABLE = 503;
 
+  /**
+   * The prefix for tools that choose their behavior by Patroni's version, as check_patroni does.
+   */
+  private static final String COMPATIBLE = "/compatible";
+
+  private static final String PATRONI_VERSION = "4.1.4";
+
   private final AgentAccess sources;
   private final Duration started;
 
@@ -42,6 +50,28 @@ public final class StatusApi {
   public CompletionStage<Answer> answer(String method, String path, String rawQuery) {
     var now = sources.clock().get();
     var snapshot = sources.views().get().map(view -> new NodeSnapshot(view, now));
+    if (method.equals("GET") && path.startsWith(COMPATIBLE + "/")) {
+      return compatible(path.substring(COMPATIBLE.length()), rawQuery, snapshot, now);
+    }
+    return answerWithCurrentLag(method, path, rawQuery, snapshot, now);
+  }
+
+  private CompletionStage<Answer> compatible(
+      String path, String rawQuery, Optional<NodeSnapshot> snapshot, Duration now) {
+    var own = sources.identity();
+    var patroni = new Identity(PATRONI_VERSION, own.scope(), own.name(), own.started());
+    return switch (firstSegment(path)) {
+      case "patroni" ->
+          CompletableFuture.completedFuture(Answer.json(200, status(patroni, snapshot)));
+      case "cluster" ->
+          CompletableFuture.completedFuture(
+              ifKnown(snapshot, known -> Answer.json(200, ClusterJson.withTimelines(known))));
+      default -> answerWithCurrentLag("GET", path, rawQuery, snapshot, now);
+    };
+  }
+
+  private CompletionStage<Answer> answerWithCurrentLag(
+      String method, String path, String rawQuery, Optional<NodeSnapshot> snapshot, Duration now) {
     var query = Query.parse(rawQuery);
     if (snapshot.filter(known -> failsByLag(method, path, query, known)).isEmpty()) {
       return CompletableFuture.completedFuture(answer(method, path, query, snapshot, now));
@@ -85,7 +115,7 @@ public final class StatusApi {
   private Answer get(String path, Query query, Optional<NodeSnapshot> snapshot, Duration now) {
     var settings = sources.dynamic();
     return switch (firstSegment(path)) {
-      case "patroni" -> Answer.json(200, status(snapshot));
+      case "patroni" -> Answer.json(200, status(sources.identity(), snapshot));
       case "cluster" -> ifKnown(snapshot, known -> Answer.json(200, ClusterJson.cluster(known)));
       case "history" -> ifKnown(snapshot, known -> Answer.json(200, history(known.view())));
       case "failovers" ->
@@ -113,7 +143,9 @@ public final class StatusApi {
       case "liveness" ->
           Answer.statusOnly(HealthTable.isLive(snapshot, started, now, settings.get().ttl()));
       case "readiness" -> Answer.statusOnly(isReady(query, snapshot));
-      default -> Answer.json(HealthTable.status(path, query, snapshot), status(snapshot));
+      default ->
+          Answer.json(
+              HealthTable.status(path, query, snapshot), status(sources.identity(), snapshot));
     };
   }
 
@@ -124,8 +156,8 @@ public final class StatusApi {
         .orElseGet(() -> Answer.text(UNAVAILABLE, "the cluster state is not known yet"));
   }
 
-  private Map<String, Object> status(Optional<NodeSnapshot> snapshot) {
-    var status = StatusJson.of(sources.identity(), snapshot);
+  private Map<String, Object> status(Identity identity, Optional<NodeSnapshot> snapshot) {
+    var status = StatusJson.of(identity, snapshot);
     sources.storeFacts().ifPresent(it -> StatusJson.putStore(status, it));
     return status;
   }

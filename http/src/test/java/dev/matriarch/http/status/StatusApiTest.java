@@ -395,6 +395,19 @@ class StatusApiTest {
   }
 
   @Test
+  void onlyTheCompatiblePathsReportAVersionOfPatroni() {
+    assertThat(body("/compatible/patroni", Views.leader())).contains("\"4.1.4\"");
+    assertThat(body("/patroni", Views.leader())).doesNotContain("4.1.4");
+    assertThat(body("/cluster", Views.leader())).contains("not heard", "stopped");
+    assertThat(body("/compatible/cluster", Views.leader()))
+        .contains("running")
+        .doesNotContain("not heard", "stopped");
+    for (var path : List.of("/config", "/liveness", "/primary", "/replica")) {
+      assertThat(get("/compatible" + path, Views.leader())).isEqualTo(get(path, Views.leader()));
+    }
+  }
+
+  @Test
   void everyJsonBodyCanBeReadBack() throws IOException {
     for (var path : List.of("/patroni", "/cluster", "/history", "/config", "/")) {
       assertThat(new ObjectMapper().readTree(body(path, Views.leader())).isMissingNode()).isFalse();

@@ -36,6 +36,7 @@ import dev.matriarch.app.cli.switchover.FailoverCommand;
 import dev.matriarch.app.cli.switchover.SwitchoverCommand;
 import dev.matriarch.app.cli.top.TopCommand;
 import dev.matriarch.app.cli.transport.ApplyTlsCommand;
+import dev.matriarch.app.container.ContainerConfigCommand;
 import dev.matriarch.app.demo.DemoCheckCommand;
 import dev.matriarch.app.demo.DemoScreenCommand;
 import dev.matriarch.app.setup.CertificateCommand;
@@ -107,6 +108,7 @@ public final class Matriarch implements Callable<Integer> {
           FlushCommand.class,
           PrepareCommand.class,
           SimulateCommand.class,
+          ContainerConfigCommand.class,
           DemoScreenCommand.class,
           DemoCheckCommand.class);
 

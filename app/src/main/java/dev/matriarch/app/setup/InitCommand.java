@@ -65,6 +65,8 @@ public final class InitCommand implements Callable<Integer> {
       description = "The directory to create (default: ./CLUSTER).")
   private Optional<Path> directory = Optional.empty();
 
+  @Mixin private final ComposeProject.Options compose = new ComposeProject.Options();
+
   @Override
   public Integer call() {
     clients.forEach(InitCommand::requireNetwork);
@@ -77,13 +79,16 @@ public final class InitCommand implements Callable<Integer> {
                 ask(prompt, "Addresses of the members, separated by spaces", "").split("[\\s,]+"))
             : hosts;
     var members = Member.parseAll(written, witnesses);
+    var project = compose.project(scope, members, spec.commandLine().getParseResult());
     var cluster = new NewCluster(scope, members, admitted(members), options);
     var target = new ClusterDirectory(directory.orElse(Path.of(scope)));
     target.create(cluster, members, options);
     if (members.size() == 2) {
       spec.commandLine().getErr().println("warning: " + SettingsWarnings.TWO_MEMBERS);
     }
-    spec.commandLine().getOut().print(nextSteps(target, cluster, members));
+    var steps =
+        project.isPresent() ? project.get().write(target) : nextSteps(target, cluster, members);
+    spec.commandLine().getOut().print(steps);
     spec.commandLine().getOut().flush();
     return CommandLine.ExitCode.OK;
   }

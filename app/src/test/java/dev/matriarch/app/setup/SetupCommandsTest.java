@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.yaml.snakeyaml.Yaml;
 
 /** {@code init}, {@code install} and {@code certificate}; addresses are those for documentation. */
 class SetupCommandsTest {
@@ -168,6 +169,46 @@ class SetupCommandsTest {
       assertThat(file.getValue().contains(text("c/ca.key")))
           .isEqualTo(file.getKey().endsWith("c/ca.key"));
     }
+  }
+
+  @Test
+  void plainNamesBecomeTheServicesOfOneComposeFile() throws IOException {
+    succeeds("init --compose Main --dir ./c pg1 no --witness w --image example/db:1");
+
+    Map<String, Map<String, Map<String, Object>>> file = new Yaml().load(text("c/compose.yaml"));
+    assertThat(file.get("services"))
+        .containsOnlyKeys("pg1", "no", "w", "haproxy")
+        .hasEntrySatisfying("no", it -> assertThat(it).containsEntry("image", "example/db:1"));
+    assertThat(file.get("volumes")).containsOnlyKeys("pg1-data", "no-data", "w-data");
+    assertThat(text("c/haproxy.cfg")).contains("resolvers dns", "server no no:5432");
+    assertThat(written("pg1").bootstrap().method()).asString().contains("container/bootstrap");
+    for (var member : List.of("pg1", "w")) {
+      assertThat(written(member).cluster().dataDir()).hasToString("/var/lib/postgresql/agent");
+    }
+    succeeds("certificate renew ./c");
+    assertThat(mode(Path.of("c/pg1/member.key"))).isEqualTo("rw-r-----");
+    assertThat(mode(Path.of("c/ca.key"))).isEqualTo("rw-------");
+  }
+
+  @Test
+  void eachHostGetsAComposeFileOfItsOwn() {
+    succeeds("init --compose main --dir ./c 192.0.2.1 192.0.2.2 db3.example.com");
+
+    assertThat(folder.resolve("c/compose.yaml")).doesNotExist();
+    assertThat(text("c/db3/compose.yaml"))
+        .contains("network_mode: host", "db3-data:/var/lib/postgresql\n")
+        .doesNotContain("node1", "ports");
+  }
+
+  @Test
+  void whatDoesNotFitContainersIsRefused() throws IOException {
+    var init = "init main --dir ./c pg1 pg2 pg3 ";
+    changesNothing(init + "--image x", "requires --compose");
+    changesNothing(init + "--compose --image ${X}\"", "not an image name");
+    changesNothing(init + "--compose --pgbouncer", "--pgbouncer cannot be used");
+    changesNothing(init + "--compose --clients 10.0.0.0/8", "no effect on one host");
+    changesNothing(init + "192.0.2.1 --compose", "mix service names and hosts");
+    changesNothing(init + "haproxy --compose", "Choose another member name");
   }
 
   @Test

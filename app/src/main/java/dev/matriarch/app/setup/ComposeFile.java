@@ -1,0 +1,86 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.app.container.ImageDefaults;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** The text of {@code compose.yaml}. */
+record ComposeFile(String scope, String image) {
+  static final String NAME = "compose.yaml";
+  static final String SCRIPTS = "initdb.d";
+  static final String HAPROXY = "haproxy";
+
+  /** All members and HAProxy, on a network of their own. */
+  String forOneHost(List<Member> members) {
+    var services = new StringBuilder();
+    for (var member : members) {
+      var ports = "ports: [\"127.0.0.1:%d:8008\"]".formatted(8008 + members.indexOf(member));
+      services.append(service(member, "./" + member.name(), ports));
+    }
+    services.append(
+        """
+        %s:
+          image: haproxy:3.0
+          restart: unless-stopped
+          ports: ["127.0.0.1:5000:5000", "127.0.0.1:5001:5001"]
+          volumes:
+            - ./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro,z
+        """
+            .formatted(HAPROXY));
+    return file(services.toString(), members);
+  }
+
+  /** One member on its host's network; the file lies in the member's folder. */
+  String forHostOf(Member member) {
+    return file(service(member, ".", "network_mode: host"), List.of(member));
+  }
+
+  private static String service(Member member, String folder, String network) {
+    return """
+    "%s":
+      <<: *member
+      %s
+      volumes:
+        - %1$s-data:%s
+        - %s:/etc/matriarch:ro,z
+        - ./%s:/docker-entrypoint-initdb.d:ro,z
+    """
+        .formatted(member.name(), network, ImageDefaults.VOLUME, folder, SCRIPTS);
+  }
+
+  private String file(String services, List<Member> members) {
+    return """
+    # Written by "matriarch init --compose". "docker compose down --volumes" deletes the data.
+    name: "%s"
+
+    x-member: &member
+      image: "%s"
+      restart: unless-stopped
+      # PostgreSQL writes a checkpoint when it stops.
+      stop_grace_period: 2m
+      # For parallel queries.
+      shm_size: 1gb
+      # The agent raises its priority and locks its memory, so that load causes no failover.
+      cap_add: [SYS_NICE, IPC_LOCK]
+      # Members must not wait for each other's health: none is ready without a majority.
+      healthcheck:
+        test: [CMD, /usr/lib/matriarch/container/healthcheck, readiness]
+      logging:
+        driver: json-file
+        options: {max-size: 32m, max-file: "4"}
+
+    services:
+    %s
+    volumes:
+    %s\
+    """
+        .formatted(
+            scope.toLowerCase(Locale.ROOT),
+            image,
+            services.indent(2),
+            members.stream()
+                .map(it -> "  " + it.name() + "-data:\n")
+                .collect(Collectors.joining()));
+  }
+}

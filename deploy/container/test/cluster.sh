@@ -1,0 +1,116 @@
+# shellcheck shell=bash
+# Sourced by trial: the project of "matriarch init --compose", with a client that writes numbered rows through HAProxy.
+: "${work:?}" "${logs:?}"
+declare -A address
+members=(pg1)
+password=''
+
+client_psql() {
+  inside client env PGPASSWORD="$password" psql -XqAt -v ON_ERROR_STOP=1 'host=haproxy port=5000 user=postgres connect_timeout=10' "$@"
+}
+
+leader() {
+  local member
+  for member in "${members[@]}"; do
+    if ! has_exited "$member" && is "$member" primary; then echo "$member" && return; fi
+  done
+  return 1
+}
+
+has_all_standbys() {
+  local leader
+  leader=$(leader) &&
+    rest "$leader" cluster | jq -e "[.members[] | select(.role == \"quorum_standby\" and .state == \"streaming\")] | length == ${#members[@]} - 1"
+}
+
+await_cluster() {
+  local member
+  await has_all_standbys
+  for member in "${members[@]}"; do await is_healthy "$member"; done
+}
+
+# Session N inserts the rows N00001, N00002 and so on. psql prints a row's number when its commit is acknowledged.
+write_rows() {
+  local session
+  for ((session = 1; ; session++)); do
+    seq -f 'INSERT INTO rows SELECT %.0f FROM pg_sleep(0.05) RETURNING n;' "${session}00001" "${session}99999" |
+      client_psql --file - >>"$logs/acknowledged" 2>>"$logs/writer.log" || sleep 0.2
+  done
+}
+acknowledged() { wc -l <"$logs/acknowledged"; }
+has_more_rows() { (($(acknowledged) > $1 + 1)); }
+
+# has_rows COUNT PSQL...: whether that server has the first COUNT acknowledged rows.
+has_rows() { prints '' comm -23 <(head -n "$1" "$logs/acknowledged" | sort) <("${@:2}" -c 'TABLE rows' | sort); }
+
+expect_no_lost_row() {
+  local count
+  await has_more_rows "$(acknowledged)"
+  count=$(acknowledged)
+  expect "none of $count acknowledged rows is lost" has_rows "$count" client_psql
+}
+
+start_cluster() {
+  local name project=$work/projects/main
+  step 'bootstrapping the cluster of compose.yaml'
+  init_project main "${members[@]}"
+  echo 'CREATE TABLE rows (n bigint)' >"$project/initdb.d/rows.sql"
+  admit_barman "$project"/*/matriarch.yml
+  password=$(cut -d : -f 5 "$project/superuser.pgpass")
+  load_project "$project/compose.yaml"
+  create haproxy
+  await has_logged haproxy 'Loading success'
+  say '  ok: HAProxy starts before any member has an address'
+  for name in "${members[@]}"; do create "$name"; done
+  await_cluster
+  : >"$logs/acknowledged"
+  write_rows &
+  expect_no_lost_row
+}
+
+replace_leader() {
+  local lost
+  lost=$(leader)
+  step "killing the leader, $lost"
+  power_off "$lost"
+  step "recreating $lost with a new address"
+  create "$lost"
+  await_cluster
+  expect_no_lost_row
+}
+
+# Each member gets the address that another one had.
+recreate_all() {
+  local index before=()
+  step 'recreating all members from their volumes'
+  for index in "${!members[@]}"; do before+=("${address[${members[index]}]}"); done
+  stop "${members[@]}"
+  for index in "${!members[@]}"; do create "${members[index]}" "${before[index - 1]}"; done
+  await_cluster
+  expect_no_lost_row
+}
+
+stop_while_paused() {
+  local leader
+  leader=$(leader)
+  step "stopping the leader, $leader, while the cluster is paused"
+  run inside "$leader" matriarch pause --wait
+  expect_maintenance_alert
+  stop "$leader"
+  expect 'PostgreSQL was shut down cleanly' has_stopped_cleanly "$leader"
+  create "$leader"
+  await is "$leader" liveness
+  await inside "$leader" matriarch resume
+  await_cluster
+  expect_no_lost_row
+}
+
+check_cluster() {
+  start_cluster
+  start_barman
+  expect_no_alert
+  recreate_all
+  restore_with_barman
+  replace_leader
+  stop_while_paused
+}

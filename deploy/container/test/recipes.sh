@@ -1,0 +1,55 @@
+# shellcheck shell=bash
+# Sourced by trial: runs the manual's code blocks for Barman and check_patroni against the cluster.
+: "${here:?}"
+
+# block PAGE HEADING NUMBER: prints that code block below the heading.
+block() {
+  awk -v heading="## $2" -v wanted="$3" '$0 == heading { below = 1 } below && /^```/ { fences++; next }
+    fences == 2 * wanted - 1 { print; found = 1 } END { exit !found }' "$here/../../../docs/production/$1.md"
+}
+
+as_barman() { inside client setpriv --reuid barman --regid barman --clear-groups env HOME=/var/lib/barman "$@"; }
+is_streaming_to_barman() {
+  as_barman barman cron && prints t client_psql -c "SELECT active FROM pg_replication_slots WHERE slot_name = 'barman'"
+}
+
+# admit_barman FILE...
+admit_barman() { sed -i 's/^\( *- \)local all all peer$/&\n\1host replication barman samenet scram-sha-256/' "$@"; }
+
+start_barman() {
+  step 'taking a backup with Barman'
+  run client_psql -c "$(block barman Setup 1)"
+  run inside "$(leader)" bash -ec "$(block barman Setup 2)"
+  block barman Setup 3 | inside client tee /etc/barman.d/main.conf >/dev/null
+  as_barman sh -c 'umask 077 && echo "*:*:*:barman:change-me" >~/.pgpass'
+  await is_streaming_to_barman
+  expect 'the backup succeeds' as_barman bash -ec "$(block barman Setup 4)"
+}
+
+restore_with_barman() {
+  local count timeline
+  step 'restoring that backup, with the WAL of all later timelines'
+  await is_streaming_to_barman
+  count=$(acknowledged) timeline=$(rest "$(leader)" patroni | jq .timeline)
+  run client_psql -c "SELECT pg_create_restore_point('before_deploy')"
+  run as_barman barman switch-wal main
+  await has_archived "$(client_psql -c "SELECT pg_walfile_name(pg_current_wal_lsn() - (pg_walfile_name_offset(pg_current_wal_lsn())).file_offset - 1)")"
+  expect 'barman check passes' as_barman barman check main
+  run as_barman bash -ec "$(block barman Restoring 1 | sed "s/--target-tli [0-9]*/--target-tli $timeline/")"
+  await prints f restored_psql -c 'SELECT pg_is_in_recovery()'
+  expect "the restored server has all $count rows" has_rows "$count" restored_psql
+}
+
+has_archived() { as_barman barman archive-wal main && inside client grep "^$1\s" -r /var/lib/barman/main/wals --include '*xlog.db'; }
+restored_psql() { client_psql --command '\connect -reuse-previous=on "host=127.0.0.1 port=5433"' "$@"; }
+
+# plugin_exits STATUS SERVICE: runs the manual's line for that service.
+plugin_exits() {
+  local status=0 script
+  script=$(block monitoring check_patroni 1 | grep -E "^[A-Z]+=|$2")
+  inside client bash -ec "$script" || status=$?
+  [[ $script == *check_patroni* && $status == "$1" ]]
+}
+
+expect_no_alert() { expect 'check_patroni reports OK' plugin_exits 0 'leader|maintenance|scheduled|node_is'; }
+expect_maintenance_alert() { expect 'check_patroni reports the pause' plugin_exits 2 cluster_is_in_maintenance; }

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -266,6 +267,7 @@ public final class Election {
   }
 
   private Behavior<Command> take(ElectionState before, SaveQueue saves, ElectionInput input) {
+    followPeers();
     var step = machine.step(before.withSaveTime(saves.saveTime(input.now())), input);
     clock = clock.seen(machine, before, input, step.state());
     won = clock.won().or(() -> won);
@@ -311,6 +313,15 @@ public final class Election {
     if (!shown.equals(view)) {
       shown = view;
       watcher.accept(view);
+    }
+  }
+
+  private void followPeers() {
+    var others = peers.nodes();
+    if (machine.members().size() != others.size() + 1 || !machine.members().containsAll(others)) {
+      var members = new TreeSet<>(others);
+      members.add(machine.self());
+      machine = new ElectionMachine(machine.self(), members, machine.timing(), machine.bootstrap());
     }
   }
 

@@ -7,6 +7,7 @@ import dev.matriarch.actors.etcd.StoreExit;
 import dev.matriarch.actors.leadership.LeadershipListeners;
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.leadership.Membership;
+import dev.matriarch.actors.link.AddressBook;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
@@ -65,8 +66,11 @@ record LeadershipActors(
 
   /** Spawns and watches the actors of the built-in election. */
   static LeadershipActors withElection(
-      ActorContext<?> context, AgentSettings settings, LeadershipListeners listeners) {
-    var actors = spawnElection(context, settings, listeners, Optional.empty());
+      ActorContext<?> context,
+      AgentSettings settings,
+      AddressBook book,
+      LeadershipListeners listeners) {
+    var actors = spawnElection(context, settings, book, listeners, Optional.empty());
     return new LeadershipActors(
         actors.requests(), actors.members(), Optional.of(actors.election()), Optional.empty());
   }
@@ -75,10 +79,9 @@ record LeadershipActors(
   private static BuiltIn spawnElection(
       ActorContext<?> context,
       AgentSettings settings,
+      AddressBook book,
       LeadershipListeners listeners,
       Optional<Attempt> attempt) {
-    var self = settings.name();
-    var members = settings.cluster().members();
     var system = context.getSystem();
     var store = context.spawn(VoterStore.create(), "voter-store", OWN_THREAD);
     context.watch(store);
@@ -88,15 +91,19 @@ record LeadershipActors(
                 attempt,
                 machine(settings),
                 store,
-                Peers.of(system, self, members, Node.ELECTION),
-                listeners.leadership(),
+                Peers.of(system, book, Node.ELECTION),
+                view -> {
+                  book.follow(view.lease());
+                  listeners.leadership().accept(view);
+                },
                 listeners.failovers()),
             Node.ELECTION,
             OWN_THREAD);
     var gossip =
         context.spawn(
             Members.create(
-                Peers.of(system, self, members, Node.MEMBERS),
+                Peers.of(system, book, Node.MEMBERS),
+                book,
                 it -> listeners.members().accept(it.members()),
                 listeners.silent()),
             Node.MEMBERS);
@@ -112,6 +119,7 @@ record LeadershipActors(
   static LeadershipActors withStore(
       ActorContext<?> context,
       AgentSettings settings,
+      AddressBook book,
       LeadershipListeners listeners,
       LeadershipSource.NodeAccess access,
       LeadershipSource source,
@@ -129,7 +137,7 @@ record LeadershipActors(
     var toExit = StoreExit.electionListeners(exit, listeners.silent().get());
     exit.tell(
         new StoreExit.Begin(
-            store, note.map(it -> spawnElection(context, settings, toExit, it.beside()))));
+            store, note.map(it -> spawnElection(context, settings, book, toExit, it.beside()))));
     return new LeadershipActors(
         StoreExit.requests(exit), StoreExit.membership(exit), Optional.empty(), Optional.of(exit));
   }

@@ -1,9 +1,11 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.actors.leadership.Membership;
+import dev.matriarch.actors.link.AddressBook;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
@@ -44,8 +46,13 @@ public final class Members extends AbstractBehavior<Members.Command> {
   /** The messages of this actor. */
   public sealed interface Command {}
 
-  /** Another member's status. */
-  public record Told(MemberStatus status) implements Command, WireMessage {}
+  /**
+   * Another member's status.
+   *
+   * @param announcement empty from an older agent
+   */
+  public record Told(MemberStatus status, Optional<AddressBook.Announcement> announcement)
+      implements Command, WireMessage {}
 
   /** This member's status. */
   public record Publish(MemberStatus status) implements Command {}
@@ -79,10 +86,12 @@ public final class Members extends AbstractBehavior<Members.Command> {
 
   private final TimerScheduler<Command> timers;
   private final Peers<Command> peers;
+  private final AddressBook book;
   private final Consumer<Heard> watcher;
   private final Supplier<Duration> clock;
   private final SortedMap<NodeId, Entry> entries = new TreeMap<>();
   private final Latest<SortedMap<NodeId, Silence>> silent;
+  private SortedMap<NodeId, Endpoint> addresses;
   private Optional<MemberStatus> ownStatus = Optional.empty();
   private Optional<MemberStatus> sent = Optional.empty();
   private Duration silence = Duration.ofSeconds(5);
@@ -94,12 +103,15 @@ public final class Members extends AbstractBehavior<Members.Command> {
       ActorContext<Command> context,
       TimerScheduler<Command> timers,
       Peers<Command> peers,
+      AddressBook book,
       Consumer<Heard> watcher,
       Latest<SortedMap<NodeId, Silence>> silent,
       Supplier<Duration> clock) {
     super(context);
     this.timers = timers;
     this.peers = peers;
+    this.book = book;
+    addresses = book.addresses();
     this.watcher = watcher;
     this.silent = silent;
     this.clock = clock;
@@ -112,13 +124,17 @@ public final class Members extends AbstractBehavior<Members.Command> {
    *     display. The watcher is notified of each change
    */
   static Behavior<Command> create(
-      Peers<Command> peers, Consumer<Heard> watcher, Latest<SortedMap<NodeId, Silence>> silent) {
-    return create(peers, watcher, silent, () -> Duration.ofNanos(HostClock.bootNanos()));
+      Peers<Command> peers,
+      AddressBook book,
+      Consumer<Heard> watcher,
+      Latest<SortedMap<NodeId, Silence>> silent) {
+    return create(peers, book, watcher, silent, () -> Duration.ofNanos(HostClock.bootNanos()));
   }
 
   /** Creates the actor with another monotonic clock. */
   static Behavior<Command> create(
       Peers<Command> peers,
+      AddressBook book,
       Consumer<Heard> watcher,
       Latest<SortedMap<NodeId, Silence>> silent,
       Supplier<Duration> clock) {
@@ -126,7 +142,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
       timers.startTimerAtFixedRate(new Resend(), SEND_INTERVAL);
       timers.startTimerAtFixedRate(new CheckOverdue(), CHECK_INTERVAL);
       return Behaviors.setup(
-          context -> new Members(context, timers, peers, watcher, silent, clock));
+          context -> new Members(context, timers, peers, book, watcher, silent, clock));
     });
   }
 
@@ -158,7 +174,12 @@ public final class Members extends AbstractBehavior<Members.Command> {
 
   private Behavior<Command> on(Command command) {
     switch (command) {
-      case Told(var status) -> put(status);
+      case Told(var status, var announcement) -> {
+        if (book.accept(status.node(), announcement)) {
+          followBook();
+          put(status);
+        }
+      }
       case Publish(var status) -> {
         var before = ownStatus;
         ownStatus = Optional.of(status);
@@ -181,7 +202,10 @@ public final class Members extends AbstractBehavior<Members.Command> {
         markOverdue();
         forget();
       }
-      case CheckOverdue() -> markOverdue();
+      case CheckOverdue() -> {
+        followBook();
+        markOverdue();
+      }
     }
     return this;
   }
@@ -190,7 +214,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
     ownStatus.ifPresent(status -> {
       sent = ownStatus;
       put(status);
-      peers.tellAll(new Told(status));
+      peers.tellAll(new Told(status, Optional.of(book.announcement())));
     });
   }
 
@@ -205,6 +229,32 @@ public final class Members extends AbstractBehavior<Members.Command> {
     if (wasSilent || before == null || !before.status().equals(status)) {
       show();
     }
+  }
+
+  /**
+   * Forgets the status of removed and moved members. At a new address a member starts as
+   * unreachable.
+   */
+  private void followBook() {
+    var before = addresses;
+    addresses = book.addresses();
+    if (addresses.equals(before)) {
+      return;
+    }
+    var unreachable = new TreeMap<>(silent.get());
+    before.forEach((node, address) -> {
+      if (!address.equals(addresses.get(node))) {
+        entries.remove(node);
+        unreachable.remove(node);
+      }
+    });
+    for (var node : peers.nodes()) {
+      if (!entries.containsKey(node)) {
+        unreachable.putIfAbsent(node, new Silence(Instant.now(), Optional.empty()));
+      }
+    }
+    silent.set(Collections.unmodifiableSortedMap(unreachable));
+    show();
   }
 
   private void forget() {

@@ -3,6 +3,7 @@ package dev.matriarch.actors;
 import dev.matriarch.actors.etcd.LeadershipSource;
 import dev.matriarch.actors.leadership.ElectionWarmUp;
 import dev.matriarch.actors.leadership.LeadershipListeners;
+import dev.matriarch.actors.link.AddressBook;
 import dev.matriarch.actors.link.Joiner;
 import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.actors.link.LinkRecovery;
@@ -134,7 +135,9 @@ public final class Node {
     var settings = parts.source().get();
     var system = context.getSystem();
     var self = settings.name();
-    var members = settings.cluster().members();
+    var book = AddressBook.open(settings);
+    var members = book.addresses();
+    Supplier<AgentSettings> source = () -> parts.source().get().withMembers(book.addresses());
     AgentDirectory.prepare(settings.cluster().dataDir());
     var silent = new Latest<>(Members.unheard(self, members.keySet(), parts.view().get()));
     var actor = context.getSelf();
@@ -153,23 +156,24 @@ public final class Node {
     var leadership =
         parts
             .store()
-            .map(it -> LeadershipActors.withStore(context, settings, listeners, access, it, renew))
-            .orElseGet(() -> LeadershipActors.withElection(context, settings, listeners));
+            .map(it ->
+                LeadershipActors.withStore(context, settings, book, listeners, access, it, renew))
+            .orElseGet(() -> LeadershipActors.withElection(context, settings, book, listeners));
     var election = leadership.requests();
-    joiner = context.spawn(Joiner.create(self, members, renew), "joiner");
-    var _ = context.spawn(LinkRecovery.create(members.values()), "lines");
+    joiner = context.spawn(Joiner.create(self, book, renew), "joiner");
+    var _ = context.spawn(LinkRecovery.create(book), "lines");
     probe =
         leadership
             .election()
             .map(to ->
                 context.spawn(
-                    LeaderProbe.create(members, it -> to.tell(new Election.Probed(it))),
+                    LeaderProbe.create(book, it -> to.tell(new Election.Probed(it))),
                     "leader-probe"));
     var cluster = Cluster.get(system);
     var scheduled = new Latest<>(Optional.<ScheduledRestart>empty());
     var publisher =
         new StatusPublisher(
-            parts.source(),
+            source,
             parts.version(),
             () -> Joiner.instance(cluster),
             leadership.members(),
@@ -188,16 +192,15 @@ public final class Node {
     host =
         settings
             .postgresql()
-            .map(_ ->
-                new PostgresHost(
-                    parts.source(), HostResources.of(parts.source(), parts.guardian())));
+            .map(_ -> new PostgresHost(source, HostResources.of(source, parts.guardian())));
     supervisor = context.spawn(Supervisor.create(node, host, election, publisher), "supervisor");
     operator =
         context.spawn(
             Operator.create(
                 new Operator.Surroundings(
                     self,
-                    Peers.of(system, self, members, OPERATOR),
+                    Peers.of(system, book, OPERATOR),
+                    book,
                     parts.view(),
                     supervisor,
                     election,
@@ -206,10 +209,9 @@ public final class Node {
                     scheduled,
                     leadership.store())),
             OPERATOR);
-    var local = new LocalPasswords(parts.source(), parts.rotations(), host, parts.view()::get);
+    var local = new LocalPasswords(source, parts.rotations(), host, parts.view()::get);
     passwords =
-        context.spawn(
-            Passwords.create(local, Peers.of(system, self, members, PASSWORDS)), PASSWORDS);
+        context.spawn(Passwords.create(local, Peers.of(system, book, PASSWORDS)), PASSWORDS);
     List.of(joiner, supervisor, operator, passwords).forEach(context::watch);
     context.scheduleOnce(WARM_UP_AFTER, context.getSelf(), new WarmUpElection());
   }

@@ -3,6 +3,7 @@ package dev.matriarch.actors;
 import dev.matriarch.actors.etcd.StoreExit;
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.leadership.LeadershipRequest;
+import dev.matriarch.actors.link.AddressBook;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.request.DataRequests;
@@ -22,6 +23,7 @@ import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.operator.request.LeaveStoreRequest;
+import dev.matriarch.protocol.operator.request.MemberRequest;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
 import dev.matriarch.protocol.operator.request.RemovalRequest;
@@ -118,6 +120,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   record Surroundings(
       NodeId self,
       Peers<Command> peers,
+      AddressBook book,
       Latest<Optional<NodeView>> view,
       ActorRef<Supervisor.Command> supervisor,
       LeadershipRef<?> election,
@@ -167,7 +170,11 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
                     .ifPresent(it -> it.tell(new ForwardedUpgrade(id, with.self(), call))));
     records =
         new RecordRequests(
-            with.host(), with.election(), with.view()::get, context.getSystem().scheduler());
+            with.host(),
+            with.book(),
+            with.election(),
+            with.view()::get,
+            context.getSystem().scheduler());
     schedules =
         new Schedules(
             with.host(),
@@ -238,6 +245,8 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       case Ask(SourceRequest _, var replyTo) -> server.checkSource(view(), replyTo);
       case Ask(RemovalRequest(var member), var replyTo) ->
           records.remove(member, patience(), replyTo::tell);
+      case Ask(MemberRequest request, var replyTo) ->
+          records.change(request, patience(), replyTo::tell);
       case Ask(LeaveStoreRequest(var begins), var replyTo) ->
           with.store()
               .ifPresentOrElse(

@@ -2,10 +2,14 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.link.AddressBook;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.lifecycle.Statuses;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.KnownMembers;
+import dev.matriarch.protocol.record.MemberList;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Silence;
 import java.time.Duration;
@@ -30,6 +34,11 @@ class MembersTest {
   private static final Duration GATHERED = Duration.ofMillis(50);
 
   private final AtomicReference<Duration> clock = new AtomicReference<>(Duration.ofHours(1));
+  private final AddressBook book =
+      new AddressBook(
+          KnownMembers.atStart(
+              A, new TreeMap<>(Map.of(A, address(A), B, address(B))), MemberList.NONE),
+          _ -> {});
   private ActorTestKit kit;
   private ManualTime time;
   private TestProbe<Members.Command> peer;
@@ -47,7 +56,7 @@ class MembersTest {
     members =
         kit.spawn(
             Members.create(
-                Peers.of(Map.of(B, peer.ref())), watcher.ref()::tell, silent, clock::get));
+                Peers.of(Map.of(B, peer.ref())), book, watcher.ref()::tell, silent, clock::get));
   }
 
   @AfterEach
@@ -59,37 +68,59 @@ class MembersTest {
   void theOwnStatusIsToldOnChangeAndEachSecond() {
     var first = Statuses.at(A, "0/1");
     members.tell(new Members.Publish(first));
-    peer.expectMessage(new Members.Told(first));
+    peer.expectMessage(told(first));
     members.tell(new Members.Publish(first));
     var second = Statuses.at(A, "0/2");
     members.tell(new Members.Publish(second));
     pass(GATHERED);
     // No message in between: an unchanged status is not sent early.
-    peer.expectMessage(new Members.Told(second));
+    peer.expectMessage(told(second));
     pass(SECOND);
-    peer.expectMessage(new Members.Told(second));
+    peer.expectMessage(told(second));
     pass(SECOND);
-    peer.expectMessage(new Members.Told(second));
+    peer.expectMessage(told(second));
   }
 
   @Test
   void changesThatFollowEachOtherAreToldInOne() {
     publish("0/1", "0/2", "0/3", "0/4");
-    peer.expectMessage(new Members.Told(Statuses.at(A, "0/1")));
+    peer.expectMessage(told(Statuses.at(A, "0/1")));
     pass(GATHERED);
-    peer.expectMessage(new Members.Told(Statuses.at(A, "0/4")));
+    peer.expectMessage(told(Statuses.at(A, "0/4")));
     pass(GATHERED);
     publish("0/5");
-    peer.expectMessage(new Members.Told(Statuses.at(A, "0/5")));
+    peer.expectMessage(told(Statuses.at(A, "0/5")));
   }
 
   @Test
   void aServerThatRunsAnewIsToldAtOnce() {
     var stopped = Statuses.of(A);
     members.tell(new Members.Publish(stopped));
-    peer.expectMessage(new Members.Told(stopped));
+    peer.expectMessage(told(stopped));
     publish("0/1");
-    peer.expectMessage(new Members.Told(Statuses.at(A, "0/1")));
+    peer.expectMessage(told(Statuses.at(A, "0/1")));
+  }
+
+  @Test
+  void theOldHostOfAReplacedMemberIsIgnored() {
+    var moved = new Endpoint("elsewhere", 7400);
+    var list = book.known().change(B, Optional.of(moved), 1).list();
+    var current = Statuses.at(B, "0/2");
+    members.tell(new Members.Told(current, Optional.of(new AddressBook.Announcement(moved, list))));
+    assertThat(watcher.receiveSeveralMessages(2).getLast().members()).containsEntry(B, current);
+    members.tell(told(Statuses.at(B, "0/1")));
+    publish("0/3");
+    assertThat(watcher.receiveMessage().members()).containsEntry(B, current);
+    assertThat(book.addresses()).containsEntry(B, moved);
+  }
+
+  private static Endpoint address(NodeId node) {
+    return new Endpoint(node.value(), 7400);
+  }
+
+  private static Members.Told told(MemberStatus status) {
+    return new Members.Told(
+        status, Optional.of(new AddressBook.Announcement(address(status.node()), MemberList.NONE)));
   }
 
   private void publish(String... positions) {
@@ -103,17 +134,17 @@ class MembersTest {
     pass(SECOND.multipliedBy(3));
     var status = Statuses.at(A, "0/1");
     members.tell(new Members.Publish(status));
-    peer.expectMessage(new Members.Told(status));
+    peer.expectMessage(told(status));
   }
 
   @Test
   void theWatcherHearsOfChangesOnly() {
     var status = Statuses.at(B, "0/1");
-    members.tell(new Members.Told(status));
+    members.tell(told(status));
     assertThat(watcher.receiveMessage().members()).containsOnly(Map.entry(B, status));
-    members.tell(new Members.Told(status));
+    members.tell(told(status));
     var changed = Statuses.at(B, "0/2");
-    members.tell(new Members.Told(changed));
+    members.tell(told(changed));
     assertThat(watcher.receiveMessage().members()).containsOnly(Map.entry(B, changed));
     watcher.expectNoMessage(Duration.ZERO);
   }
@@ -131,7 +162,7 @@ class MembersTest {
         .extracting(Silence::last)
         .isEqualTo(Optional.of(Statuses.at(B, "0/1")));
     var other = Statuses.at(B, "0/2");
-    members.tell(new Members.Told(other));
+    members.tell(told(other));
     assertThat(watcher.receiveMessage().members()).containsEntry(B, other);
     assertThat(silent.get()).isEmpty();
     passAndTell(3);
@@ -141,7 +172,7 @@ class MembersTest {
     passAndTell(1);
     assertThat(watcher.receiveMessage().members()).containsOnlyKeys(A);
     assertThat(silent.get()).isEqualTo(since);
-    members.tell(new Members.Told(other));
+    members.tell(told(other));
     assertThat(watcher.receiveMessage().members()).containsOnlyKeys(A, B);
   }
 
@@ -157,7 +188,7 @@ class MembersTest {
 
   private void tell(MemberStatus mine, MemberStatus other) {
     members.tell(new Members.Publish(mine));
-    members.tell(new Members.Told(other));
+    members.tell(told(other));
     assertThat(watcher.receiveMessage().members()).containsOnlyKeys(A);
     assertThat(watcher.receiveMessage().members()).containsOnlyKeys(A, B);
     peer.receiveMessage();

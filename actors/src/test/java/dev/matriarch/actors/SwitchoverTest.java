@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.leadership.LeadershipRequest;
+import dev.matriarch.actors.link.AddressBook;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.TestHost;
@@ -16,6 +17,8 @@ import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.KnownMembers;
+import dev.matriarch.protocol.record.MemberList;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -24,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -78,6 +82,7 @@ class SwitchoverTest {
         new Operator.Surroundings(
             A,
             Peers.of(Map.of()),
+            new AddressBook(KnownMembers.atStart(A, new TreeMap<>(), MemberList.NONE), _ -> {}),
             a.view,
             a.supervisor,
             new LeadershipRef<>(a.election.ref(), it -> it),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import dev.matriarch.actors.link.AddressBook;
 import dev.matriarch.actors.upgrade.PeerCall;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.JsonSize;
@@ -29,6 +30,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.FailoverSummary;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.MemberList;
 import dev.matriarch.protocol.record.PreparedUpgrade;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.StoreId;
@@ -104,7 +106,7 @@ class WireMessageTest {
   @Test
   void everyStatusArrivesAsItWasSent() {
     for (var status : List.of(fullStatus(), emptyStatus())) {
-      assertThat(roundTrip(new Members.Told(status))).isEqualTo(new Members.Told(status));
+      assertThat(roundTrip(told(status))).isEqualTo(told(status));
     }
   }
 
@@ -150,7 +152,7 @@ class WireMessageTest {
   @Test
   void aStatusThatLacksWhatWasAddedLaterArrivesWithoutIt() throws IOException {
     var cbor = new CBORMapper();
-    var told = new Members.Told(fullStatus());
+    var told = told(fullStatus());
     var tree = cbor.readTree(bytes(told));
     assertThat(((ObjectNode) tree.get("status")).remove("incarnation")).isNotNull();
     assertThat(((ObjectNode) tree.get("status")).remove("ability")).isNotNull();
@@ -158,7 +160,9 @@ class WireMessageTest {
     assertThat(((ObjectNode) tree.get("status")).remove("rebuilding")).isNotNull();
     assertThat(((ObjectNode) tree.get("status")).remove("scheduledRestart")).isNotNull();
     assertThat(((ObjectNode) tree.get("status")).remove("rehearsal")).isNotNull();
+    assertThat(((ObjectNode) tree).remove("announcement")).isNotNull();
     var arrived = (Members.Told) arrived(told, cbor.writeValueAsBytes(tree));
+    assertThat(arrived.announcement()).isEmpty();
     assertThat(arrived.status().incarnation()).isEmpty();
     assertThat(arrived.status().ability()).isEmpty();
     assertThat(arrived.status().trouble()).isEmpty();
@@ -170,6 +174,16 @@ class WireMessageTest {
         .ignoringFields(
             "incarnation", "ability", "trouble", "rebuilding", "scheduledRestart", "rehearsal")
         .isEqualTo(fullStatus());
+  }
+
+  private static Members.Told told(MemberStatus status) {
+    var address = new Endpoint("fd00::1", 7400);
+    var list =
+        new MemberList(
+            3,
+            new TreeMap<>(Map.of(status.node(), address)),
+            new TreeMap<>(Map.of(status.node(), List.of(new Endpoint("old", 7400)))));
+    return new Members.Told(status, Optional.of(new AddressBook.Announcement(address, list)));
   }
 
   @Test
@@ -187,7 +201,7 @@ class WireMessageTest {
   @Test
   void whatALaterVersionAddsToAStatusIsIgnored() throws IOException {
     var cbor = new CBORMapper();
-    var told = new Members.Told(fullStatus());
+    var told = told(fullStatus());
     var tree = cbor.readTree(bytes(told));
     ((ObjectNode) tree.get("status")).putObject("later").put("recent", true);
     assertThat(arrived(told, cbor.writeValueAsBytes(tree))).isEqualTo(told);

@@ -8,8 +8,10 @@ import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.ClusterSettings;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.source.ConfigurationSource;
+import dev.matriarch.config.source.MemberListFile;
 import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.persistence.store.etcd.EtcdTls;
 import java.util.ArrayList;
@@ -66,14 +68,15 @@ sealed interface AgentFile {
             .cluster()
             .tls()
             .flatMap(files ->
-                switch (Credentials.read(files)) {
+                switch (Credentials.read(withMembers(files, settings))) {
                   case Credentials.Unusable(var found) -> {
                     problems.addAll(found);
                     yield Optional.empty();
                   }
                   case Credentials.Usable(var credentials) -> {
                     credentials.warning().ifPresent(all::add);
-                    yield Optional.of(new AgentTls(files, credentials));
+                    yield Optional.of(
+                        new AgentTls(() -> withMembers(files, settings), credentials));
                   }
                 });
     var rest =
@@ -100,6 +103,15 @@ sealed interface AgentFile {
     return problems.isEmpty()
         ? new Usable(settings, tls, rest, List.copyOf(all))
         : new Refused(List.copyOf(problems), List.copyOf(all));
+  }
+
+  private static ClusterSettings.Tls withMembers(
+      ClusterSettings.Tls files, AgentSettings settings) {
+    return files.admitting(
+        new MemberListFile(settings.cluster().dataDir(), settings.scope())
+            .read()
+            .addresses()
+            .values());
   }
 
   private static PemContext.Reading rest(RestApiSettings.Tls files) {

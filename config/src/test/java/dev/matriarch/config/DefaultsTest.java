@@ -44,12 +44,12 @@ class DefaultsTest {
   void theSmallestFileMeansThis() {
     var at = new Endpoint("10.0.0.1", 7400);
     var own = Path.of("/srv/pg/node1.matriarch");
+    var members = new TreeMap<>(Map.of(new NodeId("node1"), at));
     var expected =
         new AgentSettings(
             new NodeId("node1"),
             "main",
-            new ClusterSettings(
-                at, at, new TreeMap<>(Map.of(new NodeId("node1"), at)), own, Optional.empty()),
+            new ClusterSettings(at, at, members, members, own, Optional.empty()),
             Optional.empty(),
             new RestApiSettings(
                 new Endpoint("10.0.0.1", 8008),

@@ -139,6 +139,14 @@ final class RestHandler {
       request.discardEntityBytes(system);
       return CompletableFuture.completedFuture(Answer.text(403, foreign.get()));
     }
+    if (path.equals(ControlApi.MEMBERS) && who(caller).isEmpty()) {
+      request.discardEntityBytes(system);
+      return CompletableFuture.completedFuture(
+          Answer.text(
+              403,
+              "changing the members requires a login or a client certificate. Set"
+                  + " restapi.authentication on all members, and run `matriarch reload`."));
+    }
     var login = request.getHeader("Authorization").map(HttpHeader::value);
     var accessControl = inForce().gate();
     return (path.equals(ControlApi.FAILSAFE)

@@ -58,6 +58,7 @@ public final class SimulationRun {
       world.replacements.begin(seed);
     } else if (world.mutation == Mutation.NONE) {
       world.remedies.begin(seed);
+      world.memberChanges.begin(seed);
     }
     return run(
         seed,

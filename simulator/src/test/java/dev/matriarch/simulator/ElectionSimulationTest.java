@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.simulator.mark.ClientMark;
 import dev.matriarch.simulator.mark.Feature;
 import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mark.MemberMark;
 import dev.matriarch.simulator.mark.RemedyMark;
 import dev.matriarch.simulator.mark.ReplacementMark;
 import dev.matriarch.simulator.mark.SlotMark;
@@ -56,7 +57,8 @@ class ElectionSimulationTest {
           SlotMark.values(),
           ClientMark.values(),
           ReplacementMark.values(),
-          RemedyMark.values());
+          RemedyMark.values(),
+          MemberMark.values());
       assertThat(marks.count(Mark.ELECTED)).as("elections").isGreaterThan(5 * count);
     }
   }

@@ -4,7 +4,6 @@ import static dev.matriarch.postgres.os.HostClock.now;
 
 import dev.matriarch.protocol.formation.Formation;
 import dev.matriarch.protocol.formation.FormationView;
-import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
@@ -40,7 +39,7 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   private record Look() implements Command {}
 
   private final NodeId self;
-  private final SortedMap<NodeId, Endpoint> configured;
+  private final AddressBook book;
   private final Consumer<String> restart;
   private final Cluster cluster;
   private FormationView.ActorSystemInstance own;
@@ -49,13 +48,10 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   private Duration askedAt = Duration.ZERO;
 
   private Joiner(
-      ActorContext<Command> context,
-      NodeId self,
-      SortedMap<NodeId, Endpoint> configured,
-      Consumer<String> restart) {
+      ActorContext<Command> context, NodeId self, AddressBook book, Consumer<String> restart) {
     super(context);
     this.self = self;
-    this.configured = configured;
+    this.book = book;
     this.restart = restart;
     cluster = Cluster.get(context.getSystem());
     own = instance(cluster);
@@ -66,11 +62,10 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
    *
    * @param restart restarts the actor system; takes the reason
    */
-  public static Behavior<Command> create(
-      NodeId self, SortedMap<NodeId, Endpoint> configured, Consumer<String> restart) {
+  public static Behavior<Command> create(NodeId self, AddressBook book, Consumer<String> restart) {
     return Behaviors.withTimers(timers -> {
       timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
-      return Behaviors.setup(context -> new Joiner(context, self, configured, restart));
+      return Behaviors.setup(context -> new Joiner(context, self, book, restart));
     });
   }
 
@@ -90,7 +85,7 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   private void saw(SortedMap<NodeId, MemberStatus> members) {
     var lives = new TreeMap<NodeId, FormationView.ActorSystemInstance>();
     members.forEach((node, status) -> {
-      if (!node.equals(self) && configured.containsKey(node)) {
+      if (!node.equals(self) && book.addresses().containsKey(node)) {
         lives.put(
             node,
             new FormationView.ActorSystemInstance(status.transport(), status.transportPeers()));
@@ -108,12 +103,13 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
       own = actorSystemInstance;
       steadySince = now();
     }
-    var view = new FormationView(self, configured.keySet(), own, others, now().minus(steadySince));
+    var view =
+        new FormationView(self, book.addresses().keySet(), own, others, now().minus(steadySince));
     switch (Formation.decide(view)) {
       case Formation.Action.Wait() -> {}
       case Formation.Action.Bootstrap() -> join(cluster.selfMember().address(), "creating");
       case Formation.Action.Join(var peer) -> {
-        var endpoint = configured.get(peer);
+        var endpoint = book.addresses().get(peer);
         if (endpoint != null) {
           var system = getContext().getSystem().name();
           join(

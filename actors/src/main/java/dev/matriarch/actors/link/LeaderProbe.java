@@ -70,7 +70,7 @@ public final class LeaderProbe {
 
   private final ActorContext<Command> context;
   private final TimerScheduler<Command> timers;
-  private final Map<NodeId, Endpoint> agents;
+  private final AddressBook agents;
   private final Consumer<Answer> answers;
   private final Map<NodeId, Endpoint> servers = new HashMap<>();
   private Optional<NodeId> leader = Optional.empty();
@@ -82,7 +82,7 @@ public final class LeaderProbe {
   private LeaderProbe(
       ActorContext<Command> context,
       TimerScheduler<Command> timers,
-      Map<NodeId, Endpoint> agents,
+      AddressBook agents,
       Consumer<Answer> answers) {
     this.context = context;
     this.timers = timers;
@@ -95,7 +95,7 @@ public final class LeaderProbe {
    *
    * @param agents where the members' agents listen
    */
-  public static Behavior<Command> create(Map<NodeId, Endpoint> agents, Consumer<Answer> answers) {
+  public static Behavior<Command> create(AddressBook agents, Consumer<Answer> answers) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers -> {
           var events = context.getSystem().eventStream();
@@ -151,7 +151,7 @@ public final class LeaderProbe {
 
   private void probe(NodeId host) {
     var server = servers.get(host);
-    var agent = agents.get(host);
+    var agent = agents.addresses().get(host);
     var startedAt = now();
     if (server == null
         || agent == null

@@ -4,8 +4,6 @@ import dev.matriarch.postgres.os.PeerConnections;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Collection;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -29,15 +27,18 @@ public final class LinkRecovery {
    *
    * @param members the addresses of the agents
    */
-  public static Behavior<Look> create(Collection<Endpoint> members) {
-    var ports = members.stream().map(Endpoint::port).collect(Collectors.toUnmodifiableSet());
+  public static Behavior<Look> create(AddressBook members) {
     return Behaviors.withTimers(timers -> {
       timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
-      return Behaviors.receiveMessage(_ -> look(ports));
+      return Behaviors.receiveMessage(_ -> look(members));
     });
   }
 
-  private static Behavior<Look> look(Set<Integer> ports) {
+  private static Behavior<Look> look(AddressBook members) {
+    var ports =
+        members.addresses().values().stream()
+            .map(Endpoint::port)
+            .collect(Collectors.toUnmodifiableSet());
     try {
       var _ = PeerConnections.limit(ports);
       return Behaviors.same();

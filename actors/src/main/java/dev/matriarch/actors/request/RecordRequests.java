@@ -1,16 +1,18 @@
 package dev.matriarch.actors.request;
 
 import dev.matriarch.actors.leadership.LeadershipRef;
+import dev.matriarch.actors.link.AddressBook;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
-import dev.matriarch.protocol.operator.RemovalPolicy;
+import dev.matriarch.protocol.operator.request.MemberRequest;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Scheduler;
@@ -18,6 +20,7 @@ import org.apache.pekko.actor.typed.Scheduler;
 /** Carries out an operator's changes of the cluster record. Replies may come on any thread. */
 public record RecordRequests(
     Optional<PostgresHost> host,
+    AddressBook book,
     LeadershipRef<?> election,
     Supplier<Optional<NodeView>> view,
     Scheduler scheduler) {
@@ -31,18 +34,25 @@ public record RecordRequests(
   }
 
   public void remove(NodeId member, Duration timeout, Consumer<OperatorAnswer> reply) {
-    var obstacle =
-        view.get()
-            .map(it -> RemovalPolicy.obstacle(member, it))
-            .orElse(Optional.of(OperatorAnswer.agentIsStarting()));
-    if (obstacle.isPresent()) {
-      reply.accept(obstacle.get());
-      return;
-    }
-    var _ =
-        election
-            .propose(new RecordChange.RemoveVoter(member), timeout, scheduler)
-            .exceptionally(_ -> new ElectionEffect.Verdict.Unknown("no response"))
-            .thenAccept(it -> reply.accept(RemovalPolicy.answer(member, it)));
+    onMembers(timeout, reply, it -> it.remove(member, reply));
+  }
+
+  public void change(MemberRequest request, Duration timeout, Consumer<OperatorAnswer> reply) {
+    onMembers(timeout, reply, it -> it.change(request, reply));
+  }
+
+  private void onMembers(
+      Duration timeout, Consumer<OperatorAnswer> reply, Consumer<MemberRequests> request) {
+    BiConsumer<RecordChange, Consumer<ElectionEffect.Verdict>> propose =
+        (change, then) -> {
+          var _ =
+              election
+                  .propose(change, timeout, scheduler)
+                  .exceptionally(_ -> new ElectionEffect.Verdict.Unknown("no response"))
+                  .thenAccept(then);
+        };
+    view.get()
+        .map(it -> new MemberRequests(book, it, propose))
+        .ifPresentOrElse(request, () -> reply.accept(OperatorAnswer.agentIsStarting()));
   }
 }

@@ -4,6 +4,7 @@ import dev.matriarch.config.settings.ClusterSettings;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -25,14 +26,14 @@ public final class AgentTls implements SSLEngineProvider {
   /** The only protocol that older agents support. */
   private static final String[] PROTOCOLS = {"TLSv1.3"};
 
-  private final ClusterSettings.Tls files;
+  private final Supplier<ClusterSettings.Tls> files;
   private final ReentrantLock reloading = new ReentrantLock();
   private volatile InForce inForce;
   private Optional<String> warning;
 
   private record InForce(Credentials credentials, SSLContext context) {}
 
-  public AgentTls(ClusterSettings.Tls files, Credentials credentials) {
+  public AgentTls(Supplier<ClusterSettings.Tls> files, Credentials credentials) {
     this.files = files;
     inForce = new InForce(credentials, credentials.context());
     warning = credentials.warning();
@@ -66,7 +67,7 @@ public final class AgentTls implements SSLEngineProvider {
     try {
       var before = warning;
       warning =
-          switch (Credentials.read(files)) {
+          switch (Credentials.read(files.get())) {
             case Credentials.Usable(var found) -> {
               if (!found.equals(inForce.credentials())) {
                 inForce = new InForce(found, found.context());

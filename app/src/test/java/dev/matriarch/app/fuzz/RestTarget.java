@@ -30,6 +30,7 @@ final class RestTarget implements Target {
           "/restart",
           "/reinitialize",
           "/remove",
+          "/members",
           "/accept-data",
           "/restore",
           "/upgrade",

@@ -28,7 +28,7 @@ final class AgentTlsTest {
 
   private static AgentTls agent(ClusterSettings.Tls files) {
     return switch (Credentials.read(files)) {
-      case Credentials.Usable(var credentials) -> new AgentTls(files, credentials);
+      case Credentials.Usable(var credentials) -> new AgentTls(() -> files, credentials);
       case Credentials.Unusable(var problems) -> throw new AssertionError(problems);
     };
   }

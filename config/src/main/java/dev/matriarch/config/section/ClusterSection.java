@@ -2,12 +2,14 @@ package dev.matriarch.config.section;
 
 import dev.matriarch.config.settings.ClusterSettings;
 import dev.matriarch.config.settings.ClusterSettings.Tls;
+import dev.matriarch.config.source.MemberListFile;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlValue.Mapping;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.MemberList;
 import dev.matriarch.protocol.slot.SlotNames;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +18,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Reads {@code cluster}: the members, and the communication between their agents. */
@@ -29,6 +32,7 @@ public final class ClusterSection {
   public final Optional<Path> dataDir;
 
   private final Section section;
+  private final SortedMap<NodeId, Endpoint> current;
   private final Optional<Tls> tls;
 
   /**
@@ -68,6 +72,12 @@ public final class ClusterSection {
     if (!namesMembers() && !byEtcd) {
       requireMembers(name, voters, findings);
     }
+    var list =
+        dataDir
+            .filter(_ -> !byEtcd)
+            .flatMap(dir -> scope.map(it -> new MemberListFile(dir, it).read()))
+            .orElse(MemberList.NONE);
+    current = name.map(it -> list.merged(it, configured)).orElse(configured);
     tls = tls();
     section.finish(Map.of());
   }
@@ -75,7 +85,12 @@ public final class ClusterSection {
   /** The settings. Call it only if no problems were found. */
   public ClusterSettings settings() {
     return new ClusterSettings(
-        listen.orElseThrow(), connectAddress.orElseThrow(), members, dataDir.orElseThrow(), tls);
+        listen.orElseThrow(),
+        connectAddress.orElseThrow(),
+        current,
+        members,
+        dataDir.orElseThrow(),
+        tls);
   }
 
   /** Whether {@code members} is set. An invalid value counts as set, and is reported separately. */
@@ -253,6 +268,6 @@ public final class ClusterSection {
   }
 
   public Set<NodeId> names() {
-    return members.keySet();
+    return current.keySet();
   }
 }

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -42,16 +43,30 @@ public record AgentSettings(
    * @param left whether the switch is complete, so that etcd is no longer used
    */
   public AgentSettings leavingEtcd(Map<NodeId, Endpoint> members, boolean left) {
+    var sorted = Collections.unmodifiableSortedMap(new TreeMap<>(members));
+    return with(sorted, sorted, left ? Optional.empty() : store);
+  }
+
+  /** These settings with the members that the agent knows now. */
+  public AgentSettings withMembers(SortedMap<NodeId, Endpoint> members) {
+    return members.equals(cluster.members()) ? this : with(members, cluster.written(), store);
+  }
+
+  private AgentSettings with(
+      SortedMap<NodeId, Endpoint> members,
+      SortedMap<NodeId, Endpoint> written,
+      Optional<EtcdSettings> etcd) {
     return new AgentSettings(
         name,
         scope,
         new ClusterSettings(
             cluster.listen(),
             cluster.connectAddress(),
-            Collections.unmodifiableSortedMap(new TreeMap<>(members)),
+            members,
+            written,
             cluster.dataDir(),
             cluster.tls()),
-        left ? Optional.empty() : store,
+        etcd,
         restApi,
         postgresql,
         bootstrap,
@@ -100,7 +115,7 @@ public record AgentSettings(
         unused);
   }
 
-  /** The hosts of the other members in {@code cluster.members}. */
+  /** The hosts of the other members. */
   public Map<NodeId, String> otherHosts() {
     return cluster.members().entrySet().stream()
         .filter(it -> !it.getKey().equals(name))

@@ -3,14 +3,18 @@ package dev.matriarch.config.settings;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.stream.Stream;
 
 /**
  * The {@code cluster} section.
  *
- * @param members all configured members, including this one, with their agents' addresses
+ * @param members all members, including this one, with their agents' addresses: {@code written},
+ *     merged with the cluster's member list
+ * @param written {@code cluster.members}
  * @param dataDir the directory for the voter state, the guardian's files and the password file;
  *     never inside the PostgreSQL data directory
  */
@@ -18,6 +22,7 @@ public record ClusterSettings(
     Endpoint listen,
     Endpoint connectAddress,
     SortedMap<NodeId, Endpoint> members,
+    SortedMap<NodeId, Endpoint> written,
     Path dataDir,
     Optional<Tls> tls) {
 
@@ -30,6 +35,19 @@ public record ClusterSettings(
   public record Tls(Path certFile, Path keyFile, Path caFile, List<String> names) {
     public Tls {
       names = List.copyOf(names);
+    }
+
+    /** Adds the hosts of the members that an operator has admitted to a restriction by name. */
+    public Tls admitting(Collection<Endpoint> members) {
+      return names.isEmpty()
+          ? this
+          : new Tls(
+              certFile,
+              keyFile,
+              caFile,
+              Stream.concat(names.stream(), members.stream().map(Endpoint::host))
+                  .distinct()
+                  .toList());
     }
   }
 }

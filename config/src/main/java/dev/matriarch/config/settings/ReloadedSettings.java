@@ -21,7 +21,7 @@ public record ReloadedSettings(AgentSettings inForce, List<String> needRestart) 
           new Fixed("scope", AgentSettings::scope),
           new Fixed("cluster.listen", it -> it.cluster().listen()),
           new Fixed("cluster.connect_address", it -> it.cluster().connectAddress()),
-          new Fixed("cluster.members", it -> it.cluster().members()),
+          new Fixed("cluster.members", it -> it.cluster().written()),
           new Fixed("cluster.data_dir", it -> it.cluster().dataDir()),
           new Fixed("cluster.tls", it -> it.cluster().tls()),
           new Fixed("etcd3", AgentSettings::store),

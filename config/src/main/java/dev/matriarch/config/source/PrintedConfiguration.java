@@ -24,23 +24,30 @@ import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
-/** Prints the merged configuration as YAML, with secrets hidden. */
+/** Prints the merged configuration as YAML. */
 public final class PrintedConfiguration {
   private final Origins origins;
+  private final boolean hidesSecrets;
 
-  private PrintedConfiguration(Origins origins) {
+  private PrintedConfiguration(Origins origins, boolean hidesSecrets) {
+    this.hidesSecrets = hidesSecrets;
     this.origins = origins;
   }
 
   /**
-   * Returns the YAML. A value from a variable or from one of several files has a comment with its
-   * origin.
+   * Returns the YAML, with secrets hidden. A value from a variable or from one of several files has
+   * a comment with its origin.
    */
   public static Optional<String> of(ConfigurationSource source) {
     var findings = new Findings();
     return source
         .read(findings)
-        .map(it -> text(new PrintedConfiguration(findings.origins()).node(it, "")));
+        .map(it -> text(new PrintedConfiguration(findings.origins(), true).node(it, "")));
+  }
+
+  /** The YAML for a configuration file, including its secrets. */
+  public static String withSecrets(Mapping document) {
+    return text(new PrintedConfiguration(new Findings().origins(), false).node(document, ""));
   }
 
   private static String text(Node root) {
@@ -72,7 +79,7 @@ public final class PrintedConfiguration {
               values.isEmpty() ? FlowStyle.FLOW : FlowStyle.BLOCK);
       case Nothing _ -> scalar("", Tag.NULL);
       case Scalar(var json, var text, _) -> {
-        var shown = Secrets.hidden(path, text);
+        var shown = hidesSecrets ? Secrets.hidden(path, text) : text;
         var node = scalar(shown, shown.equals(text) ? tag(json) : Tag.STR);
         origins
             .exactly(path)

@@ -49,6 +49,7 @@ public record ControlApi(AgentAccess sources) {
   private static final String UPGRADE = "/upgrade";
   private static final String REMOVE = "/remove";
   private static final String ROTATE_PASSWORD = "/rotate-password";
+  public static final String MEMBERS = "/members";
   private static final String DOCTOR = "/doctor";
   private static final String RELOAD = "/reload";
   public static final String FAILSAFE = "/failsafe";
@@ -64,7 +65,7 @@ public record ControlApi(AgentAccess sources) {
           method.equals("POST");
       // Read-only, but protected: they reveal weaknesses of the host, or connect to another host.
       case DOCTOR, CHECK_SOURCE -> method.equals("POST");
-      case BACKUP, ROTATE_PASSWORD -> method.equals("POST");
+      case BACKUP, MEMBERS, ROTATE_PASSWORD -> method.equals("POST");
       case FAILSAFE -> method.equals("POST") && sources.store().isPresent();
       case CONFIG -> method.equals("PATCH") || method.equals("PUT");
       default -> false;
@@ -168,6 +169,11 @@ public record ControlApi(AgentAccess sources) {
           switch (UpgradeBody.read(json)) {
             case UpgradeBody.Wrong(var why) -> now(Answer.text(400, why));
             case UpgradeBody.Read(var request) -> ask(request, ControlApi::json);
+          };
+      case MEMBERS ->
+          switch (MemberBody.read(json)) {
+            case MemberBody.Wrong(var why) -> now(Answer.text(400, why));
+            case MemberBody.Read(var request) -> ask(request, ControlApi::json);
           };
       case REMOVE ->
           member(json, "member")

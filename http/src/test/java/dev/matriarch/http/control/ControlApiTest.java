@@ -305,6 +305,8 @@ class ControlApiTest {
       var loopback = AllowedHost.parse("127.0.0.0/8").stream().toList();
       settings.set(allowing(port, new Allowlist(loopback, true)));
       assertThat(call(port, "")).contains(" 200 ");
+      assertThat(exchange(port, "POST /members HTTP/1.0\r\n\r\n"))
+          .contains(" 403 ", "requires a login");
       server.stop().toCompletableFuture().get(10, TimeUnit.SECONDS);
     } finally {
       kit.shutdownTestKit();

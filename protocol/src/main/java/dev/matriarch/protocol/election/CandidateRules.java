@@ -67,7 +67,8 @@ final class CandidateRules {
    */
   static boolean canCampaign(Transition turn) {
     var local = turn.local;
-    if (missedRecovery(turn)) {
+    if (missedRecovery(turn)
+        || turn.voter.record().filter(it -> it.memberList().hasRemoved(turn.self())).isPresent()) {
       return false;
     }
     if (!local.promotable()) {

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.election;
 
 import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
@@ -25,7 +26,11 @@ final class ChangeRules {
    */
   private static boolean needsLeader(RecordChange change) {
     return switch (change) {
-      case RecordChange.SetSyncSet _, RecordChange.RemoveVoter _, RecordChange.Identify _ -> true;
+      case RecordChange.SetSyncSet _,
+          RecordChange.RemoveVoter _,
+          RecordChange.SetMember _,
+          RecordChange.Identify _ ->
+          true;
       case RecordChange.Forked _,
           RecordChange.Measured _,
           RecordChange.Configure _,
@@ -58,7 +63,8 @@ final class ChangeRules {
   static Optional<String> obstacle(Transition turn, ClusterRecord record, RecordChange change) {
     return switch (change) {
       case RecordChange.SetSyncSet(var set) -> syncSetObstacle(turn, record, set);
-      case RecordChange.RemoveVoter leaving -> removalObstacle(turn, record, leaving);
+      case RecordChange.RemoveVoter(var node) -> removalObstacle(turn, record, node);
+      case RecordChange.SetMember it -> memberObstacle(turn, record, it);
       case RecordChange.Configure _ -> outdated(record, change);
       case RecordChange.Replace replace ->
           Optional.of("the leader cannot replace the data").filter(_ -> !replace.isIn(record));
@@ -91,6 +97,10 @@ final class ChangeRules {
     if (record.systemIdentifier().isEmpty()) {
       return Optional.of("the cluster record has no system identifier yet"); // no node could win
     }
+    // Its PostgreSQL may still be streaming, but no election could ask it for its WAL.
+    if (set.get().members().stream().anyMatch(it -> record.memberList().hasRemoved(it.node()))) {
+      return Optional.of("a member of the set was removed");
+    }
     if (!turn.local.primaryOn().equals(Optional.of(record.timeline()))) {
       return Optional.of("PostgreSQL is not running as primary yet");
     }
@@ -113,9 +123,29 @@ final class ChangeRules {
             "earlier commits are not known to be on %d members".formatted(set.get().copies()));
   }
 
+  /** The member may be unreachable from this change on, so the quorum must hold without it. */
+  private static Optional<String> memberObstacle(
+      Transition turn, ClusterRecord record, RecordChange.SetMember change) {
+    if (record.memberList().revision() > change.basedOn() || record.outgoing().isPresent()) {
+      return Optional.of("another membership change is in progress");
+    }
+    if (change.node().equals(turn.self())) {
+      return Optional.of("it is the leader. Switch over first.");
+    }
+    var keepsQuorum =
+        turn.role instanceof ElectionRole.Leading leading
+            && record.isQuorum(
+                LeaderRules.reachableVoters(turn, leading).stream()
+                    .filter(it -> !it.node().equals(change.node()))
+                    .toList());
+    if (!keepsQuorum) {
+      return Optional.of("the other members would have no quorum");
+    }
+    return change.removes() ? removalObstacle(turn, record, change.node()) : Optional.empty();
+  }
+
   private static Optional<String> removalObstacle(
-      Transition turn, ClusterRecord record, RecordChange.RemoveVoter change) {
-    var node = change.node();
+      Transition turn, ClusterRecord record, NodeId node) {
     if (node.equals(turn.self())) {
       return Optional.of("the leader cannot be removed. Switch over first.");
     }

@@ -62,6 +62,9 @@ final class FirstRecord {
       Collection<ElectionMessage.Promise> promises,
       Ballot ballot,
       ElectionRole.Purpose.Lead purpose) {
+    if (adopted.memberList().hasRemoved(turn.self())) {
+      return new WinCheck.Ineligible("this member was removed");
+    }
     var isIncumbent = CandidateRules.isIncumbent(turn, Optional.of(adopted));
     if (!isIncumbent
         && turn.local.primaryOn().isPresent()

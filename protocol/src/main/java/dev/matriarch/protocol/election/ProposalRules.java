@@ -167,6 +167,7 @@ final class ProposalRules {
         || leading.chosen().record().outgoing().isPresent()
         || leading.chosen().record().voters().contains(voter)
         || !turn.machine.members().contains(voter.node())
+        || leading.chosen().record().memberList().hasRemoved(voter.node())
         || !grantedByNewest(leading, number)
         || outlastsNewGrants(turn, leading)) {
       return;

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.lifecycle.state.request.Replacement;
 import dev.matriarch.protocol.node.HaPolicy;
 import dev.matriarch.protocol.node.MaintenanceRules;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.time.Duration;
 import java.util.Map;
@@ -58,6 +59,12 @@ public record NodeMachine(
       }
       case NodeInput.MembersHeard(_, var members) -> {
         turn.members = turn.members.heard(members);
+        turn.election
+            .view()
+            .lease()
+            .known()
+            .flatMap(ClusterRecord::members)
+            .ifPresent(it -> turn.members = turn.members.withoutRemoved(it));
         return turn.work.isIdle(); // a decision would only delay the operation in progress
       }
       case NodeInput.WalReceived(_, var end) -> {

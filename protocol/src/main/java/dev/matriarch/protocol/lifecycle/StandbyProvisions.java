@@ -139,6 +139,7 @@ public final class StandbyProvisions {
     var heard = node.members();
     var members = new TreeSet<>(node.member().configured());
     members.addAll(heard.addresses().keySet()); // with etcd, the file names none
+    node.record().ifPresent(it -> members.removeIf(it.memberList()::hasRemoved));
     members.remove(node.self());
     var peers = new TreeMap<NodeId, SlotView.Peer>();
     for (var member : members) {

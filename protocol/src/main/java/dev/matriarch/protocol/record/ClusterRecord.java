@@ -34,6 +34,7 @@ import java.util.stream.Stream;
  * @param systemIdentifier of the database cluster; empty until it has been initialized
  * @param config the dynamic configuration, as JSON values
  * @param generation empty until the data is replaced for the first time
+ * @param members empty until the first {@code matriarch member} command
  */
 public record ClusterRecord(
     long term,
@@ -47,7 +48,8 @@ public record ClusterRecord(
     long ttlMs,
     Optional<String> systemIdentifier,
     Map<String, Object> config,
-    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Generation> generation) {
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Generation> generation,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<MemberList> members) {
 
   /** Keeps the record, which is sent as one message, well below the maximum message size. */
   public static final int HISTORY_MAX = 500;
@@ -58,7 +60,7 @@ public record ClusterRecord(
     config = OrderedCopy.map(config);
   }
 
-  /** For a cluster whose data has never been replaced. */
+  /** For a cluster without a member list, whose data has never been replaced. */
   public ClusterRecord(
       long term,
       Optional<NodeId> leader,
@@ -83,6 +85,7 @@ public record ClusterRecord(
         ttlMs,
         systemIdentifier,
         config,
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -179,7 +182,8 @@ public record ClusterRecord(
         ttlMs,
         systemIdentifier,
         config,
-        generation);
+        generation,
+        members);
   }
 
   public ClusterRecord withTimeline(int newTimeline) {
@@ -195,7 +199,8 @@ public record ClusterRecord(
         ttlMs,
         systemIdentifier,
         config,
-        generation);
+        generation,
+        members);
   }
 
   /**
@@ -214,7 +219,8 @@ public record ClusterRecord(
         ttlMs,
         systemIdentifier,
         config,
-        generation);
+        generation,
+        members);
   }
 
   public ClusterRecord withVoters(VoterSet newVoters, Optional<VoterSet> old) {
@@ -230,7 +236,30 @@ public record ClusterRecord(
         ttlMs,
         systemIdentifier,
         config,
-        generation);
+        generation,
+        members);
+  }
+
+  /** {@link MemberList#NONE} if the record has none. */
+  public MemberList memberList() {
+    return members.orElse(MemberList.NONE);
+  }
+
+  ClusterRecord withMembers(MemberList list) {
+    return new ClusterRecord(
+        term,
+        leader,
+        elected,
+        timeline,
+        voters,
+        outgoing,
+        sync,
+        history,
+        ttlMs,
+        systemIdentifier,
+        config,
+        generation,
+        Optional.of(list));
   }
 
   public ClusterRecord withHistory(List<HistoryEntry> entries) {
@@ -246,7 +275,8 @@ public record ClusterRecord(
         ttlMs,
         systemIdentifier,
         config,
-        generation);
+        generation,
+        members);
   }
 
   public ClusterRecord withSystemIdentifier(String identifier) {
@@ -262,7 +292,8 @@ public record ClusterRecord(
         ttlMs,
         Optional.of(identifier),
         config,
-        generation);
+        generation,
+        members);
   }
 
   public ClusterRecord withConfig(Map<String, Object> newConfig, long newTtlMs) {
@@ -278,7 +309,8 @@ public record ClusterRecord(
         newTtlMs,
         systemIdentifier,
         newConfig,
-        generation);
+        generation,
+        members);
   }
 
   ClusterRecord withoutGeneration() {
@@ -293,7 +325,9 @@ public record ClusterRecord(
         history,
         ttlMs,
         systemIdentifier,
-        config);
+        config,
+        Optional.empty(),
+        members);
   }
 
   ClusterRecord resumed() {
@@ -315,6 +349,7 @@ public record ClusterRecord(
         ttlMs,
         systemIdentifier,
         config,
-        generation);
+        generation,
+        members);
   }
 }

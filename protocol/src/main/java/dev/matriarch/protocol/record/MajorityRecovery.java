@@ -55,6 +55,10 @@ public final class MajorityRecovery {
             .withSync(Optional.empty()) // the next leader builds a new set
             .withTimeline(record.timeline() + SKIPPED_TIMELINES)
             .withoutLeader(ballot.term());
+    if (record.memberList().hasRemoved(survivor.node())) { // it could not be elected
+      recovered =
+          recovered.withMembers(record.memberList().readmitting(survivor.node(), ballot.term()));
+    }
     return survivor.accepting(new VersionedRecord(new Version(ballot, 1), recovered)).fenced(false);
   }
 }

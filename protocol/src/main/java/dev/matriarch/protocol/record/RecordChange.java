@@ -221,7 +221,8 @@ public sealed interface RecordChange {
               record.ttlMs(),
               Optional.of(systemIdentifier),
               record.config(),
-              Optional.of(new Generation(id, major, holders, last, former, record.wholeHistory())))
+              Optional.of(new Generation(id, major, holders, last, former, record.wholeHistory())),
+              record.members())
           .resumed();
     }
   }
@@ -272,6 +273,27 @@ public sealed interface RecordChange {
     @Override
     public ClusterRecord apply(ClusterRecord record) {
       return record.withVoters(record.voters().with(voter), Optional.of(record.voters()));
+    }
+  }
+
+  /**
+   * Adds, moves or removes a member. A removed member loses its vote as by {@link RemoveVoter}; a
+   * new host gets its vote by {@link AddVoter}, once it answers.
+   *
+   * @param list the resulting list
+   * @param basedOn the revision from which it was derived
+   */
+  record SetMember(NodeId node, MemberList list, long basedOn) implements RecordChange {
+    public boolean removes() {
+      return !list.addresses().containsKey(node);
+    }
+
+    @Override
+    public ClusterRecord apply(ClusterRecord record) {
+      var listed = record.withMembers(list);
+      return removes() && record.voterNodes().contains(node)
+          ? new RemoveVoter(node).apply(listed)
+          : listed;
     }
   }
 

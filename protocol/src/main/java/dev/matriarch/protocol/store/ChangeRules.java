@@ -66,6 +66,7 @@ final class ChangeRules {
       case RecordChange.Replace _, RecordChange.Upgrade _, RecordChange.Confirm _ ->
           end(turn, new Verdict.Refused(RecordChange.Replace.NOT_WITH_ETCD));
       case RecordChange.RemoveVoter _,
+          RecordChange.SetMember _,
           RecordChange.AddVoter _,
           RecordChange.LeaveJointConsensus _ ->
           end(turn, new Verdict.Refused("the cluster uses etcd, so its members have no votes"));
@@ -197,6 +198,7 @@ final class ChangeRules {
       case RecordChange.SetSyncSet(var set) -> changeSyncSet(turn, request, conditions, set);
       case RecordChange.Configure _,
           RecordChange.RemoveVoter _,
+          RecordChange.SetMember _,
           RecordChange.AddVoter _,
           RecordChange.LeaveJointConsensus _,
           RecordChange.Replace _,

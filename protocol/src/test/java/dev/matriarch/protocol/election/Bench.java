@@ -11,6 +11,7 @@ import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
@@ -19,6 +20,8 @@ import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.KnownMembers;
+import dev.matriarch.protocol.record.MemberList;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.Version;
@@ -34,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
@@ -172,6 +176,13 @@ public final class Bench {
 
   static VersionedRecord value(Ballot ballot, long counter, ClusterRecord record) {
     return new VersionedRecord(new Version(ballot, counter), record);
+  }
+
+  /** An agent whose file has a, b and c at their names. */
+  public static KnownMembers known(NodeId self) {
+    var file = new TreeMap<NodeId, Endpoint>();
+    List.of(A, B, C).forEach(it -> file.put(it, new Endpoint(it.value(), 7400)));
+    return KnownMembers.atStart(self, file, MemberList.NONE);
   }
 
   public static VoterSet voters() {

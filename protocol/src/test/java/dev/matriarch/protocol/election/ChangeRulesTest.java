@@ -10,6 +10,7 @@ import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
@@ -55,6 +56,10 @@ class ChangeRulesTest {
     var change = new RecordChange.SetSyncSet(wanted);
     var named = leader.state.voter().record().orElseThrow();
     assertThat(ChangeRules.obstacle(turn, named, change)).isEmpty();
+    assertThat(
+            ChangeRules.obstacle(
+                turn, Bench.known(A).change(B, Optional.empty(), 6).apply(named), change))
+        .contains("a member of the set was removed");
     assertThat(ChangeRules.obstacle(turn, ofNoCluster(named), change))
         .hasValueSatisfying(it -> assertThat(it).contains("has no system identifier"));
   }
@@ -67,6 +72,30 @@ class ChangeRulesTest {
     var record = proposed(new RecordChange.RemoveVoter(C));
     assertThat(record.voters().stores()).containsOnlyKeys(A, B);
     assertThat(record.outgoing()).isPresent();
+  }
+
+  @Test
+  void aMemberIsNotMovedWhileTheQuorumNeedsIt() {
+    answers(B);
+    var address = Optional.of(new Endpoint("elsewhere", 7400));
+    assertThat(refusal(Bench.known(A).change(B, address, 6)))
+        .contains("the other members would have no quorum");
+    var record = proposed(Bench.known(A).change(C, address, 6));
+    assertThat(record.memberList().addresses()).containsEntry(C, address.get());
+    assertThat(record.outgoing()).isEmpty();
+  }
+
+  @Test
+  void aRemovedMemberLosesItsVoteAndAnOutdatedChangeIsRefused() {
+    answers(B);
+    var record = proposed(Bench.known(A).change(C, Optional.empty(), 6));
+    assertThat(record.voters().stores()).containsOnlyKeys(A, B);
+    var turn = new Transition(leader.machine, leader.state, leader.now, Duration.ZERO);
+    var outdated = Bench.known(A).change(C, Optional.of(new Endpoint("elsewhere", 7400)), 6);
+    assertThat(
+            ChangeRules.obstacle(
+                turn, new RecordChange.LeaveJointConsensus().apply(record), outdated))
+        .contains("another membership change is in progress");
   }
 
   @Test

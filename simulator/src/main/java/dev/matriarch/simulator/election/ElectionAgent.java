@@ -35,6 +35,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.function.Function;
 
 /** An agent that runs the election machine. It may hang, and crash at any point of a step. */
@@ -50,7 +51,8 @@ final class ElectionAgent extends Program implements Leadership {
 
   private final ElectionHost host;
   private final ElectionWorld world;
-  private final MutantRules rules;
+  private MutantRules rules;
+  private SortedSet<NodeId> members;
   private final Probes probes;
   ElectionState state;
   Optional<CrashPoint> crashAt = Optional.empty();
@@ -72,7 +74,8 @@ final class ElectionAgent extends Program implements Leadership {
     super(host.cluster.time);
     this.host = host;
     world = host.cluster;
-    rules = world.rulesOf(host.id);
+    members = world.members();
+    rules = world.rulesOf(host.id, members);
     probes = new Probes(host);
     saves = SaveQueue.of(host.disk, world.setup.saveStallsAfter());
     state = rules.booted(host.disk, host.now());
@@ -92,7 +95,7 @@ final class ElectionAgent extends Program implements Leadership {
         new Gossip(
             host,
             status -> world.network.sendToAll(host.id, status),
-            members -> supervisor().heard(members));
+            heard -> supervisor().heard(heard));
     parts =
         Optional.of(
             new Parts(new Supervisor(host, this, world.members()), gossip, new SyncDriver(host)));
@@ -316,6 +319,11 @@ final class ElectionAgent extends Program implements Leadership {
 
   private void show(ElectionView view) {
     shown = view;
+    var known = world.memberChanges.shown(host.id, view.lease());
+    if (!known.equals(members)) {
+      members = known;
+      rules = world.rulesOf(host.id, members);
+    }
     supervisor().show(view);
   }
 

@@ -44,6 +44,7 @@ public final class ElectionWorld extends World<ElectionHost> {
 
   public final Replacements replacements = new Replacements(this);
   public final Remedies remedies = new Remedies(this);
+  public final MemberChanges memberChanges = new MemberChanges(this);
   final Upgrades upgrades = new Upgrades(this);
   final Restores restores = new Restores(this);
   final Setup setup;
@@ -112,6 +113,7 @@ public final class ElectionWorld extends World<ElectionHost> {
     injectsFaults = false;
     cascades.end();
     faults.end();
+    memberChanges.end();
 
     restores.awaited(new Recovery(this));
     replacements.awaited(new Recovery(this));
@@ -180,7 +182,7 @@ public final class ElectionWorld extends World<ElectionHost> {
         config);
   }
 
-  MutantRules rulesOf(NodeId id) {
+  MutantRules rulesOf(NodeId id, SortedSet<NodeId> known) {
     var t = setup.timing();
     var timing =
         new ElectionTiming(
@@ -195,7 +197,7 @@ public final class ElectionWorld extends World<ElectionHost> {
             mutation == Mutation.DRIFT_NOT_SUBTRACTED ? 0 : t.drift());
     return new MutantRules(
         new ElectionMachine(
-            id, members, timing, new BootstrapConfig(setup.ttlMs(), bootstrapConfig())),
+            id, known, timing, new BootstrapConfig(setup.ttlMs(), bootstrapConfig())),
         mutation);
   }
 

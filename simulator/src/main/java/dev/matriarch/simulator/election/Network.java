@@ -36,6 +36,7 @@ final class Network {
    */
   void sendToAll(NodeId from, MemberStatus status) {
     var number = ++statusesSent;
+    var isAccepted = world.memberChanges.announcement(from);
     for (var host : world.hosts()) {
       if (!host.id.equals(from)) {
         send(
@@ -43,7 +44,7 @@ final class Network {
             host.id,
             () -> {
               var newest = newestStatus.merge(new Link(from, host.id), number, Math::max);
-              if (!calm || newest == number) {
+              if (isAccepted.test(host) && (!calm || newest == number)) {
                 host.agent.receive(status);
               }
             });
@@ -54,7 +55,9 @@ final class Network {
   private void send(NodeId from, NodeId to, Runnable delivery) {
     var dice = world.dice;
     var setup = world.setup;
-    if (cut.contains(new Link(from, to)) || (!calm && dice.hits(setup.lost()))) {
+    if (cut.contains(new Link(from, to))
+        || !world.memberChanges.reaches(from, to)
+        || (!calm && dice.hits(setup.lost()))) {
       return;
     }
     var copies = !calm && dice.hits(setup.doubled()) ? 2 : 1;

@@ -11,6 +11,14 @@ final class RecordOrder {
 
   static void require(ClusterRecord earlier, ClusterRecord later) {
     Violation.require(
+        earlier.members().equals(later.members())
+            || earlier.memberList().revision() < later.memberList().revision(),
+        () -> "the member list goes back: " + earlier + ", then " + later);
+    Violation.require(
+        later.voters().stores().keySet().stream().noneMatch(later.memberList()::hasRemoved)
+            && later.leader().filter(later.memberList()::hasRemoved).isEmpty(),
+        () -> "a removed member votes or leads: " + later);
+    Violation.require(
         earlier.term() <= later.term() && earlier.timeline() <= later.timeline(),
         () -> "a chosen record goes back: " + earlier + ", then " + later);
     Violation.require(

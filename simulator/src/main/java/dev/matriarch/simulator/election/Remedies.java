@@ -59,6 +59,7 @@ public final class Remedies {
     for (var step = 0; step < STEPS_MAX && staysLeaderless(recovery); step++) {
       world.hosts().stream()
           .filter(MajorityLoss::canRecoverOn)
+          .filter(it -> !world.memberChanges.newest().hasRemoved(it.id))
           .max(Comparator.comparing(it -> it.postgres.position()))
           .ifPresent(this::repairOn);
     }

@@ -19,6 +19,7 @@ public enum Feature {
   SITES("sites", Scope.ELECTION, Mark.SITE_LOSS_SURVIVED),
   ARCHIVE("WAL archive", Scope.ELECTION, Mark.FED_BY_THE_ARCHIVE),
   MEMBER_REMOVAL("member removal", Scope.ELECTION, Mark.VOTER_REMOVED),
+  MEMBER_LIST("member commands", Scope.ELECTION, MemberMark.values()),
   RECOVER_MAJORITY("recover-majority", Scope.ELECTION, Mark.MAJORITY_RECOVERED),
   ACCEPT_DATA("accept-data", Scope.ELECTION, ReplacementMark.UPGRADED, ReplacementMark.RESTORED),
   RESTORE("restore", Scope.ELECTION, ReplacementMark.RESTORED_BY_THE_AGENT),

@@ -5,6 +5,7 @@ import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.section.EtcdSection;
 import dev.matriarch.config.source.ConfigurationSource;
+import dev.matriarch.config.source.MemberListFile;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.PasswordKeys;
 import dev.matriarch.config.yaml.Problem;
@@ -14,13 +15,17 @@ import dev.matriarch.config.yaml.YamlValue.Mapping;
 import dev.matriarch.config.yaml.YamlValue.Scalar;
 import dev.matriarch.persistence.store.EtcdStore;
 import dev.matriarch.persistence.store.StoreException;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.password.Account;
 import dev.matriarch.protocol.password.Rotation;
+import dev.matriarch.protocol.record.MemberList;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -74,16 +79,29 @@ record KnownAgent(ConfigurationSource source, Section root) {
     var scheme = text("restapi.certfile").isEmpty() ? "http" : "https";
     var first = Connection.address(scheme + "://" + own);
     var found = new LinkedHashSet<>(List.of(first));
-    if (root.at("cluster.members").orElse(null) instanceof Mapping(var members, _)) {
-      for (var member : members.values()) {
-        text(member)
-            .map(it -> Connection.address(it).getHost())
-            .ifPresent(host ->
-                found.add(
-                    Connection.address("%s://%s:%d".formatted(scheme, host, first.getPort()))));
-      }
-    }
+    memberAddresses()
+        .forEach(it ->
+            found.add(
+                Connection.address(
+                    "%s://%s:%d"
+                        .formatted(scheme, Connection.address(it).getHost(), first.getPort()))));
     return List.copyOf(found);
+  }
+
+  /** The agent addresses in the file, and in the member list that this host's agent has saved. */
+  private List<String> memberAddresses() {
+    var list =
+        agentDir()
+            .flatMap(dir -> text("scope").map(it -> new MemberListFile(dir, it).read()))
+            .orElse(MemberList.NONE);
+    var all = new ArrayList<>(list.addresses().values().stream().map(Endpoint::format).toList());
+    if (root.at("cluster.members").orElse(null) instanceof Mapping(var members, _)) {
+      members.forEach((name, address) ->
+          text(address)
+              .filter(_ -> name.isBlank() || !list.former().containsKey(new NodeId(name)))
+              .ifPresent(all::add));
+    }
+    return all;
   }
 
   /**
@@ -126,19 +144,27 @@ record KnownAgent(ConfigurationSource source, Section root) {
 
   /** On a member's host, the password that a rotation has put in place of the configured one. */
   private String rotated(String configured) {
-    var agentDir =
-        text("cluster.data_dir")
-            .or(() -> text("postgresql.data_dir").map(it -> it.replaceFirst("/*$", ".matriarch")));
+    var agentDir = agentDir();
     try {
       return agentDir.isEmpty()
           ? configured
-          : RotationFile.in(Path.of(agentDir.get()))
+          : RotationFile.in(agentDir.get())
               .read()
               .replacing(Account.RESTAPI, configured)
               .map(Rotation::inEffect)
               .orElse(configured);
-    } catch (IOException | InvalidPathException _) {
+    } catch (IOException _) {
       return configured; // commands that only read need no password
+    }
+  }
+
+  private Optional<Path> agentDir() {
+    try {
+      return text("cluster.data_dir")
+          .or(() -> text("postgresql.data_dir").map(it -> it.replaceFirst("/*$", ".matriarch")))
+          .map(Path::of);
+    } catch (InvalidPathException _) {
+      return Optional.empty();
     }
   }
 

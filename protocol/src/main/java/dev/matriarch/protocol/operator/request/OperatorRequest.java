@@ -16,5 +16,6 @@ public sealed interface OperatorRequest
         RestoreRequest,
         UpgradeRequest,
         RemovalRequest,
+        MemberRequest,
         SourceRequest,
         LeaveStoreRequest {}

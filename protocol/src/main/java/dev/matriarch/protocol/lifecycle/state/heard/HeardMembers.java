@@ -5,6 +5,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.record.MemberList;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.IncarnationName;
 import java.util.HashMap;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * What the other members report about themselves.
@@ -61,6 +63,16 @@ public record HeardMembers(
       }
     }
     return new HeardMembers(now, without, at, tagged, reached, atLook, beforeLook);
+  }
+
+  /** Without what is remembered of removed members. */
+  public HeardMembers withoutRemoved(MemberList list) {
+    var at = new TreeMap<>(addresses);
+    var tagged = new HashMap<>(tags);
+    var reached = new HashMap<>(timelines);
+    Stream.of(at.keySet(), tagged.keySet(), reached.keySet())
+        .forEach(it -> it.removeIf(node -> list.hasRemoved(node) && !all.containsKey(node)));
+    return new HeardMembers(all, witnesses, at, tagged, reached, atLook, beforeLook);
   }
 
   /** A local observation has ended. Observations do not overlap. */

@@ -1,0 +1,78 @@
+package dev.matriarch.actors.request;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.matriarch.actors.link.AddressBook;
+import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.MemberPolicy;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.RemovalPolicy;
+import dev.matriarch.protocol.operator.request.MemberRequest;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.NodeView;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * Carries out changes of the membership on the leader.
+ *
+ * @param propose submits a change, and reports a verdict in any case
+ */
+public record MemberRequests(
+    AddressBook book, NodeView view, BiConsumer<RecordChange, Consumer<Verdict>> propose) {
+
+  /** On success the answer is a JSON object with the resulting members and their addresses. */
+  public void change(MemberRequest request, Consumer<OperatorAnswer> reply) {
+    if (view.record().filter(it -> !it.isElected()).isPresent() || view.store().isPresent()) {
+      reply.accept(OperatorAnswer.notPossible(MemberPolicy.NOT_WITH_ETCD));
+      return;
+    }
+    var record = view.record().filter(it -> view.holdsLease() && it.systemIdentifier().isPresent());
+    if (record.isEmpty()) {
+      reply.accept(
+          OperatorAnswer.notPossible(
+              "this member is not the leader of an initialized cluster. Check `matriarch list`."));
+      return;
+    }
+    var running =
+        view.allMembers().stream()
+            .filter(it -> view.statusIfReachable(it).isPresent())
+            .collect(Collectors.toSet());
+    var policy = new MemberPolicy(record.get(), book.known(), running, book.announced());
+    var change = policy.change(request);
+    var members = JsonNodeFactory.instance.objectNode();
+    change
+        .list()
+        .addresses()
+        .forEach((node, address) -> members.put(node.value(), address.format()));
+    var done = new OperatorAnswer(OperatorAnswer.Result.DONE, members.toString());
+    policy
+        .obstacle(request)
+        .or(() -> Optional.of(done).filter(_ -> request.dryRun()))
+        .ifPresentOrElse(
+            reply,
+            () ->
+                propose.accept(
+                    change, it -> reply.accept(MemberPolicy.answer(request.member(), it, done))));
+  }
+
+  /**
+   * Revokes a vote. It also removes the member from the member list, which no edit of a file could
+   * do.
+   */
+  public void remove(NodeId member, Consumer<OperatorAnswer> reply) {
+    var obstacle = RemovalPolicy.obstacle(member, view);
+    if (obstacle.isPresent()) {
+      reply.accept(obstacle.get());
+      return;
+    }
+    var known = book.known();
+    propose.accept(
+        known.list().addresses().containsKey(member)
+            ? known.change(member, Optional.empty(), view.record().orElseThrow().term())
+            : new RecordChange.RemoveVoter(member),
+        it -> reply.accept(RemovalPolicy.answer(member, it)));
+  }
+}

@@ -1,0 +1,182 @@
+package dev.matriarch.protocol.operator;
+
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.OperatorAnswer.Result;
+import dev.matriarch.protocol.operator.request.MemberRequest;
+import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.KnownMembers;
+import dev.matriarch.protocol.record.MemberList;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.slot.SlotNames;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Checks a change of the member list on the leader. The election checks the quorum again when it
+ * proposes the change.
+ *
+ * @param running the members whose agents are reachable, including the leader
+ * @param announced the address that each agent last sent with its status. An older agent sends none
+ */
+public record MemberPolicy(
+    ClusterRecord record,
+    KnownMembers known,
+    Set<NodeId> running,
+    Map<NodeId, Endpoint> announced) {
+
+  public static final String NOT_WITH_ETCD =
+      "the cluster uses etcd, where members register themselves. Start or stop the member's agent"
+          + " instead.";
+
+  /** The refusal, or empty if the change may be proposed. {@code BUSY} may pass within seconds. */
+  public Optional<OperatorAnswer> obstacle(MemberRequest request) {
+    return (request.kind() == Kind.ADD ? notAddable(request) : notSpare(request.member()))
+        .or(() -> clash(request))
+        .or(() -> olderAgent(request.member()))
+        .map(OperatorAnswer::notPossible)
+        .or(() -> stillRunning(request));
+  }
+
+  public RecordChange.SetMember change(MemberRequest request) {
+    var address =
+        request
+            .address()
+            .or(() -> addressOf(request.member()))
+            .filter(_ -> request.kind() != Kind.REMOVE);
+    return known.change(request.member(), address, record.term());
+  }
+
+  /** An addition can be repeated until the member has joined. */
+  private Optional<String> notAddable(MemberRequest request) {
+    var member = request.member();
+    var listed = addressOf(member);
+    if (listed.isPresent()
+        && (!listed.equals(request.address()) || record.voterNodes().contains(member))) {
+      return Optional.of(
+          "%s is already a member, at %s. Choose another name, or use `matriarch member replace`."
+              .formatted(member, listed.get()));
+    }
+    // A majority of empty hosts that cannot reach the others would bootstrap a second cluster.
+    var pending =
+        known.members().keySet().stream()
+            .filter(it -> !it.equals(member) && !record.voterNodes().contains(it))
+            .toList();
+    return pending.size() < record.voterNodes().size()
+        ? Optional.empty()
+        : Optional.of(
+            "most members would not have joined yet. First start or remove %s."
+                .formatted(names(pending)));
+  }
+
+  private Optional<String> notSpare(NodeId member) {
+    if (addressOf(member).isEmpty() && !record.voterNodes().contains(member)) {
+      return Optional.of(
+          "member \"%s\" does not exist. Members: %s."
+              .formatted(member, names(known.members().keySet())));
+    }
+    if (member.equals(known.self())) {
+      return Optional.of("%s is the leader. Switch over first.".formatted(member));
+    }
+    var others = new TreeSet<>(running);
+    others.remove(member);
+    others.retainAll(record.voterNodes());
+    return record.isMajority(others)
+        ? Optional.empty()
+        : Optional.of(
+            ("without %s the cluster would have no quorum (%d of %d voting members reachable, %d"
+                    + " required). First start or remove the unreachable members, or add one.")
+                .formatted(
+                    member,
+                    others.size(),
+                    record.voters().stores().size(),
+                    record.voters().majority()));
+  }
+
+  private Optional<String> clash(MemberRequest request) {
+    var member = request.member();
+    if (request.kind() == Kind.REPLACE && change(request).removes()) {
+      return Optional.of("the address of %s is not known. Specify it.".formatted(member));
+    }
+    for (var other : known.members().keySet()) {
+      if (other.equals(member) || request.address().isEmpty()) {
+        continue;
+      }
+      if (addressOf(other).equals(request.address())) {
+        return Optional.of(
+            "%s is the address of %s. Each member needs its own."
+                .formatted(request.address().get(), other));
+      }
+      if (SlotNames.of(other).equals(SlotNames.of(member))) {
+        return Optional.of(
+            "%s and %s would use the same replication slot. Choose another name."
+                .formatted(member, other));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * An older agent would never learn of the change. Once there is a list, all voters have passed
+   * this check, and so may be unreachable.
+   */
+  private Optional<String> olderAgent(NodeId member) {
+    for (var other : record.voterNodes()) {
+      if (other.equals(member) || other.equals(known.self()) || announced.containsKey(other)) {
+        continue;
+      }
+      if (running.contains(other)) {
+        return Optional.of(
+            "%s runs an older version of Matriarch. Upgrade all agents first.".formatted(other));
+      }
+      if (known.list().equals(MemberList.NONE)) {
+        return Optional.of(
+            ("%1$s is unreachable, and may have an older version of Matriarch. Start its agent,"
+                    + " or run `matriarch remove %1$s` first.")
+                .formatted(other));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<OperatorAnswer> stillRunning(MemberRequest request) {
+    var member = request.member();
+    var hasArrived =
+        request.kind() != Kind.REPLACE
+            && request.address().filter(it -> it.equals(announced.get(member))).isPresent();
+    return running.contains(member) && !hasArrived
+        ? Optional.of(
+            new OperatorAnswer(
+                Result.BUSY, "the agent of %s is running. Stop it first.".formatted(member)))
+        : Optional.empty();
+  }
+
+  /** What the operator is told once the election has decided. */
+  public static OperatorAnswer answer(
+      NodeId member, ElectionEffect.Verdict verdict, OperatorAnswer done) {
+    return switch (verdict) {
+      case ElectionEffect.Verdict.Chosen _ -> done;
+      case ElectionEffect.Verdict.Refused(var why) ->
+          new OperatorAnswer(Result.BUSY, "could not change member %s: %s".formatted(member, why));
+      case ElectionEffect.Verdict.Unknown(var why) ->
+          new OperatorAnswer(
+              Result.UNKNOWN,
+              "could not confirm the change of member %s: %s. Repeat the command."
+                  .formatted(member, why));
+    };
+  }
+
+  private Optional<Endpoint> addressOf(NodeId member) {
+    return Optional.ofNullable(known.members().get(member));
+  }
+
+  private static String names(Collection<NodeId> nodes) {
+    return nodes.stream().map(NodeId::value).collect(Collectors.joining(", "));
+  }
+}

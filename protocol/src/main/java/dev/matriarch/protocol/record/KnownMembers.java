@@ -1,0 +1,89 @@
+package dev.matriarch.protocol.record;
+
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.NodeId;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * What one agent knows about the members and their addresses.
+ *
+ * <p>An agent that has missed several changes may not know the leader's address, and so cannot ask
+ * for the record. Agents therefore send their newest chosen list with their status.
+ *
+ * @param file {@code cluster.members}
+ * @param chosen the newest list that is known to be chosen. It is kept apart from the record, so it
+ *     survives a lost voter state file, and an older agent that drops the list from the record
+ * @param recorded the list in this agent's record, which may never be chosen
+ * @param voters those of that record
+ */
+public record KnownMembers(
+    NodeId self,
+    SortedMap<NodeId, Endpoint> file,
+    MemberList chosen,
+    MemberList recorded,
+    Set<NodeId> voters) {
+
+  /** For an agent that has not read its record yet. */
+  public static KnownMembers atStart(
+      NodeId self, SortedMap<NodeId, Endpoint> file, MemberList saved) {
+    return new KnownMembers(self, file, saved, MemberList.NONE, Set.of());
+  }
+
+  /** With a chosen list that another agent has sent. */
+  public KnownMembers withChosen(MemberList list) {
+    return list.revision() > chosen.revision()
+        ? new KnownMembers(self, file, list, recorded, voters)
+        : this;
+  }
+
+  /** With this agent's current record. Only the leader knows that its record is chosen. */
+  public KnownMembers withRecord(ClusterRecord record, boolean isChosen) {
+    var next = new KnownMembers(self, file, chosen, record.memberList(), record.voterNodes());
+    return isChosen ? next.withChosen(record.memberList()) : next;
+  }
+
+  /**
+   * The list in effect. The recorded one counts, as its leader may have failed before announcing
+   * it.
+   */
+  public MemberList list() {
+    return recorded.revision() > chosen.revision() ? recorded : chosen;
+  }
+
+  /**
+   * Where to send messages. A removed member is included for as long as a quorum may need its vote.
+   */
+  public SortedMap<NodeId, Endpoint> addresses() {
+    var all = new TreeMap<>(members());
+    list()
+        .former()
+        .forEach((node, former) -> {
+          if (voters.contains(node)) {
+            all.putIfAbsent(node, former.getLast());
+          }
+        });
+    return Collections.unmodifiableSortedMap(all);
+  }
+
+  /** The members, including this one. */
+  public SortedMap<NodeId, Endpoint> members() {
+    return list().merged(self, file);
+  }
+
+  /**
+   * The change that adds, moves or removes a member. It also records the entries of this agent's
+   * file.
+   *
+   * @param address empty to remove the member
+   */
+  public RecordChange.SetMember change(NodeId node, Optional<Endpoint> address, long term) {
+    var wanted = new TreeMap<>(members());
+    address.ifPresentOrElse(it -> wanted.put(node, it), () -> wanted.remove(node));
+    return new RecordChange.SetMember(
+        node, list().next(members(), term).next(wanted, term), list().revision());
+  }
+}

@@ -1,0 +1,181 @@
+package dev.matriarch.simulator.election;
+
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.KnownMembers;
+import dev.matriarch.protocol.record.MemberList;
+import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.simulator.mark.MemberMark;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * In some runs an operator removes, adds and moves members during the faults, and edits no other
+ * member's file. A message arrives only if its sender knows the receiver's current address.
+ */
+public final class MemberChanges {
+  private static final long RETRY_US = 500_000;
+  private static final int RETRIES_MAX = 100;
+
+  private final ElectionWorld world;
+  private final SortedMap<NodeId, Endpoint> addresses = new TreeMap<>();
+  private final Map<NodeId, KnownMembers> known = new HashMap<>();
+  private int nextPort = 1;
+
+  MemberChanges(ElectionWorld world) {
+    this.world = world;
+  }
+
+  /** Before the run. */
+  public void begin(long seed) {
+    var dice = new Dice(Long.rotateLeft(seed, 29));
+    if (!dice.hits(0.25) || world.setup.isOnlyDisturbed()) {
+      return;
+    }
+    world.members().forEach(it -> addresses.put(it, newAddress(it)));
+    world
+        .members()
+        .forEach(it ->
+            known.put(it, KnownMembers.atStart(it, new TreeMap<>(addresses), MemberList.NONE)));
+    operate(dice);
+  }
+
+  private Endpoint newAddress(NodeId node) {
+    return new Endpoint(node.value(), nextPort++);
+  }
+
+  /** It does not wait for the member to stop: the election must cope. */
+  private void operate(Dice dice) {
+    world.faults.soon(
+        dice.between(10_000, 2_000_000),
+        () -> {
+          moveHosts();
+          var node = dice.of(List.copyOf(world.members()));
+          ask(node, Optional.of(newAddress(node)).filter(_ -> dice.hits(0.7)));
+          operate(dice);
+        });
+  }
+
+  private void ask(NodeId node, Optional<Endpoint> address) {
+    for (var host : world.hosts()) {
+      host.lease()
+          .filter(it -> it.record().systemIdentifier().isPresent())
+          .ifPresent(lease -> {
+            var before = of(host.id);
+            world.faults.note(
+                host,
+                address
+                    .map(it -> "an operator lists %s at %s".formatted(node, it))
+                    .orElse("an operator removes " + node));
+            var id = host.agent.ask(before.change(node, address, lease.record().term()));
+            var listed =
+                before.members().containsKey(node)
+                    ? MemberMark.MEMBER_MOVED
+                    : MemberMark.MEMBER_ADDED;
+            world.time.after(
+                RETRY_US,
+                () ->
+                    world
+                        .referee
+                        .verdict(id)
+                        .filter(ElectionEffect.Verdict.Chosen.class::isInstance)
+                        .ifPresent(_ ->
+                            world.marks.reached(
+                                address.isPresent() ? listed : MemberMark.MEMBER_REMOVED)));
+          });
+    }
+  }
+
+  /** Gives each host the address that the cluster has for it, and changes that host's own file. */
+  private void moveHosts() {
+    newest()
+        .addresses()
+        .forEach((node, address) -> {
+          if (!address.equals(addresses.put(node, address))) {
+            world.faults.note(world.host(node), "moves to " + address);
+            var old = of(node);
+            var file = new TreeMap<>(old.file());
+            file.put(node, address);
+            known.put(
+                node, new KnownMembers(node, file, old.chosen(), old.recorded(), old.voters()));
+          }
+        });
+  }
+
+  MemberList newest() {
+    return Stream.concat(
+            known.values().stream().map(KnownMembers::chosen),
+            world.referee.newestChosen().map(ClusterRecord::memberList).stream())
+        .max(Comparator.comparingLong(MemberList::revision))
+        .orElse(MemberList.NONE);
+  }
+
+  /** After the faults, the operator completes the moves and adds the removed members again. */
+  void end() {
+    for (var retry = 0; retry < RETRIES_MAX && !known.isEmpty(); retry++) {
+      world.time.after(
+          retry * RETRY_US,
+          () -> {
+            moveHosts();
+            world.members().stream()
+                .filter(newest()::hasRemoved)
+                .findFirst()
+                .ifPresent(it -> ask(it, Optional.ofNullable(addresses.get(it))));
+          });
+    }
+  }
+
+  /** The members for the election of this agent, which now has this view. */
+  SortedSet<NodeId> shown(NodeId node, LeaseView lease) {
+    if (known.isEmpty()) {
+      return world.members();
+    }
+    lease
+        .known()
+        .ifPresent(it -> known.put(node, of(node).withRecord(it, lease instanceof LeaseView.Mine)));
+    return new TreeSet<>(of(node).addresses().keySet());
+  }
+
+  boolean reaches(NodeId from, NodeId to) {
+    return known.isEmpty() || Objects.equals(of(from).addresses().get(to), addresses.get(to));
+  }
+
+  /**
+   * Called when a status is sent. The result delivers its list, and says whether the status is
+   * accepted.
+   */
+  Predicate<ElectionHost> announcement(NodeId from) {
+    if (known.isEmpty()) {
+      return _ -> true;
+    }
+    var list = of(from).chosen();
+    var address = Objects.requireNonNull(addresses.get(from));
+    return to -> {
+      if (to.agent.isUp()) {
+        var couldReply = reaches(to.id, from);
+        known.put(to.id, of(to.id).withChosen(list));
+        if (!couldReply && reaches(to.id, from)) {
+          world.marks.reached(MemberMark.SENDER_FOUND_BY_ITS_LIST);
+        }
+      }
+      return !of(to.id).list().hasRetired(from, address);
+    };
+  }
+
+  private KnownMembers of(NodeId node) {
+    return Objects.requireNonNull(known.get(node));
+  }
+}

@@ -22,6 +22,7 @@ import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.data.AcceptDataCommand;
 import dev.matriarch.app.cli.data.RestoreCommand;
 import dev.matriarch.app.cli.data.UpgradeCommand;
+import dev.matriarch.app.cli.member.MemberCommand;
 import dev.matriarch.app.cli.password.PasswordCommand;
 import dev.matriarch.app.cli.pause.MaintenanceCommand;
 import dev.matriarch.app.cli.pause.PauseCommand;
@@ -85,6 +86,7 @@ public final class Matriarch implements Callable<Integer> {
           ApplyTlsCommand.class,
           PasswordCommand.class,
           ReinitCommand.class,
+          MemberCommand.class,
           RemoveCommand.class,
           RestoreCommand.class,
           UpgradeCommand.class,

@@ -168,7 +168,7 @@ record ClusterDirectory(Path path) {
   }
 
   /** The current CA, checked for signing a certificate that is valid for {@code days}. */
-  private Openssl.Pair ca(int days) {
+  Openssl.Pair ca(int days) {
     if (days < 1) {
       throw new CliFailure("--days must be at least 1.");
     }

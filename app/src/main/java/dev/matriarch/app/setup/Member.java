@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
  *
  * @param host a host name or an IP address, without brackets
  */
-record Member(String name, String host, boolean isWitness) {
+public record Member(String name, String host, boolean isWitness) {
   private static final Pattern NAME =
       Pattern.compile("[A-Za-z][A-Za-z0-9_-]{0,%d}".formatted(IncarnationName.NODE_MAX - 1));
   private static final Pattern HOST_NAME =
@@ -72,9 +72,11 @@ record Member(String name, String host, boolean isWitness) {
   }
 
   /**
+   * Reads {@code [NAME=]HOST}.
+   *
    * @param number is used in the default name of a member given only by address
    */
-  static Member parse(String text, int number, boolean isWitness) {
+  public static Member parse(String text, int number, boolean isWitness) {
     var equals = text.indexOf('=');
     var host = text.substring(equals + 1).toLowerCase(Locale.ROOT).replaceFirst("^\\[(.*)]$", "$1");
     var address = ListenAddress.literal(host);

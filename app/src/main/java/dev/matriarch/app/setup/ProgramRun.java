@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /** The result of an external program. */
-record ProgramRun(List<String> command, int status, String output) {
+public record ProgramRun(List<String> command, int status, String output) {
   /** Runs it to its end; empty if it could not be started. */
-  static Optional<ProgramRun> of(List<String> command, Path directory) {
+  public static Optional<ProgramRun> of(List<String> command, Path directory) {
     try {
       var process =
           new ProcessBuilder(command)

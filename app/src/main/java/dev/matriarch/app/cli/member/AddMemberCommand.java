@@ -1,0 +1,39 @@
+package dev.matriarch.app.cli.member;
+
+import com.fasterxml.jackson.databind.node.MissingNode;
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.setup.Member;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code member add}. */
+@Command(
+    name = "add",
+    description = "Admit a new member, and write its folder for \"matriarch install\".",
+    footer = "%nExample: matriarch member add node4=10.0.0.4")
+final class AddMemberCommand extends JoinCommand {
+  @Parameters(
+      paramLabel = "[NAME=]HOST",
+      description = "The new member, as an IP address or a host name.")
+  private String written = "";
+
+  @Override
+  void run(AgentClient agents, AgentSettings own) {
+    var members = own.cluster().members();
+    var cluster = agents.cluster();
+    var number = cluster.members().size() + 1;
+    while (cluster.member("node" + number).isPresent()) {
+      number++;
+    }
+    var member = Member.parse(written, number, witness);
+    // A repeated command must choose the same name.
+    var named =
+        members.entrySet().stream()
+            .filter(it -> !written.contains("=") && it.getValue().equals(address(member, own)))
+            .map(it -> Member.parse(it.getKey() + "=" + written, 0, witness))
+            .findFirst();
+    join(Kind.ADD, named.orElse(member), MissingNode.getInstance(), agents, own);
+  }
+}

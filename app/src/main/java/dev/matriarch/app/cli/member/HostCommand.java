@@ -1,0 +1,118 @@
+package dev.matriarch.app.cli.member;
+
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.setup.JoiningFolder;
+import dev.matriarch.app.setup.Member;
+import dev.matriarch.config.SettingsLoader;
+import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.ClusterSettings;
+import dev.matriarch.config.source.ConfigurationSource;
+import dev.matriarch.config.yaml.Problem;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.MemberPolicy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** A command that writes files for a member's host. It runs on the host of another member. */
+abstract class HostCommand extends ChangeCommand {
+  static final String UPDATE_CLIENTS =
+      "Then update load balancers, monitoring and applications: see `matriarch print-config` and"
+          + " `matriarch dsn`.";
+
+  @Mixin private final Consent consent = new Consent();
+
+  @Option(
+      names = "--dir",
+      paramLabel = "DIRECTORY",
+      description =
+          "The directory with the CA, as created by \"matriarch init\" (default: ./CLUSTER).")
+  private Optional<Path> directory = Optional.empty();
+
+  @Option(
+      names = "--no-certificate",
+      description = "Issue no certificate, because you have your own CA.")
+  private boolean withoutCertificate;
+
+  abstract void run(AgentClient agents, AgentSettings own);
+
+  @Override
+  public final Integer call() {
+    var own =
+        switch (SettingsLoader.load(source())) {
+          case SettingsResult.Loaded(var settings, _) -> settings;
+          case SettingsResult.Invalid(var problems, _) ->
+              throw new CliFailure(
+                  "could not use %s. Run this command as root on the host of a member.\n%s"
+                      .formatted(
+                          source(),
+                          problems.stream()
+                              .map(Problem::format)
+                              .collect(Collectors.joining("\n"))));
+        };
+    if (own.store().isPresent()) {
+      throw new CliFailure(
+          MemberPolicy.NOT_WITH_ETCD
+              + " After leave-etcd, first replace etcd3 with cluster.members in %s."
+                  .formatted(source()));
+    }
+    try (var agents = agents()) {
+      var _ = TargetCluster.cluster(agents, List.of(own.scope()));
+      run(agents, own);
+    }
+    return 0;
+  }
+
+  final ConfigurationSource source() {
+    return TargetCluster.agentFile(connection, spec);
+  }
+
+  /** This member's TLS files, if the other member gets a certificate. */
+  final Optional<ClusterSettings.Tls> tls(AgentSettings own) {
+    return own.cluster().tls().filter(_ -> !withoutCertificate);
+  }
+
+  final JoiningFolder folder(Member member, AgentSettings own) {
+    var folder = new JoiningFolder(directory.orElse(Path.of(own.scope())), member);
+    tls(own).ifPresent(folder::addCertificate);
+    return folder;
+  }
+
+  /** The address of a member's agent on this host. A known member keeps its port. */
+  static Endpoint address(Member member, AgentSettings own) {
+    var known =
+        own.cluster()
+            .members()
+            .getOrDefault(new NodeId(member.name()), own.cluster().connectAddress());
+    return new Endpoint(member.host(), known.port());
+  }
+
+  /** Changes the cluster first, so that a refusal leaves the files alone. */
+  final void apply(MemberChange change, JoiningFolder folder) {
+    if (Files.exists(folder.path())) {
+      consent.require(
+          "This replaces the files of %s in %s. Continue?"
+              .formatted(change.member(), folder.path()),
+          "Aborting, nothing was changed",
+          out());
+    }
+    change.apply();
+    try {
+      folder.write();
+    } catch (CliFailure e) {
+      throw new CliFailure(
+          e.getMessage()
+              + ". The member list was changed; correct the cause and repeat the command.");
+    }
+  }
+}

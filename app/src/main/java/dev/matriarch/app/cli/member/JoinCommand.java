@@ -1,0 +1,92 @@
+package dev.matriarch.app.cli.member;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.setup.JoiningFolder;
+import dev.matriarch.app.setup.Member;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.yaml.Findings;
+import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Option;
+
+/** A command that admits an empty host, and writes its folder for {@code install}. */
+abstract class JoinCommand extends HostCommand {
+  @Option(names = "--witness", description = "The member votes and runs no PostgreSQL.")
+  boolean witness;
+
+  @Option(names = "--site", paramLabel = "SITE", description = "The member's site.")
+  private Optional<String> site = Optional.empty();
+
+  /**
+   * @param last what {@code /cluster} shows of the member, for its tags and site
+   */
+  final void join(Kind kind, Member member, JsonNode last, AgentClient agents, AgentSettings own) {
+    if (!member.isWitness() && own.postgresql().isEmpty()) {
+      throw new CliFailure(
+          "%s is a witness, and has no PostgreSQL settings to pass on. Run this command on another member."
+              .formatted(own.name()));
+    }
+    var itsSite = site.or(() -> last.optional("site").map(JsonNode::asText));
+    if (itsSite.isEmpty() && own.tags().site().isPresent() && !member.isWitness()) {
+      throw new CliFailure(
+          "the cluster has sites. Specify the site of %s with --site.".formatted(member.name()));
+    }
+    var change = new MemberChange(agents, kind, member.name(), Optional.of(address(member, own)));
+    var members = change.check();
+    var file =
+        new DerivedConfiguration(source().read(new Findings()).orElseThrow(), own, member, members);
+    file.setPlacement(itsSite, last.path("tags"));
+    file.requireValid();
+    var installed = tls(own).map(JoiningFolder::installedPaths).orElse(Map.of());
+    var needs =
+        HostRequirements.of(
+            agents,
+            own,
+            member,
+            file.namedFiles().stream().filter(it -> !installed.containsKey(it)).toList());
+    file.replaceValues(installed);
+    var folder = folder(member, own);
+    folder.addConfiguration(file.text());
+    source().path().ifPresent(folder::addBackupKeys);
+    apply(change, folder);
+    out()
+        .print(
+            """
+            The cluster now expects %s at %s. Wrote %s from the configuration of %s.
+
+            1. The host needs:
+            %s2. Copy the folder to it:
+                 %s
+            3. There, as root:
+                 %s
+            4. Watch the member join with "matriarch list".
+
+            %s
+            """
+                .formatted(
+                    member.name(),
+                    members.get(member.name()),
+                    folder.path(),
+                    own.name(),
+                    String.join("\n", needs).indent(5),
+                    folder.copyCommand(),
+                    (installed.isEmpty()
+                            ? "install -g postgres -m 640 %s/* /etc/matriarch/ && matriarch install"
+                                  + " --start"
+                            : "matriarch install %s --start")
+                        .formatted(member.name()),
+                    UPDATE_CLIENTS));
+    out().flush();
+    if (own.cluster().written().size() == 1) {
+      err()
+          .println(
+              ("warning: cluster.members of %s names no other member. On an empty host that file"
+                   + " would start a second cluster; use `matriarch member replace` if this host is"
+                   + " lost.")
+                  .formatted(own.name()));
+    }
+  }
+}

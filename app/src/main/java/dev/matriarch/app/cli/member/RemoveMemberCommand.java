@@ -1,0 +1,44 @@
+package dev.matriarch.app.cli.member;
+
+import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.config.SettingsWarnings;
+import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code member remove}. */
+@Command(name = "remove", description = "Remove a member permanently. Its data is not deleted.")
+final class RemoveMemberCommand extends ChangeCommand {
+  @Mixin private final Consent consent = new Consent();
+
+  @Parameters(
+      paramLabel = "MEMBER",
+      description = "The member to remove. Its agent must be stopped.")
+  private String name = "";
+
+  @Override
+  public Integer call() {
+    try (var agents = agents()) {
+      var change = new MemberChange(agents, Kind.REMOVE, name, Optional.empty());
+      var remaining = change.check().keySet();
+      if (remaining.size() == 2) {
+        err().println("warning: " + SettingsWarnings.TWO_MEMBERS);
+      }
+      consent.require(
+          "Are you sure you want to remove member %s permanently?".formatted(name),
+          "Aborting, nothing was changed",
+          out());
+      change.apply();
+      out().println("Removed %s. Members: %s.".formatted(name, String.join(", ", remaining)));
+      out()
+          .println(
+              "Its host still has the data, the passwords and any certificate; erase them before"
+                  + " you reuse it.");
+      out().println(HostCommand.UPDATE_CLIENTS);
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,64 @@
+package dev.matriarch.app.cli.member;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.ClusterReport;
+import dev.matriarch.app.setup.Member;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
+import java.util.Objects;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code member replace}. */
+@Command(
+    name = "replace",
+    description =
+        "Replace a failed member with an empty host, and write its folder for \"matriarch"
+            + " install\".",
+    footer = "%nExample: matriarch member replace node3 10.0.0.9")
+final class ReplaceMemberCommand extends JoinCommand {
+  @Parameters(
+      index = "0",
+      paramLabel = "MEMBER",
+      description = "The member. Its old host must stay off.")
+  private String name = "";
+
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "HOST",
+      description = "The IP address or name of the new host (default: that of the old one).")
+  private Optional<String> host = Optional.empty();
+
+  @Override
+  void run(AgentClient agents, AgentSettings own) {
+    var at =
+        host.orElseGet(() ->
+            Objects.requireNonNull(
+                    new MemberChange(agents, Kind.REPLACE, name, Optional.empty())
+                        .check()
+                        .get(name))
+                .host());
+    var last =
+        agents
+            .cluster()
+            .member(name)
+            .map(ClusterReport.Member::json)
+            .orElseGet(JsonNodeFactory.instance::objectNode);
+    var isKnown = last.has("api_url");
+    join(
+        Kind.REPLACE,
+        Member.parse(name + "=" + at, 0, witness || (isKnown && !last.has("host"))),
+        last,
+        agents,
+        own);
+    if (!isKnown) {
+      err()
+          .println(
+              "warning: the last status of %s is not known. If it had tags, add them to its file; if it was a witness, use --witness."
+                  .formatted(name));
+    }
+  }
+}

@@ -1,0 +1,88 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.config.settings.ClusterSettings;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+
+/** The folder of a host that joins a running cluster. Nothing is written before {@link #write}. */
+public final class JoiningFolder {
+  private final ClusterDirectory directory;
+  private final Member member;
+  private final MemberFolder folder;
+  private final PrivateFiles files = new PrivateFiles();
+
+  /**
+   * @param directory the one that {@code init} has written
+   */
+  public JoiningFolder(Path directory, Member member) {
+    this.directory = new ClusterDirectory(directory);
+    this.member = member;
+    folder = this.directory.folder(member);
+  }
+
+  public Path path() {
+    return folder.path();
+  }
+
+  /** Where {@code install} puts the files that this member has at these paths. */
+  public static Map<String, String> installedPaths(ClusterSettings.Tls own) {
+    var paths = new HashMap<String, String>();
+    paths.put(own.caFile().toString(), "/etc/matriarch/" + MemberFolder.CA);
+    paths.put(own.keyFile().toString(), "/etc/matriarch/" + MemberFolder.KEY);
+    paths.put(own.certFile().toString(), "/etc/matriarch/" + MemberFolder.CERTIFICATE);
+    return paths;
+  }
+
+  /**
+   * Issues the member's certificate.
+   *
+   * @throws CliFailure unless the directory has a CA that the agent with these files trusts
+   */
+  public void addCertificate(ClusterSettings.Tls own) {
+    if (!Files.exists(directory.caKey())) {
+      throw new CliFailure(
+          ("could not find %s. Specify the directory that \"matriarch init\" created with --dir, or"
+                  + " use --no-certificate if you have your own CA.")
+              .formatted(directory.caKey()));
+    }
+    var ca = directory.ca(Openssl.MEMBER_DAYS);
+    var signer = MemberFolder.certificates(directory.path().resolve(MemberFolder.CA)).getFirst();
+    if (!MemberFolder.certificates(own.caFile()).contains(signer)) {
+      throw new CliFailure(
+          ("this member does not trust the CA in %s. Specify this cluster's directory with --dir,"
+                  + " or first install the new CA on all members.")
+              .formatted(directory.path()));
+    }
+    folder.put(Openssl.newMember(member, Openssl.MEMBER_DAYS, ca), ca.certificate(), files);
+  }
+
+  public void addConfiguration(String text) {
+    files.put(folder.file(MemberFolder.CONFIGURATION), text);
+  }
+
+  /**
+   * Passes on the keys of the backup repository, if they are installed beside this configuration
+   * file.
+   */
+  public void addBackupKeys(Path configuration) {
+    var keys = configuration.resolveSibling(S3Keys.FILE);
+    if (!member.isWitness() && Files.exists(keys)) {
+      files.put(folder.file(S3Keys.FILE), PrivateFiles.read(keys));
+    }
+  }
+
+  public void write() {
+    files.write();
+  }
+
+  /** The command that copies the folder to its host. */
+  public String copyCommand() {
+    return "scp -rp %s %s:"
+        .formatted(
+            InitCommand.word(path()),
+            member.isIpv6() ? "'[" + member.host() + "]'" : member.host());
+  }
+}

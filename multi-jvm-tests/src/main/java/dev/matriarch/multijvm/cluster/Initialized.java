@@ -1,9 +1,12 @@
 package dev.matriarch.multijvm.cluster;
 
+import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Gives the nodes of a cluster the files of {@code matriarch init} and {@code matriarch install}.
@@ -28,6 +31,24 @@ public final class Initialized {
               .replace("/var/lib/postgresql/matriarch", NodeFile.paths(node.folder()))
               .replaceFirst("(username: postgres\\s+password:) .*", "$1 " + NodeFile.PASSWORD));
     }
+  }
+
+  /**
+   * Installs on an emptied host the folder that a {@code member} command has written on {@code
+   * origin}.
+   */
+  public static void join(TestCluster cluster, JvmNode node, JvmNode origin) {
+    var etc = node.folder().resolve("etc");
+    Stream.of(etc, node.dataDir(), node.stateDir())
+        .filter(Files::exists)
+        .forEach(UncheckedFiles::delete);
+    var files = directory(cluster).resolve(node.name());
+    var file = files.resolve("matriarch.yml");
+    UncheckedFiles.write(
+        file,
+        UncheckedFiles.read(file).replace(origin.folder().toString(), node.folder().toString()));
+    node.launch(List.of("install", "--to", "" + etc, "" + files)).require();
+    OsProcess.require(List.of("cp", "-p", etc + "/matriarch.yml", node.file().toString()));
   }
 
   /** The {@code haproxy.cfg} that {@code init} has written. */

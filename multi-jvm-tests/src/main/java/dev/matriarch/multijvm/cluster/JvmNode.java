@@ -35,7 +35,7 @@ public final class JvmNode {
   private static final String TAGS = "\ntags:\n";
 
   private final String name;
-  private final Place place;
+  private Place place;
   private boolean witness;
   private String role = "postgres";
   private final Path folder;
@@ -70,6 +70,10 @@ public final class JvmNode {
 
   public Place place() {
     return place;
+  }
+
+  void moveTo(Place other) {
+    place = other;
   }
 
   /** Whether it votes and has no PostgreSQL. */

@@ -16,6 +16,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,10 @@ public final class TestCluster implements AutoCloseable {
   private final List<JvmNode> nodes = new ArrayList<>();
   private final List<Runnable> beforeEnd = new ArrayList<>();
   private final List<Runnable> afterEnd = new ArrayList<>();
+
+  /** The numbers in the {@link Network} of the hosts that were added or moved. */
+  private final Map<JvmNode, Integer> numbers = new HashMap<>();
+
   private boolean byEtcd;
   private final Thread lastResort = new Thread(this::end, "end-cluster");
   private final Reaper reaper;
@@ -258,8 +263,12 @@ public final class TestCluster implements AutoCloseable {
 
   /** Connects another host to the switch. The caller writes its configuration. */
   public JvmNode addHost() {
-    var name = "node" + (nodes.size() + 1);
-    var place = network().join(nodes.size() + 1);
+    return addHost("node" + (nodes.size() + 1));
+  }
+
+  public JvmNode addHost(String name) {
+    var number = unusedNumber();
+    var place = network().join(number);
     nodes.add(
         new JvmNode(
             name,
@@ -268,7 +277,19 @@ public final class TestCluster implements AutoCloseable {
             directory(name),
             folder.resolve(name + ".yml"),
             logs.resolve(name + ".log")));
+    numbers.put(nodes.getLast(), number);
     return nodes.getLast();
+  }
+
+  /** Gives a stopped node another address. Its files do not change. */
+  public void move(JvmNode node) {
+    var number = unusedNumber();
+    node.moveTo(network().join(number));
+    numbers.put(node, number);
+  }
+
+  private int unusedNumber() {
+    return numbers.values().stream().reduce(nodes.size(), Math::max) + 1;
   }
 
   /** No longer counts the host that was added last as a member. */
@@ -296,7 +317,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   public int number(JvmNode node) {
-    return nodes.indexOf(node) + 1;
+    return numbers.getOrDefault(node, nodes.indexOf(node) + 1);
   }
 
   public List<JvmNode> others(JvmNode node) {

@@ -101,8 +101,8 @@ final class Hosts {
   }
 
   /** A new host that has everything but Matriarch's files. */
-  JvmNode add() {
-    var node = cluster.addHost();
+  JvmNode add(String name) {
+    var node = cluster.addHost(name);
     provision(node);
     poolers.install(node);
     node.logInAs(Applications.ADMINISTRATOR);

@@ -28,6 +28,7 @@ public enum LifeStep implements Choice {
   PAUSE,
   MAINTENANCE,
   FOURTH_MEMBER,
+  MEMBER_COMMANDS,
   REPLACE_HOST,
   REINIT,
   DAMAGED_VOTER_FILE,
@@ -83,7 +84,7 @@ public enum LifeStep implements Choice {
   /** Whether this step is still possible after these. */
   public boolean canFollow(List<LifeStep> earlier) {
     return !(ON_OLD_VERSION.contains(this) && earlier.contains(MAJOR_UPGRADE))
-        && !(EnumSet.of(MINOR_UPGRADE, FOURTH_MEMBER, NEW_CLUSTER).contains(this)
+        && !(EnumSet.of(MINOR_UPGRADE, FOURTH_MEMBER, MEMBER_COMMANDS, NEW_CLUSTER).contains(this)
             && earlier.contains(this));
   }
 
@@ -112,6 +113,7 @@ public enum LifeStep implements Choice {
       case PAUSE -> routine.pause();
       case MAINTENANCE -> routine.maintenance();
       case FOURTH_MEMBER -> membership.fourthMember();
+      case MEMBER_COMMANDS -> membership.memberCommands();
       case REPLACE_HOST -> membership.replaceHost();
       case REINIT -> life.matriarch("reinit %s --wait".formatted(life.anyStandby()));
       case DAMAGED_VOTER_FILE -> membership.damagedVoterFile();

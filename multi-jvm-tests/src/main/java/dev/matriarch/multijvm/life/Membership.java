@@ -13,7 +13,7 @@ record Membership(Life life) {
   void fourthMember() {
     var others = life.cluster().nodes();
     var first = others.getFirst();
-    var node = life.hosts().add();
+    var node = life.hosts().add("node4");
     var directory = Initialized.directory(life.cluster());
     var folder = directory.resolve(node.name());
     var entry = "    %s: %s\n".formatted(node, node.place().agent());
@@ -48,6 +48,44 @@ record Membership(Life life) {
     life.cluster().removeLastHost();
     others.forEach(it -> it.edit(entry, ""));
     life.matriarch("restart-agent node1 node2 node3");
+  }
+
+  /** Adds a replica, replaces its host, moves it and removes it, and touches no other member. */
+  void memberCommands() {
+    var origin = life.anyMember();
+    var node = life.hosts().add("extra");
+    var directory = Initialized.directory(life.cluster());
+    life.terminal()
+        .matriarch(
+            origin, "member add %s=%s --dir %s".formatted(node, node.place().host(), directory));
+    Initialized.join(life.cluster(), node, origin);
+    runAndPowerOff(node);
+
+    life.terminal().matriarch(origin, "member replace %s --dir %s".formatted(node, directory));
+    Initialized.join(life.cluster(), node, origin);
+    runAndPowerOff(node);
+
+    var old = node.place().host();
+    life.cluster().move(node);
+    life.matriarch(
+        "member set-address %s %s --dir %s".formatted(node, node.place().host(), directory));
+    life.terminal()
+        .matriarch(
+            node,
+            "install --certificates --to %s %s"
+                .formatted(Hosts.etc(node), directory.resolve(node.name())));
+    node.edit(old + ":", node.place().host() + ":");
+    runAndPowerOff(node);
+
+    life.matriarch("member remove " + node);
+    life.cluster().removeLastHost();
+  }
+
+  private void runAndPowerOff(JvmNode node) {
+    life.hosts().powerOn(node);
+    life.inspection().awaitWhole();
+    life.applications().checkRows();
+    life.hosts().powerOff(node);
   }
 
   void replaceHost() {

@@ -1,0 +1,79 @@
+package dev.matriarch.multijvm;
+
+import static dev.matriarch.multijvm.cluster.TestCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.matriarch.multijvm.cluster.Initialized;
+import dev.matriarch.multijvm.cluster.Network;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The {@code member} commands on the files of {@code matriarch init}. */
+@Tag("clients")
+class MemberCommandsTest {
+  @Test
+  void membersChangeWithoutAnEditOrARestartElsewhere() {
+    assumeTrue(Network.isPossible(), "network namespaces need root");
+    try (var cluster = TestCluster.initialized("member-commands", Network.Family.IPV4)) {
+      cluster.startAll();
+      var first = cluster.awaitHealthy();
+      cluster.awaitQuorum(first, 2);
+      first.execute("CREATE TABLE kept AS SELECT 1");
+      var absent = cluster.others(first).getFirst();
+      var third = cluster.others(first).getLast();
+      var dir = "--dir=" + Initialized.directory(cluster);
+
+      // One member misses the arrival of the next leader.
+      absent.stop(TIMEOUT);
+      var added = cluster.addHost();
+      assertThat(first.operate("member", "add", added.place().host(), dir))
+          .contains("postgresql-", "matriarch install node4");
+      assertThatThrownBy(() -> first.operate("member", "remove", third.name(), "--force"))
+          .hasMessageContaining("no quorum");
+      Initialized.join(cluster, added, first);
+      added.start();
+      cluster.awaitHealthy(cluster.others(absent));
+      cluster.awaitQuorum(first, 2);
+      first.operate("switchover", "--candidate", added.name(), "--force");
+
+      // It returns at another address, with a file that does not name the leader.
+      var old = absent.place().host();
+      cluster.move(absent);
+      first.operate("member", "set-address", absent.name(), absent.place().host(), dir, "--force");
+      absent.edit(old + ":", absent.place().host() + ":");
+      absent.start();
+      assertThat(cluster.awaitHealthy()).isEqualTo(added);
+
+      third.crash();
+      cluster.move(third);
+      first.operate("member", "replace", third.name(), third.place().host(), dir, "--force");
+      Initialized.join(cluster, third, first);
+      third.start();
+      cluster.awaitHealthy();
+
+      // A removed member stays out, although every file names it.
+      first.stop(TIMEOUT);
+      absent.operate("member", "remove", first.name(), "--force");
+      first.start();
+      cluster.await(
+          "the removed agent to be ignored",
+          TIMEOUT,
+          () -> added.log().stream().anyMatch(it -> it.contains("ignoring the agent of " + first)));
+      assertThat(absent.operate("print-config", "haproxy"))
+          .contains(added.place().postgres(), third.place().postgres())
+          .doesNotContain(first.place().postgres());
+      assertThat(absent.terminal("doctor").run())
+          .contains(added.name())
+          .doesNotContain(first.place().host() + ":", "has changed");
+
+      cluster.awaitQuorum(added, 2);
+      added.crash();
+      assertThat(cluster.awaitHealthy(List.of(absent, third)).query("TABLE kept"))
+          .containsExactly("1");
+    }
+  }
+}

@@ -1,0 +1,17 @@
+---
+# See docs/getting-started/ansible.md.
+matriarch_package: ""
+matriarch_postgresql_packages: []
+matriarch_install_force: false
+
+matriarch_group: matriarch
+matriarch_cluster: main
+matriarch_directory: "{{ inventory_dir }}/.matriarch/{{ matriarch_cluster }}"
+matriarch_init_options: []
+
+matriarch_name: "{{ inventory_hostname_short }}"
+matriarch_address: "{{ ansible_host | default(inventory_hostname) }}"
+matriarch_witness: false
+
+matriarch_config: {}
+matriarch_timeout: 1800

@@ -1,0 +1,67 @@
+---
+# Runs matriarch with matriarch_arguments in a directory with the files matriarch_inputs, and moves what it writes to the controller.
+- name: Generate the members' folders
+  vars:
+    matriarch_output: "{{ matriarch_temporary.path }}/cluster"
+  block:
+    - name: Create the cluster's directory on the controller
+      ansible.builtin.file:
+        path: "{{ matriarch_directory }}"
+        state: directory
+        mode: "0700"
+      delegate_to: localhost
+      vars:
+        ansible_become: false
+
+    - name: Create a private directory in memory
+      ansible.builtin.tempfile:
+        path: /run
+        prefix: matriarch-ansible.
+        state: directory
+      register: matriarch_temporary
+
+    - name: Copy the CA
+      ansible.builtin.copy:
+        src: "{{ matriarch_directory }}/{{ item }}"
+        dest: "{{ matriarch_output }}/"
+        mode: "0600"
+      diff: false
+      loop: "{{ matriarch_inputs }}"
+
+    - name: Write the folders
+      ansible.builtin.command:
+        argv: "{{ ['matriarch'] + matriarch_arguments + ['--dir', matriarch_output] }}"
+      changed_when: true
+
+    - name: List the new files
+      ansible.builtin.find:
+        paths: "{{ matriarch_output }}"
+        recurse: true
+      register: matriarch_written
+
+    # matriarch.yml marks a folder as complete, and ca.key the cluster, so they come last.
+    - name: Fetch the new files
+      ansible.builtin.fetch:
+        src: "{{ matriarch_output }}/{{ item }}"
+        dest: "{{ matriarch_directory }}/{{ item }}"
+        flat: true
+      vars:
+        matriarch_files: "{{ matriarch_written.files | map(attribute='path') | map('relpath', matriarch_output) | difference(matriarch_inputs) }}"
+        matriarch_marks: "{{ matriarch_files | select('search', '/matriarch.yml$') | list + matriarch_files | intersect(['ca.key']) }}"
+      loop: "{{ matriarch_files | difference(matriarch_marks) + matriarch_marks }}"
+      no_log: true
+
+    - name: Make the new files private
+      ansible.builtin.file:
+        path: "{{ matriarch_directory }}"
+        recurse: true
+        mode: go=
+      delegate_to: localhost
+      vars:
+        ansible_become: false
+  always:
+    - name: Remove the keys and passwords from the host
+      ansible.builtin.file:
+        path: "{{ matriarch_temporary.path }}"
+        state: absent
+      when: matriarch_temporary.path is defined

@@ -1,0 +1,7 @@
+---
+- name: Set up a Matriarch cluster
+  hosts: matriarch
+  become: true
+  gather_facts: false
+  roles:
+    - matriarch

@@ -11,6 +11,7 @@ nice_of() { on "$1" ps -o ni= -p "$2" | tr -d ' '; }
 check_package() {
   expect 'the host has no Java' not on node1 bash -c 'command -v java'
   expect 'matriarch is on the PATH' on node1 matriarch --version
+  [[ $format == deb ]] || expect 'the files are those of the RPM' on node1 rpm --verify matriarch
   expect 'nothing was started' not on node1 pgrep -x java
   expect 'the units are valid' on node1 systemd-analyze verify /usr/lib/systemd/system/matriarch{,@}.service
   expect 'the manual page can be read' grep -q switchover <(on node1 man matriarch)
@@ -22,6 +23,7 @@ check_processes() {
   local server
   server=$(postmaster "$1")
   expect 'PostgreSQL does not notify systemd' not on "$1" grep -qa NOTIFY_SOCKET "/proc/$server/environ"
+  expect 'the agent uses the AOT cache of the package' on "$1" grep '/usr/lib/matriarch/cache/.*\.aot' "/proc/$(agent "$1")/maps"
   expect 'the agent has CPU priority' same "$(nice_of "$1" "$(agent "$1")")" -20
   expect 'the agent has all the privileges that it needs' not logged "$1" 'CAP_[A-Z]'
   expect 'the guardian logs its priority' on "$1" grep 'CPU priority: \(real-time\|nice\)' /var/lib/matriarch/control/guardian.log
@@ -36,7 +38,7 @@ reboot_and_check() {
   await_healthy
   expect_no_lost_row
   say "  $(leader) is the leader; the longest gap between two rows was $(longest_gap "$from") ms"
-  expect "Debian's own PostgreSQL service stays off" not on "$1" systemctl is-active postgresql
+  expect 'the packaged PostgreSQL service stays off' not on "$1" systemctl is-active "$packaged_unit"
 }
 
 upgrade() {
@@ -99,20 +101,26 @@ check_journals() {
   for node in "${nodes[@]}"; do expect "$node calls no orderly stop unexpected" not logged "$node" 'has exited unexpectedly'; done
 }
 
+remove_package() {
+  local path paths=(/usr/bin/patronictl /usr/lib/matriarch /etc/systemd/system/multi-user.target.wants/matriarch.service)
+  on "$1" "${installer[@]}" remove matriarch | grep '^matriarch: ' | indent
+  expect 'PostgreSQL is stopped' is_shut_down "$1"
+  expect 'the configuration stays after remove' on "$1" test -e "$file"
+  if [[ $format == deb ]]; then
+    expect 'purge succeeds' on "$1" "${installer[@]}" purge matriarch
+    paths+=(/etc/matriarch /etc/needrestart/conf.d/matriarch.conf /var/cache/matriarch)
+  fi
+  for path in "${paths[@]}"; do expect "$path is removed" not on "$1" stat "$path"; done
+  expect 'the data stays' on "$1" test -e "$data/PG_VERSION" -a -e /var/lib/matriarch/voter.json
+}
+
 remove() {
-  local node path
+  local node other
   node=$(leader)
   step "removing the package from the leader, $node"
-  on "$node" apt-get -q -y -o Dpkg::Use-Pty=0 remove matriarch | grep '^matriarch: ' | indent
-  expect 'PostgreSQL is stopped' is_shut_down "$node"
+  remove_package "$node"
   expect_no_lost_row
-  expect 'the configuration stays after remove' on "$node" test -e "$file"
-  expect 'purge succeeds' on "$node" apt-get -q -y -o Dpkg::Use-Pty=0 purge matriarch
-  for path in /usr/bin/patronictl /etc/matriarch /etc/needrestart/conf.d/matriarch.conf /var/cache/matriarch /usr/lib/matriarch; do
-    expect "purge removes $path" not on "$node" test -e "$path"
-  done
-  expect 'the data stays' on "$node" test -e "$data/PG_VERSION" -a -e /var/lib/matriarch/voter.json
-  for path in "${nodes[@]}"; do [[ $path == "$node" ]] || stop_unit "$path"; done
+  for other in "${nodes[@]}"; do [[ $other == "$node" ]] || stop_unit "$other"; done
 }
 
 stop_unit() {

@@ -20,6 +20,7 @@ public enum LifeStep implements Choice {
   VIRTUAL_IP,
   BACKUP_REPOSITORY,
   PASSWORDS,
+  ROTATION,
   CERTIFICATES,
   RESTART,
   SCHEDULED_RESTART,
@@ -105,6 +106,7 @@ public enum LifeStep implements Choice {
       case VIRTUAL_IP -> new SharedSettings(life).virtualIp();
       case BACKUP_REPOSITORY -> new SharedSettings(life).backupRepository();
       case PASSWORDS -> routine.passwords();
+      case ROTATION -> routine.rotation();
       case CERTIFICATES -> routine.certificates();
       case RESTART -> life.matriarch("restart --force");
       case SCHEDULED_RESTART -> routine.scheduledRestart();

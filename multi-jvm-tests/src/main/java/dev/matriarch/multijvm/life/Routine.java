@@ -88,6 +88,18 @@ record Routine(Life life) {
     life.matriarch("restart --rolling --force");
   }
 
+  /** One member is down meanwhile, and has to catch up. */
+  void rotation() {
+    var absent = life.anyStandby();
+    var show = "password show superuser";
+    var before = life.matriarch(show);
+    life.hosts().stopAgent(absent);
+    life.matriarch("password rotate all --force");
+    absent.start();
+    life.inspection().awaitWhole();
+    life.require("a new password", !life.terminal().matriarch(absent, show).equals(before));
+  }
+
   void certificates() {
     var directory = Initialized.directory(life.cluster());
     life.matriarch("certificate renew " + directory);

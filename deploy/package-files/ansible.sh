@@ -93,3 +93,29 @@ check_ansible_single() {
   on node1 mv "$file" "$file.lost"
   expect 'the role does not bootstrap the cluster a second time' play_fails 'installed on none of these hosts'
 }
+
+route_clients() {
+  on node1 matriarch print-config haproxy >"$work/client/root/etc/haproxy/haproxy.cfg"
+  on client systemctl restart haproxy
+}
+
+check_ansible() {
+  local agents
+  prepare_ssh
+  on client systemctl stop postgresql
+  ansible_install "$1" node1 node2
+  route_clients
+  start_writer
+  step 'adding node3 to the inventory'
+  agents=$(agent_start node1 && agent_start node2)
+  write_inventory "$1" "${nodes[@]}"
+  expect 'the role refuses --limit' play_fails 'must reach exactly the hosts' --limit node3
+  expect 'the role adds the host' play
+  await_healthy
+  expect 'no other agent was restarted' same "$agents" "$(agent_start node1 && agent_start node2)"
+  route_clients
+  await 60 sql 'SELECT 1' >/dev/null
+  check_security
+  ansible_upgrade "$2"
+  fail_over
+}

@@ -25,12 +25,16 @@ copy_between_hosts() {
   die "no host has the address in: $2"
 }
 
+# The installation page has the first step for Red Hat systems.
+rpm_command() { sed -n "s/^\(dnf install .*postgresql\)[0-9]*\(-server .*\)/\1$major\2    # on each member/p" "$files/../../docs/getting-started/installation.md"; }
+
 # run_tutorial STEP
 run_tutorial() {
   local lines line host in_home=(env -C /root bash -c)
   mapfile -t lines < <(tutorial_commands "$1")
   ((${#lines[@]} > 0)) || die "the tutorial has no commands in step $1"
   for line in "${lines[@]}"; do
+    [[ $format == deb || $line != apt-get*.deb* ]] || line=$(rpm_command)
     say "  \$ $line"
     host=${line##*# on }
     # The leader is the one member that is certain to be running.

@@ -23,8 +23,8 @@ class SuiteTablesTest {
 
   @Test
   void everyTagIsAPhaseOrASuiteAndEverySuiteHasTests() throws IOException {
-    // A script runs the regression rounds.
-    var tags = new TreeSet<>(List.of("regressions"));
+    // Scripts run these suites.
+    var tags = new TreeSet<>(List.of("platforms", "rpm", "ansible", "regressions"));
     for (var test : tests()) {
       TAG.matcher(Files.readString(test)).results().forEach(it -> tags.add(it.group(1)));
     }

@@ -2,7 +2,7 @@
 # Sourced by trial: the project of "matriarch init --compose", with a client that writes numbered rows through HAProxy.
 : "${work:?}" "${logs:?}"
 declare -A address
-members=(pg1)
+members=(pg1 pg2 pg3)
 password=''
 
 client_psql() {
@@ -68,15 +68,16 @@ start_cluster() {
   expect_no_lost_row
 }
 
-replace_leader() {
+fail_over() {
   local lost
   lost=$(leader)
   step "killing the leader, $lost"
   power_off "$lost"
+  expect_no_lost_row
+  expect_missing_replica_alert
   step "recreating $lost with a new address"
   create "$lost"
   await_cluster
-  expect_no_lost_row
 }
 
 # Each member gets the address that another one had.
@@ -109,8 +110,8 @@ check_cluster() {
   start_cluster
   start_barman
   expect_no_alert
+  fail_over
   recreate_all
   restore_with_barman
-  replace_leader
   stop_while_paused
 }

@@ -51,5 +51,11 @@ plugin_exits() {
   [[ $script == *check_patroni* && $status == "$1" ]]
 }
 
-expect_no_alert() { expect 'check_patroni reports OK' plugin_exits 0 'leader|maintenance|scheduled|node_is'; }
+expect_no_alert() { expect 'all services of check_patroni report OK' plugin_exits 0 .; }
 expect_maintenance_alert() { expect 'check_patroni reports the pause' plugin_exits 2 cluster_is_in_maintenance; }
+
+expect_missing_replica_alert() {
+  expect 'check_patroni finds the new leader' plugin_exits 0 cluster_has_leader
+  await plugin_exits 1 cluster_has_replica
+  say '  ok: check_patroni warns of the missing replica'
+}

@@ -76,11 +76,9 @@ public final class AcceptDataPolicy {
   /** Only the agent beside a primary can stop it, so a running primary is moved to this member. */
   public static Optional<SwitchoverRequest> switchover(NodeView view) {
     var self = view.self().node();
-    // Only a failover accepts an asynchronous standby. It names the leader, so it is never forced.
-    var kind =
-        view.record().flatMap(ClusterRecord::sync).filter(it -> !view.self().isIn(it)).isPresent()
-            ? SwitchoverRequest.Kind.FAILOVER
-            : SwitchoverRequest.Kind.SWITCHOVER;
+    // A switchover could be refused for the sake of data that is about to be discarded, such as a
+    // logical slot. This failover names the leader, so it is never forced.
+    var kind = SwitchoverRequest.Kind.FAILOVER;
     return view.leader()
         .filter(it -> !it.equals(self))
         .filter(it ->

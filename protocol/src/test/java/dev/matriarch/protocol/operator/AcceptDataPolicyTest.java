@@ -10,6 +10,7 @@ import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -122,27 +123,38 @@ class AcceptDataPolicyTest {
     heard.put(member.status().node(), member.status());
   }
 
+  @Test
+  void thePrimaryIsTakenByAFailoverThatIsNotForced() {
+    hears(member(A).primary());
+    var request = AcceptDataPolicy.switchover(view(Optional.of(A))).orElseThrow();
+    assertThat(request)
+        .isEqualTo(
+            new SwitchoverRequest(SwitchoverRequest.Kind.FAILOVER, Optional.of(A), Optional.of(B)));
+  }
+
   private List<String> problems(boolean ignoresUnreachable) {
-    var view =
-        new NodeView(
-            "main",
-            Objects.requireNonNull(heard.get(B)),
-            HEALTHY.detail(),
-            false,
-            Duration.ZERO,
-            Optional.empty(),
-            Optional.empty(),
-            heard,
-            new TreeMap<>(),
-            HEALTHY.configured(),
-            Optional.of(record),
-            Optional.empty(),
-            HEALTHY.settings(),
-            Duration.ZERO,
-            "",
-            HEALTHY.writePath(),
-            HEALTHY.failovers(),
-            Optional.empty());
-    return AcceptDataPolicy.problems(view, ignoresUnreachable);
+    return AcceptDataPolicy.problems(view(Optional.empty()), ignoresUnreachable);
+  }
+
+  private NodeView view(Optional<NodeId> leader) {
+    return new NodeView(
+        "main",
+        Objects.requireNonNull(heard.get(B)),
+        HEALTHY.detail(),
+        false,
+        Duration.ZERO,
+        leader,
+        Optional.empty(),
+        heard,
+        new TreeMap<>(),
+        HEALTHY.configured(),
+        Optional.of(record),
+        Optional.empty(),
+        HEALTHY.settings(),
+        Duration.ZERO,
+        "",
+        HEALTHY.writePath(),
+        HEALTHY.failovers(),
+        Optional.empty());
   }
 }

@@ -63,15 +63,19 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
 
   /** Deletes a data directory, and its own files in the directories {@link #movedWith} it. */
   public static void delete(Path directory) throws IOException {
-    deleteLinked(directory);
-    deleteDirectory(directory);
+    perform(FinishStep.remaining(true), directory, directory);
   }
 
   /** As {@link #delete}, for data that was once the cluster's: performs the {@link FinishStep}s. */
   public static void discard(Path directory) throws IOException {
     var isRenamed = requireSuffix(directory).endsWith(DELETING);
     var renamed = isRenamed ? directory : beside(directory, DELETING);
-    for (var step : FinishStep.remaining(isRenamed)) {
+    perform(FinishStep.remaining(isRenamed), directory, renamed);
+  }
+
+  private static void perform(List<FinishStep> steps, Path directory, Path renamed)
+      throws IOException {
+    for (var step : steps) {
       switch (step) {
         case RENAME -> {
           Files.move(directory, renamed, StandardCopyOption.ATOMIC_MOVE);

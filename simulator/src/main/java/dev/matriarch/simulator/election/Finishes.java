@@ -9,7 +9,9 @@ import dev.matriarch.simulator.world.SiblingDirectories;
 import java.util.HashMap;
 import java.util.Map;
 
-/** After an upgrade, an operator runs {@code --finish}. A member may crash after each step. */
+/**
+ * An operator runs {@code --finish} of an upgrade or a restore. A member may crash after each step.
+ */
 final class Finishes {
   /** A replaced directory whose deletion has begun. */
   private static final class Remains {
@@ -18,10 +20,12 @@ final class Finishes {
   }
 
   private final ElectionWorld world;
+  private final ReplacementMark finished;
   private final Map<NodeId, Remains> begun = new HashMap<>();
 
-  Finishes(ElectionWorld world) {
+  Finishes(ElectionWorld world, ReplacementMark finished) {
     this.world = world;
+    this.finished = finished;
   }
 
   /** The command asks one member after the other, and ends if one crashes. */
@@ -56,10 +60,7 @@ final class Finishes {
       }
     }
     Violation.require(!begun.containsKey(host.id), () -> host.id + " has left old data behind");
-    world.marks.reached(
-        isRepeated
-            ? ReplacementMark.UPGRADE_FINISHED_AFTER_A_CRASH
-            : ReplacementMark.UPGRADE_FINISHED);
+    world.marks.reached(isRepeated ? ReplacementMark.FINISHED_AFTER_A_CRASH : finished);
     return true;
   }
 

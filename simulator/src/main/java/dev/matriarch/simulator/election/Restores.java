@@ -30,12 +30,14 @@ final class Restores {
   private static final int TIMELINE_GAP_MAX = 5;
 
   private final ElectionWorld world;
+  private final Finishes finishes;
   private final List<RestoreRun> all = new ArrayList<>();
   private Optional<RestoreRun> current = Optional.empty();
   private Dice dice = new Dice(0);
 
   Restores(ElectionWorld world) {
     this.world = world;
+    finishes = new Finishes(world, ReplacementMark.RESTORE_FINISHED);
   }
 
   /** Whether the run of this seed has restores, if it has {@link Replacements} but no upgrades. */
@@ -81,6 +83,9 @@ final class Restores {
             .findFirst();
     if (!world.injectsFaults) {
       return;
+    }
+    if (!all.isEmpty() && all.getLast().state().step() == Step.DONE) {
+      finishes.run(dice);
     }
     if (host.witness || !host.agent.isUp() || archived.isEmpty()) {
       world.time.after(dice.between(0, 2_000_000), this::attempt);

@@ -66,7 +66,7 @@ final class Upgrades {
   Upgrades(ElectionWorld world) {
     this.world = world;
     reverts = new Reverts(world);
-    finishes = new Finishes(world);
+    finishes = new Finishes(world, ReplacementMark.UPGRADE_FINISHED);
   }
 
   /** Whether the run of this seed has upgrades, in place of the other {@link Replacements}. */

@@ -7,12 +7,13 @@ public enum ReplacementMark implements Situation {
   UPGRADED_KEEPING_NONE,
   UPGRADE_ABORTED,
   UPGRADE_FINISHED,
-  UPGRADE_FINISHED_AFTER_A_CRASH,
+  FINISHED_AFTER_A_CRASH,
   REVERTED,
   RESTORED,
   RESTORED_BY_THE_AGENT,
   RESTORE_CONTINUED_IN_THE_OUTAGE,
   RESTORE_GIVEN_UP,
+  RESTORE_FINISHED,
   REPLACED_AGAIN,
   REPLACED_DURING_FAULTS,
   SECOND_HOLDER_ELECTED,
@@ -20,6 +21,6 @@ public enum ReplacementMark implements Situation {
 
   @Override
   public boolean isRare() {
-    return this == REPLACEMENT_BEGUN_AGAIN || this == UPGRADE_FINISHED_AFTER_A_CRASH;
+    return this == REPLACEMENT_BEGUN_AGAIN || this == FINISHED_AFTER_A_CRASH;
   }
 }

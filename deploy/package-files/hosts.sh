@@ -25,7 +25,7 @@ make_hosts() {
 # Runs as process 1 of a host. /proc/sys and /sys are read-only, so that systemd changes nothing on this machine.
 become_init() {
   set -e
-  mount --bind "$1" "$1"
+  mount --rbind "$1" "$1"
   cd "$1" || exit
   mount -t proc proc proc
   mount --bind -o ro proc/sys proc/sys

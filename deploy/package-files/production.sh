@@ -1,19 +1,7 @@
 # shellcheck shell=bash
 # Sourced by trial: sets up the cluster of docs/getting-started/production.md, and changes its members and passwords under load.
-# Call add_production_hosts before the hosts boot. Their image needs pgbackrest, pgbouncer, iproute2 and prometheus.
 # shellcheck disable=SC2154
 readonly virtual_ip=10.0.0.100 commands_max=15
-
-add_production_hosts() { address+=([node4]=10.0.0.4 [node5]=10.0.0.5 [spare]=10.0.0.9); }
-
-# production_commands [STEP]: the commands below the heading "## STEP.", or all.
-production_commands() {
-  awk -v step="${1:-}" '
-    /^```/ { inside = ($0 == "```sh"); next }
-    /^## / && !inside { heading = $2 }
-    inside && NF && (step == "" || heading == step ".")
-  ' "$files/../../docs/getting-started/production.md"
-}
 
 # printed PAGE START: the first command of a page of the manual that begins like this, without its comment.
 printed() {
@@ -47,7 +35,7 @@ type_on() {
 
 run_production() {
   local lines line host
-  mapfile -t lines < <(production_commands "$1")
+  mapfile -t lines < <(page_commands production "$1")
   ((${#lines[@]} > 0)) || die "the page has no commands in step $1"
   for line in "${lines[@]}"; do
     host=${line##*# on }
@@ -55,7 +43,7 @@ run_production() {
   done
 }
 
-# Stands in for NFS. The mounts must exist before the hosts boot, and become_init must bind them recursively.
+# Stands in for NFS. The mounts must exist before the hosts boot.
 share_repository() {
   local host
   mkdir "$work/backup"
@@ -83,7 +71,7 @@ await_production() {
 
 set_up_production() {
   step 'setting up the production cluster'
-  expect "the manual needs at most $commands_max commands" test "$(production_commands | wc -l)" -le "$commands_max"
+  expect "the manual needs at most $commands_max commands" test "$(page_commands production | wc -l)" -le "$commands_max"
   cp "$1" "$work/client/root/root/matriarch_0_amd64.deb"
   run_production 1
   run_production 2
@@ -144,7 +132,7 @@ run_pooled_load() {
   until [[ -e $work/enough ]]; do login "$(pooler node1)" pgbench -n -c 4 -R 40 -T 20 || return; done
 }
 
-# check_production PACKAGE.deb: call share_repository between make_hosts and boot.
+# check_production PACKAGE.deb
 check_production() {
   local load lost rows count='SELECT count(*) FROM pgbench_history'
   set_up_production "$1"

@@ -3,13 +3,13 @@
 # shellcheck disable=SC2154
 tutorial_commands_run=0
 
-# tutorial_commands [STEP]: the commands below the heading "## STEP.", or all.
-tutorial_commands() {
-  awk -v step="${1:-}" '
+# page_commands PAGE [STEP]: the commands below the heading "## STEP.", or all.
+page_commands() {
+  awk -v step="${2:-}" '
     /^```/ { inside = ($0 == "```sh"); next }
     /^## / && !inside { heading = $2 }
     inside && NF && (step == "" || heading == step ".")
-  ' "$files/../../docs/getting-started/tutorial.md"
+  ' "$files/../../docs/getting-started/$1.md"
 }
 
 # copy_between_hosts HOST 'scp OPTIONS SOURCE ADDRESS: ...': stands in for scp, because the hosts have no SSH.
@@ -31,7 +31,7 @@ rpm_command() { sed -n "s/^\(dnf install .*postgresql\)[0-9]*\(-server .*\)/\1$m
 # run_tutorial STEP
 run_tutorial() {
   local lines line host in_home=(env -C /root bash -c)
-  mapfile -t lines < <(tutorial_commands "$1")
+  mapfile -t lines < <(page_commands tutorial "$1")
   ((${#lines[@]} > 0)) || die "the tutorial has no commands in step $1"
   for line in "${lines[@]}"; do
     [[ $format == deb || $line != apt-get*.deb* ]] || line=$(rpm_command)
@@ -55,4 +55,4 @@ run_tutorial() {
   done
 }
 
-expect_whole_tutorial() { expect 'every command of the tutorial was run' same "$tutorial_commands_run" "$(tutorial_commands | wc -l)"; }
+expect_whole_tutorial() { expect 'every command of the tutorial was run' same "$tutorial_commands_run" "$(page_commands tutorial | wc -l)"; }

@@ -78,6 +78,7 @@ fail_over() {
   step "recreating $lost with a new address"
   create "$lost"
   await_cluster
+  await is_streaming_to_barman
 }
 
 # Each member gets the address that another one had.

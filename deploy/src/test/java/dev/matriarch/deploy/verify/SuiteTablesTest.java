@@ -24,7 +24,10 @@ class SuiteTablesTest {
   @Test
   void everyTagIsAPhaseOrASuiteAndEverySuiteHasTests() throws IOException {
     // Scripts run these suites.
-    var tags = new TreeSet<>(List.of("platforms", "rpm", "ansible", "regressions"));
+    var tags =
+        new TreeSet<>(
+            List.of(
+                "platforms", "deb", "production", "container", "rpm", "ansible", "regressions"));
     for (var test : tests()) {
       TAG.matcher(Files.readString(test)).results().forEach(it -> tags.add(it.group(1)));
     }

@@ -42,14 +42,18 @@ public final class AcceptDataPolicy {
     if (!view.record().orElseThrow().isPaused()) {
       problems.addFirst("the cluster is not paused. Run `matriarch pause --wait` first.");
     }
-    // The holder checks its own server directly; its status may still show pg_upgrade's.
-    view.allMembers().stream()
+    problems.addAll(otherPrimaries(view));
+    return problems;
+  }
+
+  /** The holder checks its own server directly; its status may still show pg_upgrade's. */
+  public static List<String> otherPrimaries(NodeView view) {
+    return view.allMembers().stream()
         .filter(it -> !it.equals(view.self().node()))
         .filter(it ->
             view.statusIfReachable(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
         .map("PostgreSQL is running as primary on %s. Stop it with pg_ctl."::formatted)
-        .forEach(problems::add);
-    return problems;
+        .toList();
   }
 
   /** The problems that pausing the cluster and stopping its primary would leave. */

@@ -152,6 +152,12 @@ public record Cutover(
     // The agent may already have started data that the record names.
     if (found.directory().isEmpty()
         && AcceptDataPolicy.isAccepted(view.self().node(), view.record().orElseThrow(), data)) {
+      // A member that is still paused keeps a manually promoted server, and does not vote beside
+      // it.
+      var primaries = AcceptDataPolicy.otherPrimaries(view);
+      if (!primaries.isEmpty() && view.record().orElseThrow().awaitsFirstLeader()) {
+        return new Action.Wait<>(primaries.getFirst(), true);
+      }
       var same = new Action.Offer(data, Optional.empty(), data.generation(), List.of());
       return new Action.Proceed<>(then.apply(with(Stage.PROPOSING, same)));
     }

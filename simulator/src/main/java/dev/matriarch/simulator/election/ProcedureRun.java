@@ -6,6 +6,7 @@ import dev.matriarch.protocol.operator.OfferedData;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.procedure.Action;
 import dev.matriarch.protocol.procedure.Steps;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Procedure;
@@ -257,6 +258,12 @@ abstract class ProcedureRun<S extends Steps<S, W>, W> {
   /** What the operator does before repeating a cutover that has halted. */
   final void removeObstacles() {
     if (!node().isPaused()) {
+      // The error names a primary whose agent has not heard that the pause has ended.
+      if (isInPlace() && node().record().filter(ClusterRecord::awaitsFirstLeader).isPresent()) {
+        world.hosts().stream()
+            .filter(it -> it.postgres.primaryOn().isPresent() && world.pauses.isKnownTo(it))
+            .forEach(it -> it.postgres.stop(true));
+      }
       return;
     }
     var newest =

@@ -190,12 +190,14 @@ public final class InstallCommand implements Callable<Integer> {
     var configuration =
         HostLayout.ofThisHost()
             .withDataDirectory(PrivateFiles.read(source.file(CONFIGURATION)), Files::exists);
-    var settings = settings(withTlsFilesIn(source, configuration), source);
+    // The agent's TLS files must exist to be validated. PostgreSQL's keep their paths, because
+    // PgBouncer is set up with them.
+    var settings = settings(withTlsFilesIn(source, "[^_]file", configuration), source);
     var texts = new LinkedHashMap<Path, String>();
     TLS_FILES.forEach(it -> texts.put(target.file(it), PrivateFiles.read(source.file(it))));
     texts.put(
         target.file(CONFIGURATION),
-        to.isEmpty() ? configuration : withTlsFilesIn(target, configuration));
+        to.isEmpty() ? configuration : withTlsFilesIn(target, "file", configuration));
     var files = new PrivateFiles();
     texts.forEach((file, text) -> {
       if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
@@ -335,13 +337,14 @@ public final class InstallCommand implements Callable<Integer> {
     };
   }
 
-  private static String withTlsFilesIn(MemberFolder place, String configuration) {
+  private static String withTlsFilesIn(MemberFolder place, String keyEnding, String configuration) {
     var text = configuration;
     for (var name : TLS_FILES) {
       var quoted = "'" + place.file(name).toAbsolutePath().toString().replace("'", "''") + "'";
       text =
           text.replaceAll(
-              "(?<=file: )(['\"]?)%s\\1(?![\\w.-])".formatted(Pattern.quote(ETC + "/" + name)),
+              "(?<=%s: )(['\"]?)%s\\1(?![\\w.-])"
+                  .formatted(keyEnding, Pattern.quote(ETC + "/" + name)),
               Matcher.quoteReplacement(quoted));
     }
     return text;

@@ -13,6 +13,8 @@ renumber_distribution() {
 
 build_packages() {
   local number
+  # The default level takes a minute for each package.
+  local -x DPKG_DEB_COMPRESSOR_LEVEL=0
   [[ ! $package_directory/new/SHA256SUMS -nt target/verified-build ]] || return 0
   number=$(sed -n 's|.*<revision>\(.*\)</revision>.*|\1|p' pom.xml)
   rm -rf "$package_directory"

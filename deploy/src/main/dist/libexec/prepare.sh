@@ -8,9 +8,9 @@ prepare_usage() {
 usage: matriarch prepare [--force] [--without-postgres]
        matriarch prepare --where
 
-Builds the AOT cache, which halves the agent's startup time. Run it once for each version of Matriarch and Java. It takes about a minute
-on an idle host, and several on a busy one. It starts three agents and two empty PostgreSQL servers on the loopback address, in a new
-directory under ${TMPDIR:-/tmp}, performs failovers, and then removes them. It does nothing if a valid cache exists.
+Builds the AOT cache, which halves the startup time of agents and commands. Run it once for each version of Matriarch and Java. It takes
+about a minute on an idle host, and several on a busy one. It starts three agents and two empty PostgreSQL servers on the loopback
+address, in a new directory under ${TMPDIR:-/tmp}, performs failovers, and then removes them. It does nothing if a valid cache exists.
 
   --force             rebuild the cache even if a valid one exists
   --without-postgres  run only a witness, which gives a less complete cache (the default if PostgreSQL is not installed)
@@ -82,6 +82,7 @@ train() {
   progress '2 of 4: exercising the agent'
   [[ -z ${folder:-} ]] || rehearse
   exercise
+  train_commands "$config"
   progress '3 of 4: stopping the agent and writing the cache'
   kill -TERM "$training_pid"
   await_cache || training_failed 'the training agent did not stop'
@@ -93,6 +94,19 @@ train() {
   remember_verdict
   find "${cache%/*}" -maxdepth 1 -name '*.aot*' ! -name "${cache##*/}*" -mtime +7 -delete
   say "built $cache ($(($(stat -c %s "$cache") / 1048576)) MB) in $((SECONDS - begin)) s"
+}
+
+# Most commands use the same classes as "list".
+train_commands() {
+  local cache=$cache.commands
+  if "$java/bin/java" "${jvm_flags[@]}" -XX:AOTCacheOutput="$training/commands.aot" -jar "$jar" -c "$1" list >/dev/null 2>&1 </dev/null &&
+    probe "$training/commands.aot" >/dev/null; then
+    chmod 644 "$training/commands.aot"
+    mv -f "$training/commands.aot" "$cache"
+    remember_verdict
+  else
+    say 'could not build the AOT cache for commands, which also work without it'
+  fi
 }
 
 # Uses begin of its caller.

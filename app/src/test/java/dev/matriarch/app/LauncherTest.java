@@ -295,11 +295,17 @@ final class LauncherTest {
   }
 
   @Test
-  void aShortCommandRunsWithoutTheCache() throws Exception {
-    makeCache();
-
+  void aCommandUsesItsOwnCacheUnlessAnotherUserCouldReplaceIt() throws Exception {
+    var cache = Path.of(makeCache() + ".commands");
     assertThat(launch("list").usesCache()).isFalse();
-    assertThat(probes()).isZero();
+
+    Files.writeString(cache, "cache");
+    assertThat(launch("list").out()).contains("-XX:AOTCache=" + cache);
+
+    Files.setAttribute(folder.resolve("cache"), "unix:uid", 65534);
+    var started = launch("list");
+    assertThat(started.usesCache()).isFalse();
+    assertThat(started.err()).isEmpty();
   }
 
   @Test

@@ -100,7 +100,7 @@ route_clients() {
 }
 
 check_ansible() {
-  local agents
+  local agents grown
   prepare_ssh
   on client systemctl stop postgresql
   ansible_install "$1" node1 node2
@@ -115,7 +115,9 @@ check_ansible() {
   expect 'no other agent was restarted' same "$agents" "$(agent_start node1 && agent_start node2)"
   route_clients
   await 60 sql 'SELECT 1' >/dev/null
-  check_security
+  # The restarted agents must no longer warn that two members survive no failure.
+  grown=$EPOCHSECONDS
   ansible_upgrade "$2"
+  check_security "$grown"
   fail_over
 }

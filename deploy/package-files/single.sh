@@ -39,7 +39,7 @@ check_single() {
   expect 'install can be repeated' on node1 matriarch install --force /root/main/node1
   on node1 systemctl -q enable --now matriarch
   await_healthy
-  check_security
+  check_security 0
   check_processes node1
   step 'rebooting the host'
   reboot_hosts node1

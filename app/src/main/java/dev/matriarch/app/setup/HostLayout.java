@@ -7,7 +7,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /** How a family of Linux distributions packages PostgreSQL and the programs around it. */
-enum HostLayout {
+public enum HostLayout {
   /** Also assumed for unknown distributions. The shipped examples have its paths. */
   DEBIAN("/var/lib/postgresql"),
   RED_HAT("/var/lib/pgsql");
@@ -22,7 +22,7 @@ enum HostLayout {
     this.home = home;
   }
 
-  static HostLayout ofThisHost() {
+  public static HostLayout ofThisHost() {
     try {
       return of(Files.readString(Path.of("/etc/os-release")));
     } catch (IOException _) {
@@ -32,6 +32,11 @@ enum HostLayout {
 
   static HostLayout of(String osRelease) {
     return RED_HAT_ID.matcher(osRelease).find() ? RED_HAT : DEBIAN;
+  }
+
+  /** The name of the package with this major version of the PostgreSQL server. */
+  public String serverPackage(int major) {
+    return this == RED_HAT ? "postgresql%d-server".formatted(major) : "postgresql-" + major;
   }
 
   String dataDirectory() {

@@ -180,7 +180,7 @@ public record SlotOverview(
       return "";
     }
     return slot.hasFailover() && !names.isEmpty()
-        ? "its consumer waits for " + String.join(", ", names)
+        ? "its consumer cannot get ahead of " + String.join(", ", names)
         : "its consumer can get ahead of the standbys";
   }
 

@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.member;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.setup.HostLayout;
 import dev.matriarch.app.setup.Member;
 import dev.matriarch.app.setup.ProgramRun;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -38,8 +39,11 @@ final class HostRequirements {
     if (!member.isWitness()) {
       var version = leader.path("server_version").asInt();
       lines.add(
-          "postgresql-%1$d %1$d.%2$d, with the same extensions as on the other members"
-              .formatted(version / 10_000, version % 10_000));
+          "%s %d.%d, with the same extensions as on the other members"
+              .formatted(
+                  HostLayout.ofThisHost().serverPackage(version / 10_000),
+                  version / 10_000,
+                  version % 10_000));
       var dynamic =
           DynamicSettingsReader.read(TargetCluster.settings(agents, List.of())).settings();
       if (EffectiveParameters.of(dynamic, own.postgresql().orElseThrow(), own.scope())

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Sourced by the programs beside it, which set root and module and have sourced prerequisites.sh: builds their programs and runs them.
-# program_flags, where it is set, are more options of Java.
+# program_flags, where it is set, are more options of Java. program_newest names a program to use in its newest version.
 
 # Whether something has not been built yet, or a source is newer than what was.
 program_is_outdated() {
@@ -55,6 +55,7 @@ program() {
   export PATH=$PATH:/usr/sbin:/sbin
   # shellcheck disable=SC2086 # Several words.
   prerequisites_install $packages
+  [[ -z ${program_newest:-} ]] || PATH=$("$root/deploy/lib/$program_newest.sh" newest):$PATH
   if program_is_outdated; then
     prerequisites_install maven java
     program_build

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -54,12 +55,14 @@ final class Benchmark extends Program {
   private static final String ALL = "all";
   private static final String BUSY = "busy";
   private static final String CLIENTS = "clients";
+  private static final String FOOTPRINT = "footprint";
 
   private static final class Scenarios implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
       return Stream.concat(
-              Stream.of(Scenario.values()).map(Scenario::option), Stream.of(BUSY, CLIENTS, ALL))
+              Stream.of(Scenario.values()).map(Scenario::option),
+              Stream.of(BUSY, CLIENTS, FOOTPRINT, ALL))
           .iterator();
     }
   }
@@ -72,7 +75,7 @@ final class Benchmark extends Program {
       completionCandidates = Scenarios.class,
       description =
           "one of, or several with commas: ${COMPLETION-CANDIDATES} (all: every fault; not the"
-              + " soak, idle, busy, clients and what is done by hand)")
+              + " soak, idle, busy, clients, footprint and what is done by hand)")
   private List<String> scenarios = List.of();
 
   @Option(names = "--runs", paramLabel = "N", description = "of each scenario (default: 1)")
@@ -107,6 +110,12 @@ final class Benchmark extends Program {
       paramLabel = "N",
       description = "that go to where rows are taken, besides probes and client (default: 2)")
   private int writers = 2;
+
+  @Option(
+      names = "--idle-sessions",
+      paramLabel = "N",
+      description = "on the primary at the time of the fault; raises max_connections (default: 0)")
+  private int idleSessions;
 
   @Option(
       names = "--quiet",
@@ -162,6 +171,10 @@ final class Benchmark extends Program {
     if (scenarios.contains(CLIENTS)) {
       return measureClients() ? 0 : 1;
     }
+    if (scenarios.contains(FOOTPRINT)) {
+      measureFootprint();
+      return 0;
+    }
     var chosen = chosen();
     var mode = mode();
     require("--nodes", nodes, 3, 7);
@@ -169,6 +182,10 @@ final class Benchmark extends Program {
     require("--minutes", minutes, 1, 10_000);
     require("--scale", scale, 1, 1000);
     require("--writers", writers, 1, 50);
+    require("--idle-sessions", idleSessions, 0, 5000);
+    if (idleSessions > 0) {
+      set.putIfAbsent("postgresql.parameters.max_connections", "" + (idleSessions + 100));
+    }
     quiet.ifPresent(it -> require("--quiet", it, 1, 10_000));
     var bench =
         new Bench(
@@ -178,6 +195,7 @@ final class Benchmark extends Program {
             Duration.ofMinutes(minutes),
             scale,
             writers,
+            idleSessions,
             quiet,
             new Timeouts(
                 seconds("suspicion", Timeouts.DEFAULT.suspicion()),
@@ -214,6 +232,17 @@ final class Benchmark extends Program {
       var results = ClientsBench.run(plan, new JsonLines(lines));
       say("%n%s%n%n%s".formatted(machine, results.text()));
       return results.good();
+    }
+  }
+
+  private void measureFootprint() {
+    var counts = busy.runs(this, runs);
+    var machine = comparison(FOOTPRINT, counts.keySet());
+    try (var lines = lines()) {
+      var footprint = new Footprint(new JsonLines(lines));
+      counts.forEach((product, count) ->
+          IntStream.range(0, count).forEach(_ -> footprint.measure(product, set)));
+      say("%n%s%n%n%s".formatted(machine, footprint.table()));
     }
   }
 

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Option;
 
-/** The options of the scenario {@code busy}; {@code clients} shares those for the systems. */
+/** The options of the scenario {@code busy}; the other comparisons share those for the systems. */
 final class BusyOptions {
   private static final class Disturbances implements Iterable<String> {
     @Override
@@ -35,13 +35,13 @@ final class BusyOptions {
       names = "--systems",
       split = ",",
       paramLabel = "NAME",
-      description = "busy, clients: matriarch, patroni or both (default: both)")
+      description = "busy, clients, footprint: matriarch, patroni or both (default: both)")
   private List<String> systems = List.of();
 
   @Option(
       names = "--patroni-runs",
       paramLabel = "N",
-      description = "busy, clients: runs with Patroni (default: --runs)")
+      description = "busy, clients, footprint: runs with Patroni (default: --runs)")
   private Optional<Integer> patroniRuns = Optional.empty();
 
   @Option(

@@ -37,6 +37,7 @@ final class Round implements AutoCloseable {
   private final Workload workload;
   private final WriteLog log;
   private final SlowFsync slowFsync;
+  private final IdleSessions idle = new IdleSessions();
   private final RoleWatch<ServerProbe.Role> roles;
 
   /** The newest connection before the fault. */
@@ -146,6 +147,7 @@ final class Round implements AutoCloseable {
   }
 
   private void warmUp() {
+    idle.open(old, bench.idleSessions());
     workload.awaitRows(cluster, old);
     Await.pause(WARM_UP);
   }
@@ -267,6 +269,7 @@ final class Round implements AutoCloseable {
 
   @Override
   public void close() {
+    idle.close();
     slowFsync.close();
     stopClients();
   }

@@ -4,6 +4,7 @@ import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.store.EtcdServers;
 import dev.matriarch.multijvm.store.PatroniMember;
 import java.time.Duration;
@@ -58,6 +59,14 @@ public final class BusyCluster implements AutoCloseable {
 
   public TestCluster hosts() {
     return hosts;
+  }
+
+  /** The product's command that lists the members. */
+  public Launch list(JvmNode node) {
+    var file = hosts.folder().resolve(node.name() + ".patroni.yml").toString();
+    return patroni.isEmpty()
+        ? node.terminal("list")
+        : node.onHost(List.of("patronictl", "-c", file, "list"));
   }
 
   void killAgent(JvmNode node) {

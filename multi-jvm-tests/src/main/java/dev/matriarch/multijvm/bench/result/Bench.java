@@ -22,6 +22,7 @@ public record Bench(
     Duration soak,
     int scale,
     int writers,
+    int idleSessions,
     Optional<Integer> quiet,
     Timeouts timeouts,
     boolean newClusters) {}

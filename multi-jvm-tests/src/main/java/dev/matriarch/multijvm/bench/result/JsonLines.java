@@ -31,6 +31,7 @@ public final class JsonLines {
     line.put("mode", bench.mode().option());
     line.put("nodes", bench.nodes());
     line.put("writers", bench.writers());
+    line.put("idle_sessions", bench.idleSessions());
     line.put("dynamic", settings.dynamic());
     line.put("parameters", settings.parameters());
     print(line);

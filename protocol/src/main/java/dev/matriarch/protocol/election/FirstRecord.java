@@ -155,7 +155,7 @@ final class FirstRecord {
   /**
    * Asynchronous mode: the most advanced promotable voter with any WAL that this node is missing.
    */
-  private static Optional<ElectionMessage.Promise> betterCandidate(
+  static Optional<ElectionMessage.Promise> betterCandidate(
       Transition turn, ClusterRecord adopted, Collection<ElectionMessage.Promise> promises) {
     return lags(turn, adopted, promises).stream()
         .filter(it -> it.bytes() > 0)

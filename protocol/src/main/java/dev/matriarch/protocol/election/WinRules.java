@@ -104,12 +104,29 @@ final class WinRules {
           case WinCheck.Behind(var better) when shouldYieldTo(turn, better) ->
               yieldTo(turn, preparing, better);
           case WinCheck.Behind _ -> {} // the voter cannot win or did not: see fetch
-          case WinCheck.Ineligible _ -> withdraw(turn);
+          case WinCheck.Ineligible _ -> {
+            // Voters wait for a candidate's record, so ineligible members that take turns could
+            // keep the eligible one from campaigning.
+            FirstRecord.betterCandidate(turn, adopted, promises.values())
+                .filter(it ->
+                    !lead.acceptsLoss() && !turn.leaderContact.released() && isAhead(turn, it))
+                .ifPresent(
+                    it -> turn.send(it.from(), new ElectionMessage.Yield(preparing.ballot())));
+            withdraw(turn);
+          }
         }
       }
       case ElectionRole.Purpose.Inherit _ ->
           throw new IllegalStateException("it needs no promises");
     }
+  }
+
+  /** A strict order, so that two members with diverged WAL do not keep yielding to each other. */
+  private static boolean isAhead(Transition turn, ElectionMessage.Promise other) {
+    return turn.local
+        .position()
+        .map(it -> other.position().orElseThrow().compareTo(it) > 0)
+        .orElse(true);
   }
 
   /** Withdraws an ineligible candidate for long enough that the others can campaign. */

@@ -193,6 +193,7 @@ class CandidateRulesTest {
             true,
             true));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.sent(C, ElectionMessage.Yield.class)).hasSize(1);
   }
 
   @Test

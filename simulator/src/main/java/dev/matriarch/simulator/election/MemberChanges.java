@@ -133,9 +133,20 @@ public final class MemberChanges {
             world.members().stream()
                 .filter(newest()::hasRemoved)
                 .findFirst()
+                .map(this::subjectToReadmit)
                 .ifPresent(it -> ask(it, Optional.ofNullable(addresses.get(it))));
           });
     }
+  }
+
+  /**
+   * A removed member leads only after a majority recovery. Its first change of any other member
+   * lists it again.
+   */
+  private NodeId subjectToReadmit(NodeId removed) {
+    return world.host(removed).lease().isEmpty()
+        ? removed
+        : world.members().stream().filter(it -> !it.equals(removed)).findFirst().orElseThrow();
   }
 
   /** The members for the election of this agent, which now has this view. */

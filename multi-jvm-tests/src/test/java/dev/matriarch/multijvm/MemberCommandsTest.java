@@ -55,6 +55,11 @@ class MemberCommandsTest {
       third.start();
       cluster.awaitHealthy();
 
+      // The two vacated addresses do not keep a restarted agent out of the Pekko cluster.
+      third.stop(TIMEOUT);
+      third.start();
+      cluster.awaitHealthy();
+
       // A removed member stays out, although every file names it.
       first.stop(TIMEOUT);
       absent.operate("member", "remove", first.name(), "--force");

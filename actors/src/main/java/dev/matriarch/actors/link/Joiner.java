@@ -4,6 +4,7 @@ import static dev.matriarch.postgres.os.HostClock.now;
 
 import dev.matriarch.protocol.formation.Formation;
 import dev.matriarch.protocol.formation.FormationView;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.cluster.UniqueAddress;
 import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.cluster.typed.Down;
 import org.apache.pekko.cluster.typed.Join;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -98,6 +100,11 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   }
 
   private void look() {
+    if (cluster.isTerminated()) {
+      restart.accept("the other agents have removed this one from their connection group");
+      return;
+    }
+    dropVacated();
     var actorSystemInstance = instance(cluster);
     if (!actorSystemInstance.equals(own)) {
       own = actorSystemInstance;
@@ -111,14 +118,26 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
       case Formation.Action.Join(var peer) -> {
         var endpoint = book.addresses().get(peer);
         if (endpoint != null) {
-          var system = getContext().getSystem().name();
-          join(
-              new Address("pekko", system, endpoint.urlHost(), endpoint.port()),
-              "joining %s in".formatted(peer));
+          join(address(endpoint), "joining %s in".formatted(peer));
         }
       }
       case Formation.Action.Restart(var because) -> restart.accept(because);
     }
+  }
+
+  /** While Pekko waits for an unreachable node, no restarted agent can join again. */
+  private void dropVacated() {
+    for (var lost : cluster.state().getUnreachable()) {
+      if (!lost.status().equals(org.apache.pekko.cluster.MemberStatus.down())
+          && book.known().vacated().stream().map(this::address).anyMatch(lost.address()::equals)) {
+        cluster.manager().tell(new Down(lost.address()));
+      }
+    }
+  }
+
+  private Address address(Endpoint endpoint) {
+    return new Address(
+        "pekko", getContext().getSystem().name(), endpoint.urlHost(), endpoint.port());
   }
 
   private void join(Address address, String what) {

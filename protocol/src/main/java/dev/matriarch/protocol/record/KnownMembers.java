@@ -3,10 +3,12 @@ package dev.matriarch.protocol.record;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * What one agent knows about the members and their addresses.
@@ -67,6 +69,15 @@ public record KnownMembers(
           }
         });
     return Collections.unmodifiableSortedMap(all);
+  }
+
+  /** The addresses that members have left, and that no member has now. */
+  public Set<Endpoint> vacated() {
+    var inUse = addresses().values();
+    return chosen.former().values().stream()
+        .flatMap(List::stream)
+        .filter(it -> !inUse.contains(it))
+        .collect(Collectors.toSet());
   }
 
   /** The members, including this one. */

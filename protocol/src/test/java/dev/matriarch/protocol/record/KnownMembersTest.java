@@ -47,8 +47,10 @@ class KnownMembersTest {
   void aMemberCanReturnToAFormerAddress() {
     change(C, Optional.of(FIRST));
     change(C, Optional.empty());
+    assertThat(leader.vacated()).contains(FIRST);
     assertThat(change(C, Optional.of(FIRST)).hasRetired(C, FIRST)).isFalse();
     assertThat(leader.addresses()).containsEntry(C, FIRST);
+    assertThat(leader.vacated()).containsExactly(leader.file().get(C));
   }
 
   @Test

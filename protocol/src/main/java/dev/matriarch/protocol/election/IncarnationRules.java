@@ -44,9 +44,9 @@ final class IncarnationRules {
   }
 
   /**
-   * Whether this voter has no record but may have lost one: an earlier state file knew its data, or
-   * the data has not been inspected yet. A majority of such voters could bootstrap a second
-   * cluster.
+   * Whether this voter has no record but may have lost one: an earlier state file knew its data, an
+   * agent has left unusable data, or the data has not been inspected yet. A majority of such voters
+   * could bootstrap a second cluster.
    */
   static boolean mayHaveLostRecord(Transition turn) {
     var isInspected =
@@ -55,7 +55,7 @@ final class IncarnationRules {
             .filter(it -> !it || turn.local.replication().incarnation().isPresent())
             .isPresent();
     return turn.voter.accepted().isEmpty()
-        && (turn.voter.predecessor().isPresent() || !isInspected);
+        && (turn.voter.predecessor().isPresent() || turn.local.hasRemains() || !isInspected);
   }
 
   /**

@@ -59,7 +59,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
         replication(),
         node.orders().guardFor().filter(_ -> primaryOn.isEmpty() || endsWithLease()),
         node.isOnLeadersSite(),
-        node.postgres().observed().map(Observation::generation).orElse(before.generation()));
+        node.postgres().observed().map(Observation::generation).orElse(before.generation()),
+        instance instanceof Instance.Empty empty && empty.remains());
   }
 
   /**

@@ -16,6 +16,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.VoterState;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -53,6 +54,27 @@ class ForgetfulVoterTest {
     assertThat(node.machine.orders(node.state, node.now).incarnation()).isPresent();
     node.reports(held(node.machine.orders(node.state, node.now).incarnation()));
     assertThat(promised().forgetful()).isFalse();
+  }
+
+  @Test
+  void unusableDataIsEvidenceOfAnEarlierCluster() {
+    for (var hasRemains : List.of(false, true)) {
+      node.reports(
+          new LocalPostgres(
+              true,
+              Optional.of(false),
+              Optional.empty(),
+              Optional.empty(),
+              Optional.empty(),
+              1,
+              0,
+              LocalPostgres.Replication.NONE,
+              Optional.empty(),
+              false,
+              0,
+              hasRemains));
+      assertThat(promised().forgetful()).isEqualTo(hasRemains);
+    }
   }
 
   @Test

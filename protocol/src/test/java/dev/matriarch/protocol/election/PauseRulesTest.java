@@ -111,7 +111,8 @@ class PauseRulesTest {
         it.replication(),
         Optional.of(change),
         false,
-        Generation.NONE);
+        Generation.NONE,
+        false);
   }
 
   @Test

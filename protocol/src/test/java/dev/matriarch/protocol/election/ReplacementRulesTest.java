@@ -62,7 +62,8 @@ class ReplacementRulesTest {
         LocalPostgres.Replication.NONE,
         Optional.empty(),
         false,
-        generation);
+        generation,
+        false);
   }
 
   private static Bench proposes(Bench node, RecordChange change) {

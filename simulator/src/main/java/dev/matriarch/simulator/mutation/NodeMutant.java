@@ -60,6 +60,7 @@ public final class NodeMutant {
         replication,
         it.guardedFor(),
         it.onLeadersSite(),
-        it.generation());
+        it.generation(),
+        it.hasRemains());
   }
 }

@@ -91,7 +91,8 @@ class PauseTest {
             it.replication(),
             guardFor(node),
             false,
-            Generation.NONE));
+            Generation.NONE,
+            false));
     bench.passes(SECOND.multipliedBy(2));
   }
 

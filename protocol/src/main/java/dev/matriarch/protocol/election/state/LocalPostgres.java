@@ -26,6 +26,8 @@ import java.util.Set;
  *     local primary can outlive the lease
  * @param onLeadersSite whether this node is on the site of the last leader
  * @param generation the ID in the data directory, or {@link Generation#NONE}
+ * @param hasRemains whether the directory has files that do not count as data, such as those of a
+ *     manually promoted server or an unfinished clone
  */
 public record LocalPostgres(
     boolean promotable,
@@ -38,7 +40,8 @@ public record LocalPostgres(
     Replication replication,
     Optional<Long> guardedFor,
     boolean onLeadersSite,
-    long generation) {
+    long generation,
+    boolean hasRemains) {
 
   /** Nothing is known yet. */
   public static final LocalPostgres UNKNOWN =
@@ -73,7 +76,8 @@ public record LocalPostgres(
         replication,
         Optional.empty(),
         false,
-        Generation.NONE);
+        Generation.NONE,
+        false);
   }
 
   /**

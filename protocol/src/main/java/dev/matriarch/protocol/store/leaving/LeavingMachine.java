@@ -234,7 +234,8 @@ public record LeavingMachine(NodeId self) {
         it.replication(),
         it.guardedFor(),
         it.onLeadersSite(),
-        Generation.NONE);
+        Generation.NONE,
+        false);
   }
 
   private void show(LeavingTurn turn) {

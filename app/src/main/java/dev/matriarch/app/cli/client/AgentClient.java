@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -43,7 +42,7 @@ public final class AgentClient implements AutoCloseable {
   /** The timeout for a change request; longer than the timeouts between agents. */
   private static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(2);
 
-  private final HttpClient http;
+  private final HttpClients http;
   private final ObjectMapper json = new ObjectMapper();
   private final SequencedSet<URI> known;
   private final Access access;
@@ -76,10 +75,7 @@ public final class AgentClient implements AutoCloseable {
     this.registered = registered;
     this.access = access;
     this.known = new LinkedHashSet<>(addresses);
-    var builder =
-        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(RETRY_TIMEOUT);
-    access.tls().ifPresent(builder::sslContext);
-    http = builder.build();
+    http = new HttpClients(access.tls(), RETRY_TIMEOUT);
   }
 
   /** The response to a change request. */
@@ -382,6 +378,6 @@ public final class AgentClient implements AutoCloseable {
 
   @Override
   public void close() {
-    http.shutdownNow();
+    http.close();
   }
 }

@@ -84,7 +84,8 @@ public final class ArchiveCommands {
    * checkpointer, and so every checkpoint and every clean shutdown.
    */
   public static void cancelCleanup(ProcessId postmaster, Duration patience) {
-    cancel(postmaster, CHECKPOINTER, "archive_cleanup_command", patience);
+    // The checkpointer is older than all sessions, so none of them is inspected.
+    cancel(titled(postmaster, CHECKPOINTER).limit(1), "archive_cleanup_command", patience);
   }
 
   /**
@@ -99,7 +100,7 @@ public final class ArchiveCommands {
         .filter(
             it -> it == ControlData.State.IN_PRODUCTION || it == ControlData.State.SHUTTING_DOWN)
         .isEmpty()) {
-      cancel(postmaster, ARCHIVER, "archive_command", STOP_PATIENCE);
+      cancel(titled(postmaster, ARCHIVER), "archive_command", STOP_PATIENCE);
     }
   }
 
@@ -109,12 +110,12 @@ public final class ArchiveCommands {
   }
 
   private static Stream<ProcessId> titled(ProcessId postmaster, Pattern title) {
-    return ServerProcesses.children(postmaster).stream()
+    return ServerProcesses.eachChild(postmaster)
         .filter(it -> it.commandLine().filter(t -> title.matcher(t).lookingAt()).isPresent());
   }
 
-  private static void cancel(ProcessId postmaster, Pattern title, String name, Duration patience) {
-    var commands = titled(postmaster, title).flatMap(it -> running(it, patience)).toList();
+  private static void cancel(Stream<ProcessId> parents, String name, Duration patience) {
+    var commands = parents.flatMap(it -> running(it, patience)).toList();
     if (!commands.isEmpty()) {
       LOG.warn("canceled {}, which had not finished. Check the WAL archive.", name);
       kill(commands);

@@ -91,7 +91,7 @@ public final class ServerProcesses {
 
   /** The postmaster's child that replays write-ahead log. */
   public static Optional<ProcessId> startup(ProcessId postmaster) {
-    return children(postmaster).stream().filter(process -> isTitled(process, STARTUP)).findFirst();
+    return eachChild(postmaster).filter(process -> isTitled(process, STARTUP)).findFirst();
   }
 
   /**
@@ -141,7 +141,8 @@ public final class ServerProcesses {
     return eachChild(parent).toList();
   }
 
-  private static Stream<ProcessId> eachChild(ProcessId parent) {
+  /** Inspects each child only when the stream reaches it; there may be thousands. */
+  static Stream<ProcessId> eachChild(ProcessId parent) {
     return childPids(parent).stream().flatMap(child -> ProcessId.childOf(parent, child).stream());
   }
 

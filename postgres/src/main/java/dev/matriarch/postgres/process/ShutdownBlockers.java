@@ -51,11 +51,10 @@ final class ShutdownBlockers {
    * they only reject new connections.
    */
   static boolean areAllThatIsLeft(ProcessId postmaster) {
-    var left =
-        ServerProcesses.children(postmaster).stream().filter(ServerProcesses::hasTitle).toList();
-    return left.stream().anyMatch(it -> Sender.of(it).isPresent())
-        && left.stream()
-            .allMatch(it -> it.commandLine().filter(t -> !LASTS.matcher(t).matches()).isEmpty());
+    return ServerProcesses.eachChild(postmaster)
+            .filter(ServerProcesses::hasTitle)
+            .allMatch(it -> it.commandLine().filter(t -> !LASTS.matcher(t).matches()).isEmpty())
+        && !senders(postmaster).isEmpty();
   }
 
   /**

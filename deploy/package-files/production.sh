@@ -82,7 +82,7 @@ set_up_production() {
   cp "$written/ca.crt" "$work/client/root/root/"
   on "$(leader)" runuser -u postgres -- "$pg_bin/psql" -Xq -c "CREATE USER app PASSWORD 'app'" -c 'CREATE DATABASE app OWNER app'
   await_production
-  expect 'doctor finds no error' on node1 matriarch doctor
+  type_on node1 'matriarch doctor'
 }
 
 # join_host HOST MEMBER

@@ -30,7 +30,7 @@ install_tree() {
     "$tree/usr/lib/systemd/system/matriarch.service" >"$tree/usr/lib/systemd/system/matriarch@.service"
   rm -r "$home"/{share,monitoring,systemd}
   cp "$files/debian/copyright" "$doc"
-  gzip -9nf "$doc"/{*.md,*/*.md} "$tree/usr/share/man/man1/matriarch.1"
+  gzip -9nf "$tree/usr/share/man/man1/matriarch.1"
   chmod -R u+w,go=u-w "$tree"
 }
 

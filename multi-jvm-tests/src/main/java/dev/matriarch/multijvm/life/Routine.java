@@ -18,11 +18,18 @@ record Routine(Life life) {
             "list",
             "explain",
             "history",
+            "history -e",
             "slots",
             "show-config",
             "print-config haproxy",
             "print-config prometheus")
         .forEach(life::matriarch);
+    life.terminal()
+        .asPostgres(
+            life.leader(),
+            "curl",
+            "-s",
+            "http://%s/cluster".formatted(life.leader().place().rest()));
     life.require("the web UI", life.anyMember().rest().get("/ui/").ok());
   }
 

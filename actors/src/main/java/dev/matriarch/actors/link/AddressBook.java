@@ -97,7 +97,8 @@ public final class AddressBook {
 
   /** Takes what came with a status. Returns false if the sender is a removed or replaced host. */
   public boolean accept(NodeId from, Optional<Announcement> announcement) {
-    announcement.ifPresent(theirs -> update(it -> it.withChosen(theirs.list())));
+    announcement.ifPresent(
+        theirs -> update(it -> it.withChosen(theirs.list()).withHeard(from, theirs.address())));
     var list = known.list();
     var address = announcement.map(Announcement::address);
     if (address.map(it -> list.hasRetired(from, it)).orElse(list.hasRemoved(from))) {

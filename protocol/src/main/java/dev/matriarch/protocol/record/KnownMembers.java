@@ -3,7 +3,9 @@ package dev.matriarch.protocol.record;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -21,30 +23,39 @@ import java.util.stream.Collectors;
  *     survives a lost voter state file, and an older agent that drops the list from the record
  * @param recorded the list in this agent's record, which may never be chosen
  * @param voters those of that record
+ * @param heardAt the address from which each agent last sent its status
  */
 public record KnownMembers(
     NodeId self,
     SortedMap<NodeId, Endpoint> file,
     MemberList chosen,
     MemberList recorded,
-    Set<NodeId> voters) {
+    Set<NodeId> voters,
+    Map<NodeId, Endpoint> heardAt) {
 
   /** For an agent that has not read its record yet. */
   public static KnownMembers atStart(
       NodeId self, SortedMap<NodeId, Endpoint> file, MemberList saved) {
-    return new KnownMembers(self, file, saved, MemberList.NONE, Set.of());
+    return new KnownMembers(self, file, saved, MemberList.NONE, Set.of(), Map.of());
   }
 
   /** With a chosen list that another agent has sent. */
   public KnownMembers withChosen(MemberList list) {
     return list.revision() > chosen.revision()
-        ? new KnownMembers(self, file, list, recorded, voters)
+        ? new KnownMembers(self, file, list, recorded, voters, heardAt)
         : this;
+  }
+
+  public KnownMembers withHeard(NodeId node, Endpoint address) {
+    var next = new HashMap<>(heardAt);
+    next.put(node, address);
+    return new KnownMembers(self, file, chosen, recorded, voters, Map.copyOf(next));
   }
 
   /** With this agent's current record. Only the leader knows that its record is chosen. */
   public KnownMembers withRecord(ClusterRecord record, boolean isChosen) {
-    var next = new KnownMembers(self, file, chosen, record.memberList(), record.voterNodes());
+    var next =
+        new KnownMembers(self, file, chosen, record.memberList(), record.voterNodes(), heardAt);
     return isChosen ? next.withChosen(record.memberList()) : next;
   }
 
@@ -66,6 +77,15 @@ public record KnownMembers(
         .forEach((node, former) -> {
           if (voters.contains(node)) {
             all.putIfAbsent(node, former.getLast());
+          }
+        });
+    // A recorded move may never be chosen, and that member may be the leader that has the newer
+    // record.
+    chosen
+        .merged(self, file)
+        .forEach((node, address) -> {
+          if (address.equals(heardAt.get(node))) {
+            all.put(node, address);
           }
         });
     return Collections.unmodifiableSortedMap(all);

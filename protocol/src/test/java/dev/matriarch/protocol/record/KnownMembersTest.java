@@ -9,6 +9,7 @@ import dev.matriarch.protocol.election.Bench;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,17 @@ class KnownMembersTest {
     var file = new TreeMap<>(leader.file());
     file.putAll(Map.of(B, FIRST, D, SECOND));
     assertThat(list.merged(A, file)).containsOnlyKeys(A, B, D).containsEntry(B, FIRST);
+  }
+
+  @Test
+  void aMoveThatMayNotBeChosenYieldsToWhereTheMemberIsHeard() {
+    var old = Objects.requireNonNull(leader.file().get(C));
+    var moved = leader.change(C, Optional.of(FIRST), 5).apply(Bench.record(5, A, 3));
+    var unsure = leader.withRecord(moved, false).withHeard(C, old);
+
+    assertThat(unsure.addresses()).containsEntry(C, old);
+    assertThat(unsure.withHeard(C, FIRST).addresses()).containsEntry(C, FIRST);
+    assertThat(unsure.withRecord(moved, true).addresses()).containsEntry(C, FIRST);
   }
 
   @Test

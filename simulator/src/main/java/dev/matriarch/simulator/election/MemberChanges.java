@@ -110,7 +110,9 @@ public final class MemberChanges {
             var file = new TreeMap<>(old.file());
             file.put(node, address);
             known.put(
-                node, new KnownMembers(node, file, old.chosen(), old.recorded(), old.voters()));
+                node,
+                new KnownMembers(
+                    node, file, old.chosen(), old.recorded(), old.voters(), old.heardAt()));
           }
         });
   }
@@ -177,7 +179,7 @@ public final class MemberChanges {
     return to -> {
       if (to.agent.isUp()) {
         var couldReply = reaches(to.id, from);
-        known.put(to.id, of(to.id).withChosen(list));
+        known.put(to.id, of(to.id).withChosen(list).withHeard(from, address));
         if (!couldReply && reaches(to.id, from)) {
           world.marks.reached(MemberMark.SENDER_FOUND_BY_ITS_LIST);
         }

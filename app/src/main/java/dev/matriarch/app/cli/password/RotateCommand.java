@@ -92,7 +92,7 @@ final class RotateCommand extends ChangeCommand {
   private static String read(Path file) {
     try (var in = Files.newInputStream(file)) {
       return new String(in.readNBytes(BYTES_MAX), StandardCharsets.UTF_8)
-          .replaceFirst("[\\r\\n]+\\z", "");
+          .replaceAll("\\A\\x{FEFF}|[\\r\\n]+\\z", "");
     } catch (IOException _) {
       throw new CliFailure("could not read %s. Check its path and permissions.".formatted(file));
     }

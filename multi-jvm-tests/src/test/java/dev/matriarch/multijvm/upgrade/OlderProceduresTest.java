@@ -77,7 +77,7 @@ class OlderProceduresTest {
     }
   }
 
-  private static Path older() throws IOException {
+  static Path older() throws IOException {
     var module = Path.of(System.getProperty("basedir", "")).toAbsolutePath();
     return new OlderBuild(
             module.resolve(".."), module.resolve("target/upgrade"), System.out::println)

@@ -3,6 +3,8 @@ package dev.matriarch.protocol.password;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.Ability;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.List;
@@ -53,11 +55,17 @@ public final class RotationPolicy {
     return Stream.concat(
             view.members().values().stream(),
             view.unreachable().values().stream().flatMap(it -> it.last().stream()))
-        .filter(it -> view.configured().contains(it.node()) && !it.version().equals(own.version()))
+        .filter(it -> view.configured().contains(it.node()))
+        .filter(it -> !it.version().equals(own.version()) || !level(it).equals(level(own)))
         .findFirst()
         .map(it ->
-            "%s runs version %s, and %s runs %s. Upgrade all agents first."
+            "%s runs version %s, which differs from the build on %s (%s). Upgrade all agents first."
                 .formatted(it.node(), it.version(), own.node(), own.version()));
+  }
+
+  /** Builds between two releases have the version of the earlier one. */
+  private static Optional<Integer> level(MemberStatus member) {
+    return member.ability().flatMap(Ability::configVersion);
   }
 
   private static Optional<String> procedure(NodeView view) {

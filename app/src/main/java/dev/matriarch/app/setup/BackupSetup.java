@@ -42,7 +42,7 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
         && !HostPlan.textOf(inUse).lines().allMatch(PACKAGED.asMatchPredicate())) {
       plan.leave(
           ("%s has your own settings, so backup.repository does not apply to this host. Move the"
-               + " file away, and put additional options into %s.")
+                  + " file away, and put additional options into %s.")
               .formatted(inUse, plan.etc("pgbackrest/conf.d")));
       return;
     }

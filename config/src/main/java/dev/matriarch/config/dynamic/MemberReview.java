@@ -57,7 +57,7 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
                 isReachable
                     ? "runs Patroni or an older version of Matriarch. Upgrade all agents first."
                     : "is unreachable, and may have an older version of Matriarch. Start or remove"
-                          + " it first."));
+                        + " it first."));
   }
 
   /**

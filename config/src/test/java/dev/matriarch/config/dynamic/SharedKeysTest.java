@@ -62,7 +62,7 @@ class SharedKeysTest {
     assertThat(read("backup: {stanza: a}").parameters()).isEmpty();
     assertThat(
             read("{backup: {stanza: a, repository: 's3://abc'}, postgresql: {parameters:"
-                     + " {archive_timeout: 5}}}")
+                    + " {archive_timeout: 5}}}")
                 .parameters())
         .isEqualTo(
             Map.of(

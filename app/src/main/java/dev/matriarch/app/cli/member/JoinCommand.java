@@ -75,7 +75,7 @@ abstract class JoinCommand extends HostCommand {
                     folder.copyCommand(),
                     (installed.isEmpty()
                             ? "install -g postgres -m 640 %s/* /etc/matriarch/ && matriarch install"
-                                  + " --start"
+                                + " --start"
                             : "matriarch install %s --start")
                         .formatted(member.name()),
                     UPDATE_CLIENTS));

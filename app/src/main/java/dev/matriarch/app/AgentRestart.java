@@ -112,13 +112,17 @@ final class AgentRestart {
           + " after its restart. Change the configuration files of all members, then run"
           + " `matriarch apply-tls`.";
     }
+    var beforeValidation = view.get();
     var began = now();
     var problem = with.validate();
     if (problem.isPresent()) {
       return problem.get();
     }
     var needed = RESTART_TAKES.plus(now().minus(began).multipliedBy(2));
-    var reason = view.get().flatMap(it -> AgentRestartRules.reasonToPause(it, now(), needed));
+    var reason =
+        awaitRenewal(beforeValidation)
+            ? view.get().flatMap(it -> AgentRestartRules.reasonToPause(it, now(), needed))
+            : Optional.of("the lease in etcd is not being renewed");
     if (reason.isPresent()) {
       Files.writeString(pauseMarker, "");
       var paused = setPause("true");
@@ -145,6 +149,12 @@ final class AgentRestart {
       with.replaceAgent();
     }
     return "an operation on PostgreSQL has started";
+  }
+
+  private boolean awaitRenewal(Optional<NodeView> before) {
+    return before.isEmpty()
+        || await(() ->
+            view.get().filter(it -> AgentRestartRules.awaitsRenewal(before.get(), it)).isEmpty());
   }
 
   private boolean allReachableArePaused() {

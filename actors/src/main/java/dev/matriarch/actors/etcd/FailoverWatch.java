@@ -20,6 +20,10 @@ public final class FailoverWatch {
 
   /** Records the current leadership, and returns a failover that this member has just won. */
   public Optional<Failover> look(StoreState state, LeaseView lease, Duration now) {
+    if (vacantAt.isZero()) { // an agent may never see another leader
+      vacantAt = now;
+      leaderSeenAt = now;
+    }
     switch (lease) {
       case LeaseView.Theirs(var leader, _) -> {
         last = Optional.of(leader);

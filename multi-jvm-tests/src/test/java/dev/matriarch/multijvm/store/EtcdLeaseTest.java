@@ -73,6 +73,10 @@ class EtcdLeaseTest {
   void restartAgentKeepsTheLeaderAndItsSessions() {
     try (var trial = Trial.on(cluster)) {
       var leader = cluster.leader();
+      // The restart begins while a longer lease is running down.
+      setLease(TTL.multipliedBy(6));
+      Await.holdsFor(TTL, leader.rest()::isPrimary, cluster::state);
+      setLease(TTL);
       var guarded = leader.guarded();
       var session = trial.writes().lastOf(leader).orElseThrow().session();
       System.out.println(leader.operate("restart-agent", leader.name(), "--force"));

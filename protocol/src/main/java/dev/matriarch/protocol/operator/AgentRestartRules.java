@@ -50,6 +50,17 @@ public final class AgentRestartRules {
         && view.record().filter(ClusterRecord::isElected).isPresent();
   }
 
+  /**
+   * After {@code ttl} was lowered, a leader lets its longer lease in etcd run down. A restarted
+   * agent cannot use the rest of that lease, so only a renewal shows how much time there is.
+   */
+  public static boolean awaitsRenewal(NodeView before, NodeView view) {
+    return view.holdsLease()
+        && !view.pause()
+        && view.record().filter(ClusterRecord::isElected).isEmpty()
+        && view.leaseUntil().compareTo(before.leaseUntil()) <= 0;
+  }
+
   /** With etcd the backoff only starts when the lease has ended. */
   private static Duration timeUntilFailover(NodeView view, Duration now) {
     var lease = view.leaseUntil().minus(now);

@@ -59,8 +59,11 @@ public final class Remedies {
     for (var step = 0; step < STEPS_MAX && staysLeaderless(recovery); step++) {
       world.hosts().stream()
           .filter(MajorityLoss::canRecoverOn)
-          .filter(it -> !world.memberChanges.newest().hasRemoved(it.id))
-          .max(Comparator.comparing(it -> it.postgres.position()))
+          // A removed member may be the last one that has both data and a record.
+          .max(
+              Comparator.comparing(
+                      (ElectionHost it) -> !world.memberChanges.newest().hasRemoved(it.id))
+                  .thenComparing(it -> it.postgres.position()))
           .ifPresent(this::repairOn);
     }
   }

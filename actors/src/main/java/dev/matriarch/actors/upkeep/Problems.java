@@ -3,10 +3,10 @@ package dev.matriarch.actors.upkeep;
 import dev.matriarch.protocol.lifecycle.state.server.Failures;
 import dev.matriarch.protocol.status.DisplayText;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * What has failed on this member and needs an operator's attention. {@code matriarch list}, the
@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
  */
 public final class Problems {
 
-  private final SortedMap<String, String> bySubject = new ConcurrentSkipListMap<>();
+  private final Map<String, String> bySubject = new ConcurrentHashMap<>();
 
   /**
    * Replaces what was reported about a subject.

@@ -5,6 +5,7 @@ import static dev.matriarch.postgres.os.HostClock.now;
 import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.actors.link.Peers;
+import dev.matriarch.actors.server.TurnTimer;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.persistence.VoterStore;
 import dev.matriarch.protocol.election.ElectionMachine;
@@ -34,6 +35,7 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.StashBuffer;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
  * Runs an {@link ElectionMachine}: turns messages and timers into inputs, and does what the {@link
@@ -42,7 +44,7 @@ import org.apache.pekko.actor.typed.javadsl.StashBuffer;
  * <p>It decides nothing. An {@code if} about terms or leaders belongs in the machine.
  */
 public final class Election {
-  /** The tick of Pekko's scheduler. */
+  /** Unless the machine is {@linkplain ElectionMachine#idleUntil idle}. */
   private static final Duration TICK_EVERY = Duration.ofMillis(25);
 
   private static final int STASH_MAX = 1_000;
@@ -71,6 +73,8 @@ public final class Election {
 
   private final ActorContext<Command> context;
   private final StashBuffer<Command> stash;
+  private final TimerScheduler<Command> timers;
+  private final TurnTimer nextTick = new TurnTimer();
   private final ActorRef<VoterStore.Command> store;
   private final ActorRef<VoterStore.Reply> stored;
   private final Consumer<ElectionView> watcher;
@@ -85,6 +89,7 @@ public final class Election {
   private ElectionView shown = HeardElection.NOTHING.view();
   private long nextId = 1;
   private boolean warned;
+  private Duration tickedAt = Duration.ZERO;
 
   /**
    * The newest report from before the voter state was loaded, which waits while the disk is full.
@@ -102,6 +107,7 @@ public final class Election {
   private Election(
       ActorContext<Command> context,
       StashBuffer<Command> stash,
+      TimerScheduler<Command> timers,
       ElectionMachine machine,
       ActorRef<VoterStore.Command> store,
       Peers<Command> peers,
@@ -110,6 +116,7 @@ public final class Election {
       Optional<Attempt> attempt) {
     this.context = context;
     this.stash = stash;
+    this.timers = timers;
     this.machine = machine;
     this.store = store;
     this.peers = peers;
@@ -149,13 +156,16 @@ public final class Election {
     return Behaviors.withStash(
         STASH_MAX,
         stash ->
-            Behaviors.setup(context -> {
-              var election =
-                  new Election(context, stash, machine, store, peers, watcher, failovers, attempt);
-              store.tell(new VoterStore.Load(election.stored));
-              context.scheduleOnce(SaveQueue.STALLS_AFTER, context.getSelf(), new Wake());
-              return election.loading();
-            }));
+            Behaviors.setup(context ->
+                Behaviors.withTimers(timers -> {
+                  var election =
+                      new Election(
+                          context, stash, timers, machine, store, peers, watcher, failovers,
+                          attempt);
+                  store.tell(new VoterStore.Load(election.stored));
+                  timers.startSingleTimer(new Wake(), SaveQueue.STALLS_AFTER);
+                  return election.loading();
+                })));
   }
 
   private Behavior<Command> loading() {
@@ -184,14 +194,12 @@ public final class Election {
             state.promised(),
             state.version(),
             state.record().map(it -> it.term()).orElse(0L));
-    return Behaviors.withTimers(timers -> {
-      timers.startTimerAtFixedRate(new Wake(), TICK_EVERY);
-      earlyReport.ifPresent(this::keep);
-      var booted = machine.booted(state, now());
-      retime(booted);
-      show(machine.view(booted, now()));
-      return stash.unstashAll(ready(booted, SaveQueue.of(state, SaveQueue.STALLS_AFTER)));
-    });
+    tickWithin(TICK_EVERY);
+    earlyReport.ifPresent(this::keep);
+    var booted = machine.booted(state, now());
+    retime(booted);
+    show(machine.view(booted, now()));
+    return stash.unstashAll(ready(booted, SaveQueue.of(state, SaveQueue.STALLS_AFTER)));
   }
 
   private Behavior<Command> ready(ElectionState state, SaveQueue saves) {
@@ -209,7 +217,11 @@ public final class Election {
             context.getSelf().tell(new Wake()); // clients may be waiting: not at the next tick
             yield take(state, saves, new ElectionInput.Probed(now(), host, startedAt, found));
           }
-          case Wake() -> take(state, saves, new ElectionInput.Tick(now(), jitter()));
+          case Wake() -> {
+            nextTick.fired();
+            tickedAt = now();
+            yield take(state, saves, new ElectionInput.Tick(tickedAt, jitter()));
+          }
           case Requested(var request) -> take(state, saves, input(state, request));
           case BootstrapWith(var bootstrap) -> {
             machine =
@@ -221,7 +233,10 @@ public final class Election {
             timedBy = Optional.empty();
             yield Behaviors.same();
           }
-          case Stored(VoterStore.Saved _) -> perform(state, saves.saved(now()));
+          case Stored(VoterStore.Saved _) -> {
+            tickWithin(TICK_EVERY); // the released view may be old
+            yield perform(state, saves.saved(now()));
+          }
           case Stored(VoterStore.Broken(var reason)) -> broken(reason);
           case Stored(VoterStore.Loaded _) -> throw new IllegalStateException("loaded twice");
         });
@@ -272,8 +287,17 @@ public final class Election {
     clock = clock.seen(machine, before, input, step.state());
     won = clock.won().or(() -> won);
     retime(step.state());
-    var current = machine.view(step.state(), now());
+    var at = now();
+    var idleFor = machine.idleUntil(step.state(), at).minus(at);
+    tickWithin(idleFor.isPositive() ? idleFor : tickedAt.plus(TICK_EVERY).minus(at));
+    var current = machine.view(step.state(), at);
     return perform(step.state(), saves.stepped(step, shown, current, input.now()));
+  }
+
+  private void tickWithin(Duration delay) {
+    nextTick
+        .timer(delay, now())
+        .ifPresent(it -> timers.startSingleTimer(new Wake(), it.isNegative() ? Duration.ZERO : it));
   }
 
   private Behavior<Command> keep(Command command) {

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Schedules the supervisor's next poll. An event can only move it forward, for example to check a
- * standby that has stopped responding before the idle interval ends.
+ * Schedules an actor's next poll. An event can only move it forward, for example to check a standby
+ * that has stopped responding before the idle interval ends.
  */
 public final class TurnTimer {
   private Optional<Duration> at = Optional.empty();

@@ -202,6 +202,11 @@ public record ElectionMachine(
     }
   }
 
+  /** Before this time a tick changes neither the state nor the view. It may have passed. */
+  public Duration idleUntil(ElectionState state, Duration now) {
+    return IdleRules.idleUntil(new Transition(this, state, now, Duration.ZERO));
+  }
+
   /** Everything that the rest of the agent needs to know about {@code state}. */
   public ElectionView view(ElectionState state, Duration now) {
     var turn = new Transition(this, state, now, Duration.ZERO);
@@ -247,7 +252,7 @@ public record ElectionMachine(
     }
     var silence = now.minus(state.leaderContact().lastAt());
     return state.voter().leader().filter(it -> !it.equals(self)).isPresent()
-        && silence.compareTo(timing.suspicion().dividedBy(2)) >= 0;
+        && silence.compareTo(timing.needsPositionAfter()) >= 0;
   }
 
   /** What the election requires of the local PostgreSQL. */

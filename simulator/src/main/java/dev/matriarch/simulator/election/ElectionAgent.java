@@ -49,6 +49,9 @@ final class ElectionAgent extends Program implements Leadership {
   private static final long TICK_US = 30_000;
   private static final long RETRY_US = 200_000;
 
+  /** The check costs as much as two steps. */
+  private static final int IDLE_CHECK_EVERY = 23;
+
   private final ElectionHost host;
   private final ElectionWorld world;
   private MutantRules rules;
@@ -58,6 +61,7 @@ final class ElectionAgent extends Program implements Leadership {
   Optional<CrashPoint> crashAt = Optional.empty();
   private long restartAfterUs;
   private long idleTicks;
+  private long steps;
 
   private SaveQueue saves;
 
@@ -243,6 +247,9 @@ final class ElectionAgent extends Program implements Leadership {
       return;
     }
     state = step.state();
+    if (++steps % IDLE_CHECK_EVERY == 0) {
+      rules.checkIdleTime(state, input.now());
+    }
     // An idle tick rarely changes the view, and the supervisor hears of it late anyway.
     var keepsView =
         input instanceof ElectionInput.Tick

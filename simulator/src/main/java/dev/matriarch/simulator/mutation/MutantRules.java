@@ -16,6 +16,7 @@ import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterState;
+import dev.matriarch.simulator.basis.Violation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,6 +45,19 @@ public final class MutantRules {
       }
       default -> state;
     };
+  }
+
+  /** Checks that an agent, which does not tick while its machine is idle, misses nothing. */
+  public void checkIdleTime(ElectionState state, Duration now) {
+    var end = machine.idleUntil(state, now).minusNanos(1);
+    if (mutation == Mutation.NONE && end.compareTo(now) > 0) {
+      var step = machine.step(state, new ElectionInput.Tick(end, Duration.ZERO));
+      Violation.require(
+          step.effects().isEmpty()
+              && step.state().equals(state)
+              && machine.view(state, end).equals(machine.view(state, now)),
+          () -> "%s would miss a tick before %s".formatted(machine.self(), end));
+    }
   }
 
   public LeaseView leaseView(ElectionState state, Duration now) {

@@ -74,6 +74,11 @@ public record ElectionTiming(
     return twice.compareTo(RESEND_MAX) < 0 ? twice : RESEND_MAX;
   }
 
+  /** The silence after which a standby reads its WAL position, in case an election follows. */
+  public Duration needsPositionAfter() {
+    return Duration.ofNanos(suspicion.toNanos() / 2);
+  }
+
   /** The silence after which a heartbeat is overdue. */
   public Duration overdue() {
     return heartbeat.plusNanos(heartbeat.toNanos() / 2);

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import picocli.CommandLine.Option;
@@ -49,6 +50,8 @@ public class Connection {
       description =
           "Accepted for compatibility with Patroni; the command connects to the agents instead.")
   private Optional<String> store = Optional.empty();
+
+  private final Map<ConfigurationSource, KnownAgent> read = new ConcurrentHashMap<>();
 
   public Connection() {}
 
@@ -129,7 +132,9 @@ public class Connection {
   }
 
   private List<KnownAgent> files(Map<String, String> environment) {
-    return sources(environment).stream().map(KnownAgent::read).toList();
+    return sources(environment).stream()
+        .map(it -> read.computeIfAbsent(it, KnownAgent::read))
+        .toList();
   }
 
   /**

@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -186,7 +187,7 @@ public final class ServerProcesses {
 
   /** The server processes in this directory, except the postmaster and the logger. */
   public static List<ProcessId> workingIn(Path dataDir) {
-    return servers().stream()
+    return servers()
         .filter(ServerProcesses::hasTitle)
         .filter(process -> process.worksIn(dataDir))
         .toList();
@@ -208,13 +209,14 @@ public final class ServerProcesses {
     // A killed postmaster forks no more children, so this list is complete.
     var left =
         Stream.concat(
-                postmaster.stream(),
-                servers().stream()
-                    .filter(ServerProcesses::hasClients)
-                    .filter(it -> it.worksIn(dataDir)))
-            .distinct()
-            .toList();
-    return left.stream().allMatch(ProcessId::isStuckInKernel) ? left : List.of();
+            postmaster.stream(),
+            servers().filter(ServerProcesses::hasClients).filter(it -> it.worksIn(dataDir)));
+    // After a crash the failover waits for this answer, and the first of many exiting backends
+    // gives it.
+    var stuck = new ArrayList<ProcessId>();
+    return left.distinct().allMatch(it -> it.isStuckInKernel() && stuck.add(it))
+        ? stuck
+        : List.of();
   }
 
   /**
@@ -295,27 +297,27 @@ public final class ServerProcesses {
   }
 
   public static List<ProcessId> all() {
-    return pids(_ -> true);
+    return pids(_ -> true).toList();
   }
 
   /**
    * Filters by name first, which reads one file per process. A host may have thousands, and clients
    * may be waiting.
    */
-  private static List<ProcessId> servers() {
+  private static Stream<ProcessId> servers() {
     return pids(RunningPostmaster::hasServerName);
   }
 
-  private static List<ProcessId> pids(IntPredicate wanted) {
+  /** Inspects each process only when the stream reaches it. */
+  private static Stream<ProcessId> pids(IntPredicate wanted) {
     try (var entries = Files.list(Path.of("/proc"))) {
-      return entries
-          .map(entry -> String.valueOf(entry.getFileName()))
-          .filter(name -> name.chars().allMatch(Character::isDigit))
-          .mapToInt(Integer::parseInt)
-          .filter(wanted)
-          .boxed()
-          .flatMap(pid -> ProcessId.of(pid).stream())
-          .toList();
+      var pids =
+          entries
+              .map(entry -> String.valueOf(entry.getFileName()))
+              .filter(name -> Character.isDigit(name.charAt(0)))
+              .map(Integer::valueOf)
+              .toList();
+      return pids.stream().filter(wanted::test).flatMap(pid -> ProcessId.of(pid).stream());
     } catch (IOException | UncheckedIOException e) {
       throw new IllegalStateException(
           "could not list the processes in /proc: " + e.getMessage(), e);

@@ -37,7 +37,10 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  */
 public final class Members extends AbstractBehavior<Members.Command> {
   private static final Duration SEND_INTERVAL = Duration.ofSeconds(1);
-  private static final Duration BATCH_INTERVAL = Duration.ofMillis(50);
+
+  /** The rate at which a member receives changes then does not grow with the cluster. */
+  private static final Duration BATCH_INTERVAL_PER_PEER = Duration.ofMillis(25);
+
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
   /** A member counts as unreachable when a status message is missing, and not merely late. */
@@ -187,7 +190,9 @@ public final class Members extends AbstractBehavior<Members.Command> {
             && (!batching || before.filter(it -> !status.hasUrgentChangeSince(it)).isEmpty())) {
           sendOwn();
           batching = true;
-          timers.startSingleTimer(new BatchEnded(), BATCH_INTERVAL);
+          timers.startSingleTimer(
+              new BatchEnded(),
+              BATCH_INTERVAL_PER_PEER.multipliedBy(Math.max(2, peers.nodes().size())));
         }
       }
       case BatchEnded() -> {

@@ -405,7 +405,7 @@ final class Referee {
     // A member that has lost its record does not start PostgreSQL until it hears from a leader.
     return identifier.isPresent()
         && held.size() >= 2
-        && held.stream().anyMatch(it -> it.disk.record().isPresent());
+        && held.stream().anyMatch(it -> it.disk.record().isPresent() && !isRemoved(it));
   }
 
   /**
@@ -439,6 +439,10 @@ final class Referee {
       }
     }
     return true;
+  }
+
+  private boolean isRemoved(ElectionHost host) {
+    return adoptable().values().stream().anyMatch(it -> it.memberList().hasRemoved(host.id));
   }
 
   /** Whether only the data directory shows that this host has lost an earlier state file. */

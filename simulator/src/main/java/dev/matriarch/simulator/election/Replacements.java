@@ -238,7 +238,8 @@ public final class Replacements {
     }
     holder.tag("nofailover", false); // the command refuses a member that has this tag
     if (holder.disk.record().filter(current.change()::isIn).isPresent()) {
-      if (world.referee.newestChosen().filter(current.change()::isIn).isEmpty()) {
+      if (world.referee.newestChosen().filter(current.change()::isIn).isEmpty()
+          && !world.pauses.isKnownTo(holder)) {
         // A resume may have been chosen before the new data, which then needs another pause.
         var isPaused = world.referee.newestChosen().filter(ClusterRecord::isPaused).isPresent();
         holder.agent.ask(isPaused ? current.change() : world.change(true, world.setup.ttlMs()));

@@ -58,6 +58,12 @@ final class SlowHosts {
       var others = world.hosts().stream().filter(it -> it != leader && !it.witness).toList();
       world.faults.stepDown(leader, Optional.of(dice.of(others).id));
       passes(1_000_000);
+      // Over slow links, pausing PgBouncer takes longer than that.
+      await(
+          "a switchover",
+          "the primary does not stop",
+          () ->
+              !leader.agent.isUp() || leader.agent.supervisor().node().clients().hold().isEmpty());
       awaitPrimary("a switchover");
     }
     loseLeader();

@@ -21,6 +21,6 @@ public enum ReplacementMark implements Situation {
 
   @Override
   public boolean isRare() {
-    return this == REPLACEMENT_BEGUN_AGAIN || this == FINISHED_AFTER_A_CRASH;
+    return this == REPLACEMENT_BEGUN_AGAIN;
   }
 }

@@ -12,6 +12,7 @@ import dev.matriarch.config.yaml.YamlValue.Mapping;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +58,9 @@ class CompatibleKeysTest {
     });
     var expected =
         """
-        **Same behavior:** %s
+        **Same behavior:**
+
+        %s
 
         **Accepted, but not needed:** %s
 
@@ -68,7 +71,7 @@ class CompatibleKeysTest {
 
         """
             .formatted(
-                list(rows, "yes"),
+                bySection(rows),
                 list(rows, "not needed"),
                 table(rows, "differs"),
                 table(rows, "no"));
@@ -82,6 +85,22 @@ class CompatibleKeysTest {
 
   private static String list(Map<String, Row> rows, String answer) {
     return with(rows, answer).map(it -> "`" + it.getKey() + "`").collect(joining(", "));
+  }
+
+  private static String bySection(Map<String, Row> rows) {
+    var sections = new LinkedHashMap<String, List<String>>();
+    with(rows, "yes")
+        .map(Map.Entry::getKey)
+        .forEach(key -> {
+          var dot = key.lastIndexOf('.');
+          var section = dot < 0 ? "top level" : "`" + key.substring(0, dot) + "`";
+          sections
+              .computeIfAbsent(section, _ -> new ArrayList<>())
+              .add("`" + key.substring(dot + 1) + "`");
+        });
+    return sections.entrySet().stream()
+        .map(it -> "- %s: %s".formatted(it.getKey(), String.join(", ", it.getValue())))
+        .collect(joining("\n"));
   }
 
   private static String table(Map<String, Row> rows, String answer) {

@@ -30,6 +30,7 @@ record Routine(Life life) {
             "curl",
             "-s",
             "http://%s/cluster".formatted(life.leader().place().rest()));
+    life.require("the leader in top", life.terminal().top(life.leader()).contains("leader"));
     life.require("the web UI", life.anyMember().rest().get("/ui/").ok());
   }
 

@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.life;
 
+import dev.matriarch.multijvm.cluster.Distribution;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Launch;
@@ -41,6 +42,28 @@ final class Terminal {
         node + "# patronictl " + words,
         launch(node, words).with(Map.of("MATRIARCH_PROGRAM", "patronictl")),
         input);
+  }
+
+  /** Runs {@code matriarch top} in a pseudo-terminal, and returns its screen as plain text. */
+  String top(JvmNode node) {
+    var script =
+        """
+        set -o pipefail
+        : >"$SCREEN"
+        { timeout 60 sh -c 'until grep -q MEMBER "$SCREEN"; do sleep 0.2; done'; echo q; } |
+          TERM=xterm script -qfec 'stty cols 110 rows 24; "$PROGRAM" top' "$SCREEN" |
+          sed -z 's/.*\\x1b\\[H//; s/\\x1b\\[[0-9;?]*[a-zA-Z]//g; s/ *\\r//g; s/$/\\n/' | cat -s
+        """;
+    var variables =
+        Map.of(
+            "SCREEN",
+            cluster.folder().resolve("screen").toString(),
+            "PROGRAM",
+            Distribution.program().toString(),
+            "PATRONICTL_CONFIG_FILE",
+            node.file().toString());
+    return require(
+        node + "# matriarch top", node.onHost(List.of("bash", "-c", script)).with(variables), "");
   }
 
   /** Runs {@code matriarch}, whatever its exit status. */

@@ -32,7 +32,7 @@
 
   <properties>
     <!-- The version, for all modules. -->
-    <revision>0.3.0</revision>
+    <revision>0.4.0</revision>
     <!-- Tests of a module that take longer are taken to hang, and fail. -->
     <tests.hang.seconds>1200</tests.hang.seconds>
     <!-- Tests are short, and C2 would only take time from them. -->

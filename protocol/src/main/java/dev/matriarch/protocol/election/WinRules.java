@@ -110,6 +110,7 @@ final class WinRules {
             FirstRecord.betterCandidate(turn, adopted, promises.values())
                 .filter(it ->
                     !lead.acceptsLoss() && !turn.leaderContact.released() && isAhead(turn, it))
+                .or(() -> holderOfUnknownData(turn, adopted, promises.values()))
                 .ifPresent(
                     it -> turn.send(it.from(), new ElectionMessage.Yield(preparing.ballot())));
             withdraw(turn);
@@ -119,6 +120,24 @@ final class WinRules {
       case ElectionRole.Purpose.Inherit _ ->
           throw new IllegalStateException("it needs no promises");
     }
+  }
+
+  /**
+   * A member with the new data of a restore or upgrade that this node has missed. It may rank last
+   * by its WAL, and no leader exists that would send the record to this node.
+   */
+  private static Optional<ElectionMessage.Promise> holderOfUnknownData(
+      Transition turn, ClusterRecord adopted, Collection<ElectionMessage.Promise> promises) {
+    var generation = adopted.generation();
+    if (!adopted.awaitsFirstLeader()
+        || turn.voter.record().flatMap(ClusterRecord::generation).equals(generation)) {
+      return Optional.empty();
+    }
+    return promises.stream()
+        .filter(it ->
+            it.able()
+                && it.accepted().flatMap(known -> known.record().generation()).equals(generation))
+        .findFirst();
   }
 
   /** A strict order, so that two members with diverged WAL do not keep yielding to each other. */

@@ -78,6 +78,8 @@ final class PreVoteRules {
     if (turn.hasLeader() || !CandidateRules.canCampaign(turn)) {
       turn.becomeFollower(turn.now, "the leader is reachable");
     } else if (wouldExcludeData(turn, replies.values())) {
+      // A late promise must not complete an earlier attempt to bootstrap.
+      turn.latency = turn.latency.withTimedOut(Optional.empty());
       var rest = turn.timing().roundTimeout().plus(turn.jitter);
       turn.becomeFollower(turn.now.plus(rest), "another member has the data of the new cluster");
     } else if (!awaited.isEmpty() && !turn.reached(repliesDueAt)) {

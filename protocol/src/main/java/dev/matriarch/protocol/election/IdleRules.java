@@ -28,7 +28,7 @@ final class IdleRules {
         leading.proposal().isPresent()
             || !leading.queue().isEmpty()
             || leading.chosen().record().outgoing().isPresent();
-    if (last == null || isChanging) {
+    if (last == null || isChanging || SuccessionRules.awaitsWal(turn)) {
       return turn.now;
     }
     // A voter becomes unreachable when the last heartbeat that it has answered grows old.

@@ -29,7 +29,7 @@ final class MajorityLoss {
 
   private void strike() {
     var survivor = world.dice.of(world.hosts());
-    if (!world.injectsFaults || !canRecoverOn(survivor)) {
+    if (!world.injectsFaults || !canRecoverOn(survivor) || world.referee.isRemoved(survivor)) {
       return;
     }
     world.injectsFaults = false; // the returning hosts must be able to reach the survivor

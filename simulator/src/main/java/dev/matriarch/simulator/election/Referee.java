@@ -300,12 +300,17 @@ final class Referee {
     switch (verdict) {
       case ElectionEffect.Verdict.Chosen(var version) -> {
         world.marks.reached(Mark.CHANGE_CHOSEN);
-        // A sole voter may have chosen the next record before it reports this one.
+        // A sole voter may store the next record in place of this one.
+        var isSoleVoter =
+            newestChosen().filter(it -> it.isQuorum(Set.of(host.disk.voter()))).isPresent();
         Violation.require(
-            Optional.ofNullable(chosen.ceilingKey(version))
-                .filter(it -> it.ballot().equals(version.ballot()))
-                .isPresent(),
-            () -> version + " is reported as chosen, but is not");
+            (isSoleVoter && host.disk.version().compareTo(version) > 0)
+                || Optional.ofNullable(chosen.ceilingKey(version))
+                    .filter(it -> it.ballot().equals(version.ballot()))
+                    .isPresent(),
+            () ->
+                "%s is reported as chosen, but was stored only by %s"
+                    .formatted(version, storedBy.get(version)));
       }
       case ElectionEffect.Verdict.Unknown _ -> world.marks.reached(Mark.CHANGE_UNKNOWN);
       case ElectionEffect.Verdict.Refused _ -> {}
@@ -405,7 +410,10 @@ final class Referee {
     // A member that has lost its record does not start PostgreSQL until it hears from a leader.
     return identifier.isPresent()
         && held.size() >= 2
-        && held.stream().anyMatch(it -> it.disk.record().isPresent() && !isRemoved(it));
+        && held.stream()
+            .anyMatch(it ->
+                it.disk.record().flatMap(ClusterRecord::systemIdentifier).isPresent()
+                    && !isRemoved(it));
   }
 
   /**
@@ -441,7 +449,7 @@ final class Referee {
     return true;
   }
 
-  private boolean isRemoved(ElectionHost host) {
+  boolean isRemoved(ElectionHost host) {
     return adoptable().values().stream().anyMatch(it -> it.memberList().hasRemoved(host.id));
   }
 

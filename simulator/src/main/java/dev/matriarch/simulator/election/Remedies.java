@@ -51,7 +51,7 @@ public final class Remedies {
   /** After the faults. A cluster that has lost only what it can tolerate must elect by itself. */
   void apply(Recovery recovery) {
 
-    if (!hasLostTooMuch) {
+    if (!hasLostTooMuch && !hasRemovedTooMuch()) {
       return;
     }
     hasLostTooMuch = false;
@@ -61,11 +61,19 @@ public final class Remedies {
           .filter(MajorityLoss::canRecoverOn)
           // A removed member may be the last one that has both data and a record.
           .max(
-              Comparator.comparing(
-                      (ElectionHost it) -> !world.memberChanges.newest().hasRemoved(it.id))
+              Comparator.comparing((ElectionHost it) -> !world.referee.isRemoved(it))
                   .thenComparing(it -> it.postgres.position()))
           .ifPresent(this::repairOn);
     }
+  }
+
+  /** A loss or a tag that was tolerable has coincided with the removal of another member. */
+  private boolean hasRemovedTooMuch() {
+    var remaining = world.hosts().stream().filter(it -> !world.referee.isRemoved(it)).toList();
+    return remaining.size() < world.hosts().size()
+        && (!world.referee.isQuorum(_ -> true)
+            || remaining.stream()
+                .noneMatch(it -> it.postgres.wal.isPresent() && it.fileTags.mayLead()));
   }
 
   private static boolean staysLeaderless(Recovery recovery) {

@@ -104,4 +104,8 @@ final class Reverts {
       }
     }
   }
+
+  boolean hasInstalled(long generation) {
+    return all.stream().anyMatch(it -> it.hasInstalled(generation));
+  }
 }

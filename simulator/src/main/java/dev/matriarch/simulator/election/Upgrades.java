@@ -275,7 +275,10 @@ final class Upgrades {
       return;
     }
     reverts.written(primary);
-    written.merge(wal.systemIdentifier(), wal.position(), (a, b) -> a.compareTo(b) > 0 ? a : b);
+    // A deposed primary of the upgraded data may still run after a revert.
+    if (!reverts.hasInstalled(primary.generation)) {
+      written.merge(wal.systemIdentifier(), wal.position(), (a, b) -> a.compareTo(b) > 0 ? a : b);
+    }
     for (var proposal : proposals) {
       if (proposal.change().id() == primary.generation) {
         var end = proposal.converted().position();

@@ -105,7 +105,8 @@ final class Terminal {
     try (var process = launch.reading(in).start(out)) {
       return new Result(process.awaitExit(TIMEOUT), UncheckedFiles.read(out));
     } finally {
-      transcript.append(UncheckedFiles.read(out));
+      // The output of curl does not end with a newline.
+      UncheckedFiles.read(out).lines().forEach(it -> transcript.append(it).append('\n'));
       UncheckedFiles.write(cluster.logs().resolve("commands.log"), transcript.toString());
     }
   }

@@ -314,7 +314,7 @@ public final class ServerProcesses {
       var pids =
           entries
               .map(entry -> String.valueOf(entry.getFileName()))
-              .filter(name -> Character.isDigit(name.charAt(0)))
+              .filter(name -> name.chars().allMatch(Character::isDigit))
               .map(Integer::valueOf)
               .toList();
       return pids.stream().filter(wanted::test).flatMap(pid -> ProcessId.of(pid).stream());

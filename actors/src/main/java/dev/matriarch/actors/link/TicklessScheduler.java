@@ -124,6 +124,9 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
         fireAt(due + intervalNanos);
       } catch (SchedulerException | RejectedExecutionException _) {
         active.remove(this); // the receiver or the actor system has terminated
+      } catch (RuntimeException e) {
+        active.remove(this);
+        throw e;
       }
     }
 

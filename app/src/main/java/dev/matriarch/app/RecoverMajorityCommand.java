@@ -74,11 +74,18 @@ final class RecoverMajorityCommand extends ClusterCommand {
 
   private void recover(AgentSettings settings, Path path, StateFile store) throws IOException {
     var survivor = store.stored().state();
+    // With neither data nor a recorded identifier, the member would initialize an empty database.
+    var hasData =
+        settings
+            .postgresql()
+            .filter(it -> Files.exists(it.dataDir().resolve("PG_VERSION")))
+            .isPresent();
     var record =
         survivor
             .record()
-            .filter(it -> it.systemIdentifier().isPresent())
-            .orElseThrow(() -> new CliFailure(path + " contains no cluster state"));
+            .filter(it -> it.systemIdentifier().isPresent() || hasData)
+            .orElseThrow(() ->
+                new CliFailure(path + " contains no cluster state. Recover from another member."));
     show(out(), survivor, record);
     if (shows) {
       return;
@@ -106,7 +113,7 @@ final class RecoverMajorityCommand extends ClusterCommand {
     others.remove(survivor.node());
     out.println(
         "Member: %s (system identifier %s)"
-            .formatted(survivor.node(), record.systemIdentifier().orElseThrow()));
+            .formatted(survivor.node(), record.systemIdentifier().orElse("not recorded")));
     out.println(
         "Last known leader: %s, on timeline %d"
             .formatted(record.elected().map(NodeId::value).orElse("none"), record.timeline()));

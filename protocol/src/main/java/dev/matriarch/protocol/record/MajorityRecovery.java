@@ -35,13 +35,12 @@ public final class MajorityRecovery {
   /**
    * The survivor's new state: it is the only voter, and there is no synchronous set.
    *
-   * @throws IllegalArgumentException if it has no record of an initialized cluster
+   * @throws IllegalArgumentException if it has no cluster record
    */
   public static VoterState of(VoterState survivor) {
     var record =
         survivor
             .record()
-            .filter(it -> it.systemIdentifier().isPresent())
             .orElseThrow(() -> new IllegalArgumentException("it has no cluster record"));
     var newest = Math.max(survivor.promised().term(), record.term());
     var ballot =

@@ -32,6 +32,22 @@ class ElectionSimulationTest {
     assertThat(Feature.withElection()).allMatch(it -> marks.runsWith(it) > 0);
   }
 
+  /** These are too rare for the fixed range. A change of the simulator may make them miss. */
+  @Test
+  void theSeedsThatFoundFaultsPass() {
+    Runs.withElection(
+        LongStream.of(
+            588156843916947L, // a member that has missed a restore outranks the restored one
+            588156843917410L,
+            588156843930343L,
+            588156843932812L, // a late promise for an empty member
+            588156843919151L, // a new leader awaits WAL while the election is idle
+            588156843927489L, // recover-majority on a removed member
+            588156843928864L, // recover-majority with a record that has no system identifier
+            215492453244561L // recover-majority on a member that has missed an addition
+            ));
+  }
+
   @Test
   @Tag("simulation")
   void theRemainingSeedsPassAndReachEverySituation() {

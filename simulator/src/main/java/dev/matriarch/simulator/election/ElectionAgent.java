@@ -242,6 +242,7 @@ final class ElectionAgent extends Program implements Leadership {
     var step = rules.step(state.withSaveTime(saves.saveTime(input.now())), input);
     var before = origin(step);
     world.referee.decides(before, step);
+    world.memberChanges.stepped(before, step.state());
     if (crashAt.isPresent() && (step.save().isPresent() || !step.effects().isEmpty())) {
       crashIn(step, before, input);
       return;

@@ -29,7 +29,7 @@ final class MajorityLoss {
 
   private void strike() {
     var survivor = world.dice.of(world.hosts());
-    if (!world.injectsFaults || !canRecoverOn(survivor) || world.referee.isRemoved(survivor)) {
+    if (!world.injectsFaults || !canRecoverOn(survivor)) {
       return;
     }
     world.injectsFaults = false; // the returning hosts must be able to reach the survivor
@@ -38,6 +38,9 @@ final class MajorityLoss {
       if (host != survivor) {
         host.crash(world.dice.between(10_000_000, 15_000_000));
       }
+    }
+    if (world.referee.isRemoved(survivor)) {
+      world.memberChanges.admitLostHosts(survivor);
     }
     recoverOn(survivor);
   }
@@ -74,7 +77,8 @@ final class MajorityLoss {
         && host.disk.incarnation().number() == host.postgres.replication.incarnation
         && host.disk
             .record()
-            .flatMap(ClusterRecord::systemIdentifier)
-            .equals(host.postgres.wal.map(Wal::systemIdentifier));
+            .map(ClusterRecord::systemIdentifier)
+            .filter(it -> it.isEmpty() || it.equals(host.postgres.wal.map(Wal::systemIdentifier)))
+            .isPresent();
   }
 }

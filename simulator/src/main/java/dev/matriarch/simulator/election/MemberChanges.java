@@ -1,13 +1,17 @@
 package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.KnownMembers;
 import dev.matriarch.protocol.record.MemberList;
+import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.MemberMark;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -29,10 +33,12 @@ import java.util.stream.Stream;
 public final class MemberChanges {
   private static final long RETRY_US = 500_000;
   private static final int RETRIES_MAX = 100;
+  private static final long RECOVERED_WITHIN_US = 6_000_000;
 
   private final ElectionWorld world;
   private final SortedMap<NodeId, Endpoint> addresses = new TreeMap<>();
   private final Map<NodeId, KnownMembers> known = new HashMap<>();
+  private final Map<Voter, Long> lastRanUs = new HashMap<>();
   private int nextPort = 1;
 
   MemberChanges(ElectionWorld world) {
@@ -99,6 +105,43 @@ public final class MemberChanges {
     }
   }
 
+  /** Checks that a leader proposes a removal only while the remaining voters are a quorum. */
+  void stepped(ElectionState before, ElectionState after) {
+    if (known.isEmpty()) {
+      return;
+    }
+    lastRanUs.put(after.voter().voter(), world.time.nowUs());
+    if (!(before.role() instanceof ElectionRole.Leading
+            && after.role() instanceof ElectionRole.Leading)
+        || before.voter().version().equals(after.voter().version())) {
+      return;
+    }
+    var record = after.voter().record().orElseThrow();
+    var list = record.memberList();
+    if (before.voter().record().orElseThrow().voters().stores().keySet().stream()
+        .anyMatch(list::hasRemoved)) {
+      // The leader cannot know of a failure since its last heartbeats.
+      var sinceUs = world.time.nowUs() - world.setup.longTtlMs() * 1000;
+      var remaining =
+          lastRanUs.entrySet().stream()
+              .filter(it -> it.getValue() >= sinceUs && !list.hasRemoved(it.getKey().node()))
+              .map(Map.Entry::getKey)
+              .toList();
+      Violation.require(record.isQuorum(remaining), () -> "a removal costs the quorum: " + record);
+    }
+  }
+
+  /** The manual's step before lost hosts return to a survivor that they had removed. */
+  void admitLostHosts(ElectionHost survivor) {
+    var delayUs = RECOVERED_WITHIN_US;
+    for (var lost : world.hosts()) {
+      if (lost != survivor) {
+        delayUs += RETRY_US;
+        world.time.after(delayUs, () -> ask(lost.id, Optional.ofNullable(addresses.get(lost.id))));
+      }
+    }
+  }
+
   /** Gives each host the address that the cluster has for it, and changes that host's own file. */
   private void moveHosts() {
     newest()
@@ -133,7 +176,7 @@ public final class MemberChanges {
           () -> {
             moveHosts();
             world.members().stream()
-                .filter(newest()::hasRemoved)
+                .filter(it -> newest().hasRemoved(it) || world.referee.isRemoved(world.host(it)))
                 .findFirst()
                 .map(this::subjectToReadmit)
                 .ifPresent(it -> ask(it, Optional.ofNullable(addresses.get(it))));

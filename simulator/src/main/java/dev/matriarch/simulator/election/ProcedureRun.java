@@ -264,8 +264,8 @@ abstract class ProcedureRun<S extends Steps<S, W>, W> {
             .filter(it -> it.postgres.primaryOn().isPresent() && world.pauses.isKnownTo(it))
             .forEach(it -> it.postgres.stop(true));
         if (!node().record().orElseThrow().isOfGeneration(host.postgres.generation)) {
-          setPause(
-              true); // the error asks for it, after a resume has interrupted a repeated cutover
+          // The error asks for a pause if a resume has interrupted a repeated cutover.
+          setPause(true);
         }
       }
       return;

@@ -301,10 +301,13 @@ final class Referee {
       case ElectionEffect.Verdict.Chosen(var version) -> {
         world.marks.reached(Mark.CHANGE_CHOSEN);
         // A sole voter may store the next record in place of this one.
-        var isSoleVoter =
-            newestChosen().filter(it -> it.isQuorum(Set.of(host.disk.voter()))).isPresent();
+        var stored = host.disk.version();
+        var isSuperseded =
+            stored.ballot().equals(version.ballot())
+                && stored.compareTo(version) > 0
+                && newestChosen().filter(it -> it.isQuorum(Set.of(host.disk.voter()))).isPresent();
         Violation.require(
-            (isSoleVoter && host.disk.version().compareTo(version) > 0)
+            isSuperseded
                 || Optional.ofNullable(chosen.ceilingKey(version))
                     .filter(it -> it.ballot().equals(version.ballot()))
                     .isPresent(),
@@ -410,10 +413,7 @@ final class Referee {
     // A member that has lost its record does not start PostgreSQL until it hears from a leader.
     return identifier.isPresent()
         && held.size() >= 2
-        && held.stream()
-            .anyMatch(it ->
-                it.disk.record().flatMap(ClusterRecord::systemIdentifier).isPresent()
-                    && !isRemoved(it));
+        && held.stream().anyMatch(it -> it.disk.record().isPresent() && !isRemoved(it));
   }
 
   /**

@@ -67,7 +67,10 @@ public final class Remedies {
     }
   }
 
-  /** A loss or a tag that was tolerable has coincided with the removal of another member. */
+  /**
+   * A loss or a tag that was tolerable has coincided with the removal of another member. {@link
+   * MemberChanges#stepped} checks the removal itself.
+   */
   private boolean hasRemovedTooMuch() {
     var remaining = world.hosts().stream().filter(it -> !world.referee.isRemoved(it)).toList();
     return remaining.size() < world.hosts().size()

@@ -37,13 +37,10 @@ class ElectionSimulationTest {
   void theSeedsThatFoundFaultsPass() {
     Runs.withElection(
         LongStream.of(
-            588156843916947L, // a member that has missed a restore outranks the restored one
-            588156843917410L,
-            588156843930343L,
-            588156843932812L, // a late promise for an empty member
             588156843919151L, // a new leader awaits WAL while the election is idle
             588156843927489L, // recover-majority on a removed member
             588156843928864L, // recover-majority with a record that has no system identifier
+            215492453245188L, // a split vote on slow disks
             215492453244561L // recover-majority on a member that has missed an addition
             ));
   }

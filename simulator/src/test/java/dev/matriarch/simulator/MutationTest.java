@@ -24,13 +24,14 @@ class MutationTest {
   private static final Map<Mutation, Long> SEEDS = new EnumMap<>(Mutation.class);
 
   static {
+    SEEDS.put(Mutation.STOPPED_BEFORE_THE_PAUSE, 2L);
     SEEDS.put(Mutation.BETTER_WAL_IGNORED, 2L);
     SEEDS.put(Mutation.READ_QUORUM_ONE_SMALLER, 3L);
-    SEEDS.put(Mutation.DEMOTED_WITHOUT_WAITING, 7L);
+    SEEDS.put(Mutation.DEMOTED_WITHOUT_WAITING, 5L);
     SEEDS.put(Mutation.GUARDIAN_WITHOUT_MARGIN, 64L);
     SEEDS.put(Mutation.RESTORED_ON_A_USED_TIMELINE, 7L);
     SEEDS.put(Mutation.REPLACED_DATA_COUNTS, 0L);
-    SEEDS.put(Mutation.RESUMED_WITHOUT_A_PRIMARY, 1L);
+    SEEDS.put(Mutation.RESUMED_WITHOUT_A_PRIMARY, 2L);
     SEEDS.put(Mutation.GUARDIAN_TOLD_WHAT_REMAINS, 521L);
     SEEDS.put(Mutation.PROMOTION_WITHOUT_LEAVE, 39L);
     SEEDS.put(Mutation.LOST_STORE_KEEPS_ITS_ID, 32L);
@@ -42,7 +43,7 @@ class MutationTest {
     SEEDS.put(Mutation.PROMISED_IN_A_PAUSE, 260L);
     SEEDS.put(Mutation.RESUMED_UNGUARDED, 2732L);
     SEEDS.put(Mutation.RECOVERED_UNHEARD, 36L);
-    SEEDS.put(Mutation.ACCEPTS_AN_OLDER_BALLOT, 175L);
+    SEEDS.put(Mutation.ACCEPTS_AN_OLDER_BALLOT, 187L);
     SEEDS.put(Mutation.OUTGOING_VOTERS_NOT_ASKED, 17L);
     SEEDS.put(Mutation.MAXIMUM_LAG_IGNORED, 35L);
     SEEDS.put(Mutation.INHERITS_FROM_ONE_THAT_WROTE_NOTHING, 231L);
@@ -70,13 +71,13 @@ class MutationTest {
     SEEDS.put(Mutation.RELEASED_BEFORE_STOPPED, 3L);
     SEEDS.put(Mutation.EVIDENCE_IGNORED, 1L);
     SEEDS.put(Mutation.SUSPECTS_WHILE_CUT_OFF, 12L);
-    SEEDS.put(Mutation.DRIFT_NOT_SUBTRACTED, 4L);
+    SEEDS.put(Mutation.DRIFT_NOT_SUBTRACTED, 3L);
     SEEDS.put(Mutation.NO_GRANT_ON_ACCEPT, 4L);
     SEEDS.put(Mutation.NO_SILENCE_AFTER_RESTART, 8L);
     SEEDS.put(Mutation.DOES_NOT_STAND_AGAIN, 20L);
     SEEDS.put(Mutation.FOUNDED_BESIDE_DATA, 10L);
     SEEDS.put(Mutation.PROMISE_NOT_SAVED, 31L);
-    SEEDS.put(Mutation.OWN_RECORD_ADOPTED, 9L);
+    SEEDS.put(Mutation.OWN_RECORD_ADOPTED, 14L);
     SEEDS.put(Mutation.TIMELINE_FROM_OWN_DATA, 9L);
     SEEDS.put(Mutation.INHERITS_WITH_LESS_WAL, 9L);
     SEEDS.put(Mutation.FENCED_WITHOUT_STOPPING_THE_STREAM, 12L);

@@ -167,6 +167,11 @@ public record SaveQueue(
     if (message instanceof ElectionMessage.PreVote it) {
       return it.round() == ElectionMessage.PreVote.INQUIRY; // only a sign of life
     }
+    if (message instanceof ElectionMessage.Prepare it) {
+      // A repeated request does not wait for the candidate's own vote. It binds the candidate to
+      // nothing, and the others would meanwhile start their own election.
+      return writing.filter(batch -> batch.voter().promised().equals(it.ballot())).isPresent();
+    }
     return keepsLease(unsaved)
         && (message instanceof ElectionMessage.Granted
             || (message instanceof ElectionMessage.Beat && !isStalled(now)));

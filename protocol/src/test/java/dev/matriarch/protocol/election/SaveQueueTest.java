@@ -75,6 +75,19 @@ class SaveQueueTest {
   }
 
   @Test
+  void aCandidateAsksForPromisesDuringASlowSaveButProposesOnlyAfterIt() {
+    var candidate = new Member(Bench.following(B));
+    assertThat(candidate.sendsAfter(Bench::stands)).isEmpty();
+    assertThat(candidate.sendsAfter(it -> it.ticksAfter(250)))
+        .hasAtLeastOneElementOfType(ElectionMessage.Prepare.class);
+    assertThat(
+            candidate.sendsAfter(it -> it.hears(Bench.promise(C, it.ballot(), Optional.empty()))))
+        .isEmpty();
+    assertThat(candidate.sendsOnceSaved()).noneMatch(ElectionMessage.Accept.class::isInstance);
+    assertThat(candidate.sendsOnceSaved()).hasAtLeastOneElementOfType(ElectionMessage.Accept.class);
+  }
+
+  @Test
   void aGrantWaitsForTheSaveOfANewLeaderOrOfALongerTtl() {
     for (var value :
         List.of(

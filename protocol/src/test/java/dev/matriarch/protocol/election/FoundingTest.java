@@ -82,6 +82,18 @@ class FoundingTest {
   }
 
   @Test
+  void aLatePromiseCompletesNoBootstrapOnceAMemberHasReportedData() {
+    var empty = new Bench(VoterState.fresh(A, Bench.store(A), 1)).reports(EMPTY).stands();
+    var ballot = empty.ballot();
+    while (!(empty.state.role() instanceof ElectionRole.PreVoting)) {
+      empty.ticksAfter(100);
+    }
+    empty.hears(new ElectionMessage.Opinion(C, round(empty), true, ballot.term(), able(C, 9, 1)));
+    empty.hears(promise(B, ballot, Optional.empty()));
+    assertThat(empty.state.voter().record()).isEmpty();
+  }
+
+  @Test
   void anEmptyNodeFoundsAtOnceWhenAllAreHeardAndNobodyHasData() {
     var empty = canvassingEmpty();
     empty.hears(opinion(B, round(empty), true, Bench.nothing(B)));

@@ -166,6 +166,7 @@ class ReplacementRulesTest {
     var newer = value(ballot(5, C), 2, RESTORE.apply(paused(B)));
     node.hears(promise(C, node.ballot(), Optional.of(newer)));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.sent(C, ElectionMessage.Yield.class)).as("to the holder").hasSize(1);
   }
 
   @Test

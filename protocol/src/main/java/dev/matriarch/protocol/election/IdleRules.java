@@ -35,7 +35,7 @@ final class IdleRules {
     var expiries =
         leading.heartbeats().values().stream()
             .filter(it -> it.equals(last) || !last.answeredBy().containsAll(it.answeredBy()))
-            .map(it -> it.sentAt().plus(turn.timing().standbyTimeout()))
+            .map(it -> it.recentUntil(turn.timing()))
             .filter(it -> it.compareTo(turn.now) >= 0);
     return Stream.concat(Stream.of(leading.nextHeartbeatAt(), leading.lease().until()), expiries)
         .min(Duration::compareTo)

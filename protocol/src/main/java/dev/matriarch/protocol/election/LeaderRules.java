@@ -104,7 +104,8 @@ final class LeaderRules {
     var chosen = leading.chosen().record();
     var ttlMs = requestedTtlMs(leading);
     var heartbeats = new TreeMap<>(leading.heartbeats());
-    heartbeats.put(leading.nextNumber(), new ElectionRole.SentHeartbeat(turn.now, ttlMs, Set.of()));
+    heartbeats.put(
+        leading.nextNumber(), new ElectionRole.SentHeartbeat(turn.now, ttlMs, Set.of(), turn.now));
     if (heartbeats.size() > HEARTBEATS_MAX) {
       heartbeats.pollFirstEntry();
     }
@@ -184,12 +185,14 @@ final class LeaderRules {
       if (until.compareTo(lease.until()) > 0) {
         lease = new ElectionRole.Lease(lease.ballot(), until);
       }
-      heartbeats.headMap(number).values().removeIf(it -> !isRecent(turn, it));
+      var oldest = turn.now.minus(turn.timing().suspicion());
+      heartbeats.headMap(number).values().removeIf(it -> it.sentAt().compareTo(oldest) < 0);
     }
     // Keep the entry after the quorum too: late replies show which voters are reachable.
     heartbeats.put(
         number,
-        new ElectionRole.SentHeartbeat(sent.sentAt(), sent.ttlMs(), OrderedCopy.set(answeredBy)));
+        new ElectionRole.SentHeartbeat(
+            sent.sentAt(), sent.ttlMs(), OrderedCopy.set(answeredBy), turn.now));
     return new ElectionRole.Leading(
         leading.chosen(),
         lease,
@@ -238,13 +241,9 @@ final class LeaderRules {
   static Set<Voter> reachableVoters(Transition turn, ElectionRole.Leading leading) {
     var present = new HashSet<Voter>();
     leading.heartbeats().values().stream()
-        .filter(it -> isRecent(turn, it))
+        .filter(it -> it.recentUntil(turn.timing()).compareTo(turn.now) >= 0)
         .forEach(it -> present.addAll(it.answeredBy()));
     return present;
-  }
-
-  private static boolean isRecent(Transition turn, ElectionRole.SentHeartbeat heartbeat) {
-    return heartbeat.sentAt().compareTo(turn.now.minus(turn.timing().standbyTimeout())) >= 0;
   }
 
   static void onStepDown(Transition turn, ElectionInput.StepDown stepDown) {

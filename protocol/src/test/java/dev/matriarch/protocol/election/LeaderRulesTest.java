@@ -393,4 +393,25 @@ class LeaderRulesTest {
     var version = leader.leader().proposal().orElseThrow().value().version();
     return new ElectionMessage.Accepted(from, it, version);
   }
+
+  @Test
+  void aVoterWithALongRoundTripIsReachableUntilItsRepliesEnd() {
+    var node =
+        new Bench(
+            Bench.stored(Bench.value(Bench.ballot(5, A), 1, Bench.record(5, A, 3))),
+            ElectionTiming.DEFAULT);
+    node.reports(Bench.primary(3)).ticksAfter(100);
+    var version = new Version(node.ballot(), 1);
+    node.hears(Bench.promise(B, node.ballot(), Optional.empty()));
+    node.hears(new ElectionMessage.Accepted(B, Bench.store(B), version));
+    for (var round = 0; round < 10; round++) {
+      var number = node.ticksAfter(400).leader().nextNumber() - 1;
+      node.hears(Bench.granted(B, Bench.store(B), version, number));
+      node.hears(Bench.granted(C, Bench.store(C), version, number - 3));
+    }
+    assertThat(node.machine.view(node.state, node.now.plusMillis(400)).reachableVoters())
+        .contains(C);
+    assertThat(node.machine.view(node.state, node.now.plusMillis(801)).reachableVoters())
+        .doesNotContain(C);
+  }
 }

@@ -208,7 +208,8 @@ final class Machines {
       Function<ElectionRole.Leading, ElectionInput> input) {
     var was = site.leading().orElseThrow();
     var beats =
-        new TreeMap<>(Map.of(BEAT, new ElectionRole.SentHeartbeat(Normal.NOW, TTL_MS, present)));
+        new TreeMap<>(
+            Map.of(BEAT, new ElectionRole.SentHeartbeat(Normal.NOW, TTL_MS, present, Normal.NOW)));
     var heard =
         new ElectionRole.Leading(
             was.chosen(),

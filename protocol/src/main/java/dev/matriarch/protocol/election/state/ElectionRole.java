@@ -139,5 +139,12 @@ public sealed interface ElectionRole {
       Duration sendAgainAt) {}
 
   /** A heartbeat, and the voters that have replied to it. */
-  record SentHeartbeat(Duration sentAt, long ttlMs, Set<Voter> answeredBy) {}
+  record SentHeartbeat(Duration sentAt, long ttlMs, Set<Voter> answeredBy, Duration lastReplyAt) {
+    /** Counted from the last reply, so that a voter behind a slow link stays reachable. */
+    public Duration recentUntil(ElectionTiming timing) {
+      var until = lastReplyAt.plus(timing.standbyTimeout());
+      var limit = sentAt.plus(timing.suspicion());
+      return until.compareTo(limit) < 0 ? until : limit;
+    }
+  }
 }

@@ -144,7 +144,8 @@ final class Faults {
     return world.setup.lagMaxBytes() >= 1_000_000
         && host.postgres.wal.isPresent()
         && world.hosts().stream()
-            .filter(it -> it != host && it.disk.record().isPresent())
+            .filter(
+                it -> it != host && it.disk.record().isPresent() && !world.referee.isRemoved(it))
             .flatMap(it -> it.postgres.wal.stream())
             .anyMatch(it -> it.isPrefixOf(host.postgres.wal.get()));
   }

@@ -59,7 +59,9 @@ final class Pauses {
    */
   void end() {
     var leader = world.hosts().stream().filter(it -> it.lease().isPresent()).findFirst();
-    if (!areWanted && world.hosts().stream().anyMatch(Pauses::isPause)) {
+    // A removed member never hears of the resume.
+    if (!areWanted
+        && world.hosts().stream().anyMatch(it -> isPause(it) && !world.referee.isRemoved(it))) {
       leader
           .orElseGet(world.faults::randomHost)
           .agent

@@ -68,15 +68,12 @@ public final class Remedies {
   }
 
   /**
-   * A loss or a tag that was tolerable has coincided with the removal of another member. {@link
+   * A loss that was tolerable has coincided with the removal of another member. {@link
    * MemberChanges#stepped} checks the removal itself.
    */
   private boolean hasRemovedTooMuch() {
-    var remaining = world.hosts().stream().filter(it -> !world.referee.isRemoved(it)).toList();
-    return remaining.size() < world.hosts().size()
-        && (!world.referee.isQuorum(_ -> true)
-            || remaining.stream()
-                .noneMatch(it -> it.postgres.wal.isPresent() && it.fileTags.mayLead()));
+    return world.hosts().stream().anyMatch(world.referee::isRemoved)
+        && !world.referee.isQuorum(_ -> true);
   }
 
   private static boolean staysLeaderless(Recovery recovery) {

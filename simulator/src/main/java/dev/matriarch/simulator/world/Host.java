@@ -25,6 +25,7 @@ public abstract class Host {
   public final SiblingDirectories siblings = new SiblingDirectories(this);
   public HostClock clock;
   public boolean on;
+  private int outages;
   public Tags fileTags = Tags.NONE;
   public PrimaryDuties duties = PrimaryDuties.NONE;
 
@@ -105,7 +106,7 @@ public abstract class Host {
     }
   }
 
-  /** The power fails, and returns after {@code forUs}. */
+  /** The power fails, and returns after {@code forUs}. This replaces an outage in progress. */
   public void crash(long forUs) {
     on = false;
     agent().crash();
@@ -114,11 +115,14 @@ public abstract class Host {
       postgres.promotedTo = Optional.empty();
     }
     world.clients.crashed(this);
+    var outage = ++outages;
     world.time.after(
         forUs,
         () -> {
-          clock = clock.rebooted(world.time.nowUs(), world.dice.between(0, 20_000_000));
-          start();
+          if (outage == outages) {
+            clock = clock.rebooted(world.time.nowUs(), world.dice.between(0, 20_000_000));
+            start();
+          }
         });
   }
 

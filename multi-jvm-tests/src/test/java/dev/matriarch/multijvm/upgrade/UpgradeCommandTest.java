@@ -194,7 +194,7 @@ class UpgradeCommandTest {
     }
   }
 
-  /** Prints the figures of the benchmarks page. The default size gives a table of two segments. */
+  /** Prints the outage. The default size gives a table of two segments. */
   @Test
   void aThousandTablesAndALargeOneAreLinked() throws IOException {
     var megabytes = Integer.getInteger("upgrade.megabytes", 1100);

@@ -8,6 +8,7 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.persistence.file.FileDisk;
 import dev.matriarch.persistence.file.FileInUseException;
 import dev.matriarch.persistence.file.StateFile;
+import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -74,16 +75,9 @@ final class RecoverMajorityCommand extends ClusterCommand {
 
   private void recover(AgentSettings settings, Path path, StateFile store) throws IOException {
     var survivor = store.stored().state();
-    // With neither data nor a recorded identifier, the member would initialize an empty database.
-    var hasData =
-        settings
-            .postgresql()
-            .filter(it -> Files.exists(it.dataDir().resolve("PG_VERSION")))
-            .isPresent();
+    var hasData = settings.postgresql().flatMap(it -> PgVersion.majorOf(it.dataDir())).isPresent();
     var record =
-        survivor
-            .record()
-            .filter(it -> it.systemIdentifier().isPresent() || hasData)
+        MajorityRecovery.usableRecord(survivor, hasData)
             .orElseThrow(() ->
                 new CliFailure(path + " contains no cluster state. Recover from another member."));
     show(out(), survivor, record);

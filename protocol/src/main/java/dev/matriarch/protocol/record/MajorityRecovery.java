@@ -33,6 +33,14 @@ public final class MajorityRecovery {
   }
 
   /**
+   * The record from which this member can recover the cluster. With neither data nor a recorded
+   * system identifier it has none, because it would initialize an empty database.
+   */
+  public static Optional<ClusterRecord> usableRecord(VoterState survivor, boolean hasData) {
+    return survivor.record().filter(it -> hasData || it.systemIdentifier().isPresent());
+  }
+
+  /**
    * The survivor's new state: it is the only voter, and there is no synchronous set.
    *
    * @throws IllegalArgumentException if it has no cluster record

@@ -16,6 +16,10 @@ class MajorityRecoveryTest {
   private static final VoterState FRESH = VoterState.fresh(A, new StoreId("a-1"), 7);
 
   private static VoterState survivor() {
+    return survivor(Optional.of("7001"));
+  }
+
+  private static VoterState survivor(Optional<String> systemIdentifier) {
     var voters = VoterSet.withUnknownStores(Set.of(A, B, new NodeId("c")));
     var record =
         new ClusterRecord(
@@ -28,7 +32,7 @@ class MajorityRecoveryTest {
             Optional.of(new SyncSet(Set.of(new Incarnation(A, 7), new Incarnation(B, 9)), 2)),
             List.of(),
             5_000,
-            Optional.of("7001"),
+            systemIdentifier,
             Map.of("pause", true, "ttl", 5));
     return FRESH.accepting(
         new VersionedRecord(new Version(new Ballot(4, B, new StoreId("b-1")), 2), record));
@@ -48,6 +52,15 @@ class MajorityRecoveryTest {
     assertThat(MajorityRecovery.count(survivor().promised().term())).isZero();
     var again = MajorityRecovery.of(recovered).record().orElseThrow();
     assertThat(MajorityRecovery.count(again.term())).isEqualTo(2);
+  }
+
+  @Test
+  void aMemberThatWouldInitializeAnEmptyDatabaseCannotRecoverTheCluster() {
+    var unidentified = survivor(Optional.empty());
+    assertThat(MajorityRecovery.usableRecord(unidentified, false)).isEmpty();
+    assertThat(MajorityRecovery.usableRecord(unidentified, true)).isPresent();
+    assertThat(MajorityRecovery.usableRecord(survivor(), false)).isPresent();
+    assertThat(MajorityRecovery.usableRecord(FRESH, true)).isEmpty();
   }
 
   @Test

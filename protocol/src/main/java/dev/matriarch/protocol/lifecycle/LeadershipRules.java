@@ -45,8 +45,11 @@ final class LeadershipRules {
     if (!config(node).equals(config(before))) {
       turn.dynamic = turn.machine.settings().apply(config(node));
     }
-    if (before.record().isEmpty() && node.record().isPresent()) {
-      ObservationRules.recordKnown(turn);
+    // Only the record shows that a stopped directory was promoted manually, and a start would
+    // remove the evidence. An operator may have replaced a directory that was left to them.
+    if ((before.record().isEmpty() && node.record().isPresent())
+        || (before.isLeftToOperator() && !turn.node().isLeftToOperator())) {
+      ObservationRules.observeAgain(turn);
     }
     turn.handover = turn.handover.filter(_ -> node.holdsLease());
     if (!before.leader().equals(node.leader())) {

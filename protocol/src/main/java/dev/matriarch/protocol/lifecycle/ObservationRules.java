@@ -59,11 +59,8 @@ final class ObservationRules {
     }
   }
 
-  /**
-   * Only the record shows that a stopped directory was promoted manually. An observation without it
-   * must not lead to a start, which would remove the evidence.
-   */
-  static void recordKnown(NodeTurn turn) {
+  /** Forgets what was observed of a stopped directory, so that no start is based on it. */
+  static void observeAgain(NodeTurn turn) {
     if (turn.work.isIdle()) {
       turn.work = turn.work.nextEpoch();
       turn.postgres =

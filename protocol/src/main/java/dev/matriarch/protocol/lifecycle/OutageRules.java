@@ -64,7 +64,7 @@ final class OutageRules {
     if (!leads(turn, outage)) {
       return Optional.of(node.self() + " has lost the leader lease");
     }
-    if (node.isPaused() || node.isInMaintenance() || node.dynamic().standbyCluster().isPresent()) {
+    if (node.isLeftToOperator() || node.dynamic().standbyCluster().isPresent()) {
       return Optional.of("the cluster was paused, or its mode was changed");
     }
     if (turn.stop.asked() || turn.switchover.isPresent() || turn.restart.isPresent()) {

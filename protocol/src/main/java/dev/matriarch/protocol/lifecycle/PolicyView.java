@@ -72,7 +72,7 @@ final class PolicyView {
         node.writes().verdict(),
         WritePathRules.timeLimits(
             node.dynamic(), turn.scaled(BROKEN_STREAM), turn.scaled(PROMOTION_NEEDS)),
-        node.isPaused() || node.isInMaintenance()
+        node.isLeftToOperator()
             ? Optional.of(new HaView.Pause(node.isPaused(), node.work().stoppedByAgent()))
             : Optional.empty(),
         node.hasSupersededData());

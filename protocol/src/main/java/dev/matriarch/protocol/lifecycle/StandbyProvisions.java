@@ -108,7 +108,7 @@ public final class StandbyProvisions {
         node.postgres().status().map(InstanceStatus::slots).orElse(List.of()),
         standby.flatMap(InstanceStatus.Standby::replayed),
         standby.filter(InstanceStatus.Standby::isStreaming).isPresent(),
-        node.isPaused() || node.isInMaintenance(),
+        node.isLeftToOperator(),
         node.members().all(),
         walEnd(node),
         node.writes().disk().space());

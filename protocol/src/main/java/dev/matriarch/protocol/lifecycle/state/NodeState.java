@@ -210,6 +210,11 @@ public record NodeState(
     return dynamic.maintenance().contains(self());
   }
 
+  /** Whether the operator manages this PostgreSQL instead of the agent. */
+  public boolean isLeftToOperator() {
+    return isPaused() || isInMaintenance();
+  }
+
   public Optional<NodeId> leader() {
     return switch (lease()) {
       case LeaseView.Mine _ -> Optional.of(self());

@@ -1,0 +1,25 @@
+package dev.matriarch.protocol.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.Instance;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ObservationRulesTest {
+  @Test
+  void afterAPauseTheDataDirectoryIsObservedAgainBeforePostgresStarts() {
+    var node = new DrivenNode();
+    var record = Samples.record(5, DrivenNode.A, Samples.TIMELINE);
+    var stopped = Samples.down(Instance.Shutdown.PRIMARY_CLEAN);
+    node.leads(record.withConfig(Map.of("pause", true), record.ttlMs()));
+    node.see(stopped);
+
+    node.leads(record);
+    assertThat(node.state.work().busy()).isEmpty();
+
+    node.see(stopped);
+    assertThat(node.state.work().busy()).contains(Operation.START_PRIMARY);
+  }
+}

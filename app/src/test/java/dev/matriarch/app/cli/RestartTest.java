@@ -253,6 +253,7 @@ final class RestartTest {
         Map.of(
             leads(0), "the cluster has no leader",
             leads(1).replaceFirst("streaming", "starting"), "db2 is not healthy (state: starting)",
+            leads(1).replaceFirst("streaming", "running"), "db2 is not streaming",
             leads(1)
                     .replace(
                         "\"host\": \"h\",", "\"tags\": {\"nofailover\": true}, \"host\": \"h\","),

@@ -151,7 +151,9 @@ public final class RollingRestart {
         .map(it ->
             it.isUnreachable()
                 ? "%s is unreachable".formatted(it.name())
-                : "%s is not healthy (state: %s)".formatted(it.name(), it.state()))
+                : it.state().equals("running")
+                    ? "%s is not streaming".formatted(it.name())
+                    : "%s is not healthy (state: %s)".formatted(it.name(), it.state()))
         .findFirst();
   }
 

@@ -131,6 +131,25 @@ class RejoinTest {
   }
 
   @Test
+  void afterASwitchoverTheFormerPrimaryFollowsWithoutPgRewind() {
+    try (var trial = Trial.on(CLUSTER)) {
+      var old = CLUSTER.leader();
+      var before = asideOf(old);
+      var mark = old.logMark();
+      old.operate("edit-config", "-s", "postgresql.use_pg_rewind=false", "--force");
+      try {
+        old.operate("switchover", "--force");
+        trial.verify();
+      } finally {
+        old.operate("edit-config", "-s", "postgresql.use_pg_rewind=true", "--force");
+      }
+      assertThat(CLUSTER.leader()).isNotEqualTo(old);
+      assertThat(old.logSince(mark)).noneMatch(it -> it.contains("running pg_rewind"));
+      assertThat(asideOf(old)).isEqualTo(before);
+    }
+  }
+
+  @Test
   void aStandbyThatSomebodyPromotesIsCopiedAnewAndItsOldDataAreKept() {
     var leader = CLUSTER.awaitHealthy();
     var standby = CLUSTER.others(leader).getFirst();

@@ -3,6 +3,7 @@ package dev.matriarch.actors.operation;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Upstream;
 import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.data.ShutdownCheckpoint;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.sql.RemovedWal;
 import dev.matriarch.postgres.sql.ReplicationProtocol;
@@ -82,12 +83,12 @@ record WalComparison(PostgresHost host) {
     }
   }
 
-  private static LocalWal stopped(ControlData control) {
+  private LocalWal stopped(ControlData control) {
     if (control.state().isUncleanPrimary()) {
       return new LocalWal(Origin.CRASHED_PRIMARY, control.checkpoint());
     }
     return control.state() == ControlData.State.SHUT_DOWN
-        ? new LocalWal(Origin.STOPPED_PRIMARY, control.checkpoint())
+        ? new LocalWal(Origin.STOPPED_PRIMARY, ShutdownCheckpoint.end(host.dataDir(), control))
         : new LocalWal(
             Origin.REPLICA,
             control

@@ -94,9 +94,9 @@ final class Snapshot {
     var wal = directories.createDirectory(path().resolve("pg_wal"));
     var _ = directories.createDirectory(wal.resolve("archive_status"));
     var at = control.checkpoint();
-    var current = segment(at.timeline(), at.lsn().bytes(), control.walSegmentBytes());
+    var current = control.walFile(at.lsn().bytes());
     // The record can continue in the next segment.
-    var following = segment(at.timeline(), at.lsn().bytes() + 1024, control.walSegmentBytes());
+    var following = control.walFile(at.lsn().bytes() + 1024);
     try (var files = Files.newDirectoryStream(directories.data().resolve("pg_wal"))) {
       for (var file : files) {
         var name = file.getFileName().toString();
@@ -108,11 +108,6 @@ final class Snapshot {
         }
       }
     }
-  }
-
-  private static String segment(int timeline, long lsn, int segmentBytes) {
-    return "%08X%08X%08X"
-        .formatted(timeline, lsn >>> Integer.SIZE, (lsn & 0xFFFF_FFFFL) / segmentBytes);
   }
 
   /** The path in the old data directory that a file of the new one is a link to. */

@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Reports that the leader refuses the login for pg_rewind. A former primary needs that login even
- * after a clean switchover. No promotion does, so it is not part of the forecast.
+ * Reports that the leader refuses the login for pg_rewind. A former primary needs that login after
+ * a failover. No promotion does, so it is not part of the forecast.
  */
 public final class RewindLoginWatch {
   private static final Duration EVERY = Duration.ofSeconds(30);

@@ -36,12 +36,7 @@ public record LastSegment(
 
   /** Archives the segment of the checkpoint in {@code stopped}, as read before the start. */
   public Outcome archive(ControlData stopped) {
-    var at = stopped.checkpoint();
-    var bytes = at.lsn().bytes();
-    var name =
-        "%08X%08X%08X"
-            .formatted(
-                at.timeline(), bytes >>> 32, (bytes & 0xFFFFFFFFL) / stopped.walSegmentBytes());
+    var name = stopped.walFile(stopped.checkpoint().lsn().bytes());
     Optional<String> command;
     try (var connection = local.open(PgConnection.SHORT_JOB, timeout)) {
       command = Sql.value(connection, COMMAND).filter(it -> !it.isBlank());

@@ -88,6 +88,13 @@ public record ControlData(
         .orElse(checkpoint);
   }
 
+  /** The name of the WAL file that holds this position on the checkpoint's timeline. */
+  public String walFile(long lsn) {
+    return "%08X%08X%08X"
+        .formatted(
+            checkpoint.timeline(), lsn >>> Integer.SIZE, (lsn & 0xFFFF_FFFFL) / walSegmentBytes);
+  }
+
   /** Whether a parameter is one of the {@link #limits}. */
   public static boolean isLimit(String parameter) {
     return LIMITS.containsValue(parameter);

@@ -16,8 +16,8 @@ public sealed interface Divergence {
   record Diverged(String why) implements Divergence {}
 
   /**
-   * Only pg_rewind can decide. The control file of a cleanly stopped primary does not show whether
-   * its last record ends at the fork; if it does, pg_rewind reports "no rewind required".
+   * A cleanly stopped primary's WAL ends before the fork. Either its last record is unreadable, or
+   * another primary has written that timeline too.
    */
   record RewindDecides(String why) implements Divergence {}
 
@@ -28,7 +28,7 @@ public sealed interface Divergence {
   enum Origin {
     /** It was in recovery: the position is the end of what it received or replayed. */
     REPLICA,
-    /** A cleanly stopped primary: the position is that of its last checkpoint. */
+    /** A cleanly stopped primary: the position is the end of its last record, or inside it. */
     STOPPED_PRIMARY,
     /** A primary that crashed: its end is known only after crash recovery. */
     CRASHED_PRIMARY
@@ -106,13 +106,11 @@ public sealed interface Divergence {
     var order = local.end().lsn().compareTo(fork);
     var where =
         "%s, and the leader's history forks from that timeline at %s".formatted(local.end(), fork);
-    return switch (local.origin()) {
-      case REPLICA -> order > 0 ? new Diverged(where) : new Behind();
-      case STOPPED_PRIMARY ->
-          order >= 0
-              ? new Diverged("the last checkpoint is at " + where)
-              : new RewindDecides("the last checkpoint is at " + where);
-      case CRASHED_PRIMARY -> throw new IllegalStateException("judged before: " + local);
-    };
+    if (order > 0) {
+      return new Diverged(where);
+    }
+    return order < 0 && local.origin() == Origin.STOPPED_PRIMARY
+        ? new RewindDecides(where)
+        : new Behind();
   }
 }

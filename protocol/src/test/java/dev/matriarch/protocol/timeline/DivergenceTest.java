@@ -39,13 +39,19 @@ class DivergenceTest {
   }
 
   @Test
-  void checkpointOfAStoppedPrimaryAtTheForkHasDiverged() {
-    assertThat(judge(Origin.STOPPED_PRIMARY, 4, 200)).isInstanceOf(Diverged.class);
+  void stoppedPrimaryThatEndsAtTheForkFollowsWithoutPgRewind() {
+    var local = new LocalWal(Origin.STOPPED_PRIMARY, new Position(4, new Lsn(200)));
+    assertThat(RejoinRules.against(local, LEADER, false, false))
+        .isInstanceOf(RejoinRules.Verdict.Fit.class);
+  }
+
+  @Test
+  void stoppedPrimaryPastTheForkHasDiverged() {
     assertThat(judge(Origin.STOPPED_PRIMARY, 4, 201)).isInstanceOf(Diverged.class);
   }
 
   @Test
-  void checkpointOfAStoppedPrimaryBeforeTheForkIsForPgRewindToJudge() {
+  void stoppedPrimaryBeforeTheForkIsForPgRewindToJudge() {
     assertThat(judge(Origin.STOPPED_PRIMARY, 4, 199)).isInstanceOf(RewindDecides.class);
   }
 
@@ -85,7 +91,7 @@ class DivergenceTest {
 
   private static Class<? extends Divergence> beforeOrAtFork(LocalWal local, Lsn fork) {
     var order = local.end().lsn().compareTo(fork);
-    if (local.origin() == Origin.REPLICA) {
+    if (local.origin() == Origin.REPLICA || order == 0) {
       return order <= 0 ? Behind.class : Diverged.class;
     }
     return order < 0 ? RewindDecides.class : Diverged.class;

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.timeline.Divergence;
 import dev.matriarch.protocol.timeline.Rejoin;
@@ -76,7 +77,11 @@ final class Rejoining {
         };
     var verdict =
         RejoinRules.against(
-            new Divergence.LocalWal(origin, postgres.checkpoint()),
+            new Divergence.LocalWal(
+                origin,
+                origin == Divergence.Origin.STOPPED_PRIMARY
+                    ? new Position(postgres.timeline(), postgres.checkpoint().lsn().next())
+                    : postgres.checkpoint()),
             new Divergence.LeaderWal(theirs.timeline(), theirs.history()),
             true,
             node.followsSource() && !(leader instanceof SourceCluster));

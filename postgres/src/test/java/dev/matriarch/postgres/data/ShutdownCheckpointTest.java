@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("postgres")
 class ShutdownCheckpointTest {
   private static final int SEGMENT = 16 << 20;
 
@@ -20,7 +21,6 @@ class ShutdownCheckpointTest {
     assertThat(ShutdownCheckpoint.end(0xCFFFFF8, 114, SEGMENT)).isEqualTo(0xD000098);
   }
 
-  @Tag("postgres")
   @Test
   void itEndsWhereTheSuccessorsTimelineBeginsUnlessItIsUnreadable() throws Exception {
     try (var fixture = new PgFixture()) {

@@ -105,14 +105,27 @@ final class LeaderKeyRules {
    */
   private static boolean hasLongerDeadline(StoreTurn turn) {
     var asked = turn.lease.orElseThrow().asked();
-    var end = turn.memory.orElseThrow().leaseExpiry(asked);
     var isLonger =
         turn.keys()
             .flatMap(it -> it.status().value())
             .flatMap(StatusKey::lease)
             .filter(it -> it.compareTo(asked) > 0)
             .isPresent();
-    return isLonger && !turn.reached(end.minus(asked.dividedBy(2)));
+    return isLonger && !turn.reached(guardianDeadline(turn, asked).minus(asked.dividedBy(2)));
+  }
+
+  /**
+   * The latest deadline that the guardian may have or still get. A leader knows it. The expiry in
+   * etcd is later by the allowance for clock drift, which can exceed half of a much shorter lease.
+   */
+  private static Duration guardianDeadline(StoreTurn turn, Duration asked) {
+    if (turn.role instanceof StoreRole.Leading(_, var until, var renewal, _) && !until.isZero()) {
+      return renewal
+          .map(StoreRole.Renewal::until)
+          .filter(it -> it.compareTo(until) > 0)
+          .orElse(until);
+    }
+    return turn.memory.orElseThrow().leaseExpiry(asked);
   }
 
   /**

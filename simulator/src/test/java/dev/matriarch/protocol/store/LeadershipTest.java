@@ -309,6 +309,25 @@ class LeadershipTest {
     }
   }
 
+  /** The guardian stops the primary half a second before the lease ends. */
+  @Test
+  void aMuchShorterTtlDoesNotStopThePrimary() {
+    var a = settled();
+    var longer = Duration.ofMinutes(2);
+    a.adopts(longer);
+    bench.passes(TTL);
+    a.adopts(SECOND.multipliedBy(2));
+
+    for (var end = bench.now.plus(longer).plus(TTL); bench.now.compareTo(end) < 0; ) {
+      bench.passes(Duration.ofMillis(100));
+      var key = bench.store.keys().leader().orElseThrow();
+      assertThat(a.until())
+          .isGreaterThan(bench.now.plusMillis(500))
+          .isLessThan(bench.store.ends().get(key.lease()));
+    }
+    assertThat(a.until()).isLessThan(bench.now.plus(TTL));
+  }
+
   /**
    * An agent starts with the {@code ttl} of its file, but a primary needs a lease with the one in
    * etcd.

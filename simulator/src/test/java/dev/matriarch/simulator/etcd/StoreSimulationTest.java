@@ -43,7 +43,7 @@ class StoreSimulationTest {
     SEEDS.put(StoreRule.TOLD_TIMELINE, 4L);
     SEEDS.put(StoreRule.OWN_LEADERSHIP, 2L);
     SEEDS.put(StoreRule.MARK_STAYS, 23L);
-    SEEDS.put(StoreRule.KNOWS_IT_LEFT, 10L);
+    SEEDS.put(StoreRule.KNOWS_IT_LEFT, 2L);
     SEEDS.put(StoreRule.VOTES, 17L);
     SEEDS.put(StoreRule.SET_OF_HEIR, 25L);
   }

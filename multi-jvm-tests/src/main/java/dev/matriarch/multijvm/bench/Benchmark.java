@@ -165,6 +165,10 @@ final class Benchmark extends Program {
   @Override
   public Integer call() throws IOException {
     require("--runs", runs, 1, 1000);
+    var problem = ClusterSettings.problem(set);
+    if (problem.isPresent()) {
+      throw wrong("--set " + problem.get());
+    }
     if (scenarios.contains(BUSY)) {
       return measureBusy() ? 0 : 1;
     }

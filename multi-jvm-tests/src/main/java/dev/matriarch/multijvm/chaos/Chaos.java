@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.chaos;
 
+import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.life.LifeRun;
 import dev.matriarch.multijvm.life.LifeStep;
@@ -187,6 +188,10 @@ final class Chaos extends ClusterProgram {
     require("--first", first, 1, 1_000_000);
     require("--rounds", rounds, 1, Integer.MAX_VALUE);
     require("--print", print, 0, 10_000);
+    var problem = ClusterSettings.problem(set);
+    if (problem.isPresent()) {
+      throw wrong("--set " + problem.get());
+    }
     for (var key : List.of("ttl", "fence_timeout")) {
       if (set.containsKey(key) && !set.get(key).matches("[0-9]{1,6}([.][0-9]+)?")) {
         throw wrong("--set %s: '%s' is not a number of seconds".formatted(key, set.get(key)));

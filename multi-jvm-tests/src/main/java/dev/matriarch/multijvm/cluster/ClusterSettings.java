@@ -3,6 +3,7 @@ package dev.matriarch.multijvm.cluster;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -71,6 +72,14 @@ public record ClusterSettings(
       settings = settings.with(change.getKey(), change.getValue());
     }
     return settings;
+  }
+
+  /** Why {@link #with(Map)} cannot apply these changes. Agents would only warn of such a key. */
+  public static Optional<String> problem(Map<String, String> changes) {
+    return changes.keySet().stream()
+        .filter(it -> it.contains(".") && !it.startsWith(PARAMETER))
+        .findFirst()
+        .map(it -> "%s: only top-level keys and %sNAME can be set".formatted(it, PARAMETER));
   }
 
   /** The example's {@code bootstrap.dcs} with these overrides; YAML, not indented. */

@@ -4,6 +4,8 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.EffectiveTags;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.persistence.file.FileDisk;
 import dev.matriarch.persistence.file.FileInUseException;
@@ -81,6 +83,15 @@ final class RecoverMajorityCommand extends ClusterCommand {
             .orElseThrow(() ->
                 new CliFailure(path + " contains no cluster state. Recover from another member."));
     show(out(), survivor, record);
+    var dynamic = DynamicSettingsReader.read(record.config()).settings();
+    if (hasData && !EffectiveTags.of(settings, dynamic).tags().mayLead()) {
+      out()
+          .println(
+              ("Warning: %s cannot become the leader with its current configuration. Before you"
+                      + " start its agent, remove recovery_min_apply_delay and the tags nofailover,"
+                      + " nostream and failover_priority from its file.")
+                  .formatted(settings.name()));
+    }
     if (shows) {
       return;
     }

@@ -42,6 +42,7 @@ class ElectionSimulationTest {
             588156843928864L, // recover-majority with a record that has no system identifier
             215492453245188L, // a split vote on slow disks
             315492453002454L, // a synchronous standby behind a slow link
+            180591221965564L, // recover-majority on a removed, delayed replica
             215492453244561L // recover-majority on a member that has missed an addition
             ));
   }

@@ -173,7 +173,11 @@ class OperateTest {
     others.forEach(JvmNode::crash);
     cluster.await("the primary's end", PATIENCE, () -> !leader.isPostgresRunning());
     assertThat(leader.stop(PATIENCE)).isZero();
+    leader.setTags(Map.of("nofailover", "true"));
+    assertThat(leader.operate("recover-majority", "--show")).contains("cannot become the leader");
+    leader.setTags(Map.of("nofailover", "false"));
     var said = leader.operate("recover-majority", "--cluster", "trial");
+    assertThat(said).doesNotContain("Warning");
     leader.start();
     cluster.await(
         "it leads alone, after: " + said,

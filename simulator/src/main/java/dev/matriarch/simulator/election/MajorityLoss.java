@@ -1,5 +1,6 @@
 package dev.matriarch.simulator.election;
 
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.MajorityRecovery;
@@ -50,7 +51,9 @@ final class MajorityLoss {
     world.marks.reached(Mark.MAJORITY_RECOVERED);
     world.trace.note(survivor.id, () -> "*** an operator goes on with it alone");
     survivor.agent.crash();
-    survivor.tag("nofailover", false);
+    // The command warns of these, and the manual says to remove them.
+    survivor.fileTags =
+        survivor.fileTags.with("nofailover", false).without("nostream").without(Tags.DELAY);
     survivor.disk =
         world.mutation == Mutation.RECOVERED_UNHEARD
             ? inTheNextTerm(survivor.disk)

@@ -43,6 +43,7 @@ class ElectionSimulationTest {
             215492453245188L, // a split vote on slow disks
             315492453002454L, // a synchronous standby behind a slow link
             180591221965564L, // recover-majority on a removed, delayed replica
+            506496238322396L, // the leader is resumed with older data
             215492453244561L // recover-majority on a member that has missed an addition
             ));
   }

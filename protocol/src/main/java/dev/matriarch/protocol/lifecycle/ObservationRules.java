@@ -42,6 +42,10 @@ final class ObservationRules {
     switch (observation.seen()) {
       case Observation.Seen.Up _ -> {
         turn.work = turn.work.settled(true);
+        turn.postgres
+            .primary()
+            .filter(it -> node.holdsLease() && it.timeline() == node.timeline())
+            .ifPresent(it -> turn.eligibility = turn.eligibility.withPrimaryOn(it.timeline()));
         if (turn.postgres.isSteady(turn.now)) {
           turn.eligibility = turn.eligibility.withCrashes(0);
         }

@@ -64,7 +64,7 @@ final class PolicyView {
         node.eligibility().crashes(),
         node.postgres().observed().filter(Observation::needsHigherLimits).isPresent(),
         noClusterExists(node),
-        ElectionReport.obstacle(node, now),
+        ElectionReport.obstacle(node, now).or(() -> lostTimeline(node, instance)),
         node.postgres().shuttingDownSince().map(now::minus),
         mayLeave ? AgentStopRules.successor(node) : Optional.empty(),
         mayLeave ? predecessor(node, now) : Optional.empty(),
@@ -76,6 +76,20 @@ final class PolicyView {
             ? Optional.of(new HaView.Pause(node.isPaused(), node.work().stoppedByAgent()))
             : Optional.empty(),
         node.hasSupersededData());
+  }
+
+  /**
+   * The leader's data directory has been replaced by an older one. Promoting it would create the
+   * cluster's timeline a second time, and standbys would take the two for the same history.
+   */
+  private static Optional<String> lostTimeline(NodeState node, Instance instance) {
+    var timeline = node.eligibility().primaryTimeline();
+    return node.lease() instanceof LeaseView.Mine mine
+            && mine.record().timeline() == timeline
+            && instance instanceof Instance.Standby standby
+            && standby.position().timeline() < timeline
+        ? Optional.of("the data directory no longer has the cluster's timeline")
+        : Optional.empty();
   }
 
   private static Goal goal(

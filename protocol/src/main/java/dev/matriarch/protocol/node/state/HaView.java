@@ -28,7 +28,7 @@ import java.util.Set;
  * @param needsHigherLimits WAL replay is paused until a restart with higher parameter values
  * @param noClusterExists a majority of the configured members, including this one, is reachable,
  *     and none of them knows a system identifier
- * @param obstacle why the watchdog or the operator's script forbids this node to become the leader
+ * @param obstacle why this node must not be promoted, such as a refusal of the operator's script
  * @param shuttingDownFor how long PostgreSQL has been in a shutdown that this agent did not request
  * @param successor the best failover candidate
  * @param predecessor the previous leader, if reachable; it gets the lease back if this node cannot

@@ -105,6 +105,33 @@ class AcceptDataTest {
     }
   }
 
+  @Test
+  void aLeaderThatIsResumedWithAnEarlierCopyStepsDown() {
+    try (var cluster = TestCluster.inQuorumMode("unaccepted-data", 3)) {
+      cluster.startAll();
+      var first = cluster.awaitHealthy();
+      var leader = cluster.others(first).getFirst();
+      var copy = leader.folder().resolve("copy");
+      first.execute("CREATE TABLE t AS SELECT 1 AS n");
+      backUp(first, copy);
+      cluster.awaitQuorum(first, 2);
+      first.operate("switchover", "--candidate", leader.name(), "--force");
+      assertThat(cluster.awaitHealthy()).isEqualTo(leader);
+      cluster.awaitQuorum(leader, 2);
+      leader.execute("INSERT INTO t VALUES (2)");
+      awaitRows(cluster, "1,2");
+
+      leader.operate("pause", "--wait");
+      postgres("pg_ctl", "stop", "-D", leader.dataDir().toString());
+      replace(leader, copy);
+      leader.operate("resume");
+
+      cluster.awaitPrimary(cluster.others(leader), TestCluster.TIMEOUT);
+      cluster.awaitHealthy().execute("INSERT INTO t VALUES (3)");
+      awaitRows(cluster, "1,2,3");
+    }
+  }
+
   private static void replace(JvmNode node, Path data) {
     UncheckedFiles.delete(node.dataDir());
     OsProcess.require(List.of("cp", "-a", data.toString(), node.dataDir().toString()));
@@ -131,8 +158,7 @@ class AcceptDataTest {
                 .contains("running as primary"));
   }
 
-  /** As a restore by hand, it ends on a timeline for which no leader was elected. */
-  private static void restore(JvmNode source, Path directory) {
+  private static void backUp(JvmNode source, Path directory) {
     var port = source.place().postgres().replaceFirst(".*:", "");
     var copy = directory.toString();
     postgres(
@@ -146,6 +172,12 @@ class AcceptDataTest {
             .formatted(port, NodeFile.REPLICATION_PASSWORD));
     UncheckedFiles.write(directory.resolve("standby.signal"), "");
     OsProcess.require(List.of("chown", "postgres", copy + "/standby.signal"));
+  }
+
+  /** As a restore by hand, it ends on a timeline for which no leader was elected. */
+  private static void restore(JvmNode source, Path directory) {
+    backUp(source, directory);
+    var copy = directory.toString();
     postgres(
         "pg_ctl",
         "start",

@@ -44,6 +44,8 @@ class ElectionSimulationTest {
             315492453002454L, // a synchronous standby behind a slow link
             180591221965564L, // recover-majority on a removed, delayed replica
             506496238322396L, // the leader is resumed with older data
+            121851311509210L, // a member is elected for the timeline of its manual promotion
+            263789824635953L, // the only other candidate has missed the system identifier
             215492453244561L // recover-majority on a member that has missed an addition
             ));
   }

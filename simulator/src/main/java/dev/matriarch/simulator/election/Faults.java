@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
@@ -144,10 +145,21 @@ final class Faults {
     return world.setup.lagMaxBytes() >= 1_000_000
         && host.postgres.wal.isPresent()
         && world.hosts().stream()
-            .filter(
-                it -> it != host && it.disk.record().isPresent() && !world.referee.isRemoved(it))
+            .filter(it -> it != host && knowsTheCluster(it) && !world.referee.isRemoved(it))
             .flatMap(it -> it.postgres.wal.stream())
             .anyMatch(it -> it.isPrefixOf(host.postgres.wal.get()));
+  }
+
+  /**
+   * Until it knows the system identifier, an agent takes its data for possibly another cluster's.
+   */
+  private boolean knowsTheCluster(ElectionHost host) {
+    var isIdentified =
+        world.referee.newestChosen().flatMap(ClusterRecord::systemIdentifier).isPresent();
+    return host.disk
+        .record()
+        .filter(it -> !isIdentified || it.systemIdentifier().isPresent())
+        .isPresent();
   }
 
   ElectionHost randomHost() {

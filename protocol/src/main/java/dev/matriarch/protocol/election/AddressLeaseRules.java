@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.Grant;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Voter;
 import java.time.Duration;
 import java.util.Collections;
@@ -25,12 +26,34 @@ final class AddressLeaseRules {
   /** Returns whether this voter grants it with its answer to a heartbeat. */
   static boolean grant(Transition turn, NodeId leader) {
     var lease = turn.address;
-    var length = turn.timing().suspicion().plus(MARGIN);
-    if (!turn.reached(lease.startedAt().plus(length)) || lease.grant().blocks(leader, turn.now)) {
+    if (!turn.reached(lease.startedAt().plus(length(turn)))
+        || lease.grant().blocks(leader, turn.now)) {
       return false;
     }
-    turn.address = lease.with(lease.grant().extended(leader, turn.now.plus(length)));
+    renew(turn, leader);
     return true;
+  }
+
+  private static Duration length(Transition turn) {
+    return turn.timing().suspicion().plus(MARGIN);
+  }
+
+  private static void renew(Transition turn, NodeId leader) {
+    turn.address =
+        turn.address.with(turn.address.grant().extended(leader, turn.now.plus(length(turn))));
+  }
+
+  /**
+   * In a pause the last leader keeps the addresses without a lease, and may have learned only from
+   * this election that it must remove them. Its grant is renewed to leave time for that.
+   */
+  static void onNewTerm(Transition turn) {
+    turn.voter
+        .record()
+        .filter(it -> it.isPaused() && !turn.leaderContact.released())
+        .flatMap(ClusterRecord::elected)
+        .filter(it -> !turn.address.grant().blocks(it, turn.now))
+        .ifPresent(it -> renew(turn, it));
   }
 
   static void onGranted(

@@ -197,6 +197,7 @@ final class VoterRules {
     }
     if (isNewBallot) {
       DetectionRules.onNewTerm(turn, value.record());
+      AddressLeaseRules.onNewTerm(turn);
     }
     if (order > 0) {
       turn.voter = turn.voter.accepting(value);

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.record.Ballot;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +30,19 @@ class AddressLeaseRulesTest {
   void aSuccessorWaitsForTheRestOfThePreviousGrant() {
     voter.now = voter.now.plusSeconds(60);
     assertThat(grants(ballot(5, B))).isTrue();
+    followsC();
+    voter.now = voter.now.plus(suspicion);
+    assertThat(grants(ballot(6, C))).isFalse();
+    voter.now = voter.now.plusMillis(250);
+    assertThat(grants(ballot(6, C))).isTrue();
+  }
+
+  @Test
+  void afterAPauseTheLastLeaderGetsTimeToRemoveTheAddress() {
+    var record = Bench.record(5, B, 3);
+    var paused = record.withConfig(Map.of("pause", true), record.ttlMs());
+    voter.hears(new ElectionMessage.Accept(Bench.value(ballot(5, B), 2, paused)));
+    voter.now = voter.now.plusSeconds(60);
     followsC();
     voter.now = voter.now.plus(suspicion);
     assertThat(grants(ballot(6, C))).isFalse();

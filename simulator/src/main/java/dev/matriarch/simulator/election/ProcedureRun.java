@@ -260,9 +260,7 @@ abstract class ProcedureRun<S extends Steps<S, W>, W> {
     if (!node().isPaused()) {
       // The error names a primary whose agent has not heard that the pause has ended.
       if (isInPlace() && node().record().filter(ClusterRecord::awaitsFirstLeader).isPresent()) {
-        world.hosts().stream()
-            .filter(it -> it.postgres.primaryOn().isPresent() && world.pauses.isKnownTo(it))
-            .forEach(it -> it.postgres.stop(true));
+        stopPausedPrimaries();
         if (!node().record().orElseThrow().isOfGeneration(host.postgres.generation)) {
           // The error asks for a pause if a resume has interrupted a repeated cutover.
           setPause(true);
@@ -274,6 +272,7 @@ abstract class ProcedureRun<S extends Steps<S, W>, W> {
         world.hosts().stream().max(Comparator.comparing(it -> it.disk.version())).orElseThrow();
     if (!world.pauses.isKnownTo(newest)) {
       // An operator has resumed the cluster, and the member has not heard of it.
+      stopPausedPrimaries();
       newest.agent.ask(world.change(true, world.setup.ttlMs()));
       return;
     }
@@ -283,6 +282,12 @@ abstract class ProcedureRun<S extends Steps<S, W>, W> {
     }
     world.hosts().stream()
         .filter(it -> it == host || it.postgres.primaryOn().isPresent())
+        .forEach(it -> it.postgres.stop(true));
+  }
+
+  private void stopPausedPrimaries() {
+    world.hosts().stream()
+        .filter(it -> it.postgres.primaryOn().isPresent() && world.pauses.isKnownTo(it))
         .forEach(it -> it.postgres.stop(true));
   }
 

@@ -89,7 +89,7 @@ final class RecoverMajorityCommand extends ClusterCommand {
           .println(
               ("Warning: %s cannot become the leader with its current configuration. Before you"
                       + " start its agent, remove recovery_min_apply_delay and the tags nofailover,"
-                      + " nostream and failover_priority from its file.")
+                      + " nostream and failover_priority: 0 from its file.")
                   .formatted(settings.name()));
     }
     if (shows) {

@@ -31,6 +31,9 @@ final class SwitchoverRules {
   /** Standbys move within a few hundred milliseconds. Without them clients wait longer. */
   private static final Duration STANDBYS_TIMEOUT = Duration.ofSeconds(2);
 
+  /** Long enough to send a WAL segment of 16 MB at 50 Mbit/s. */
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(3);
+
   private final NodeTurn turn;
   private final Switchover current;
   private final Switchover.Plan plan;
@@ -56,17 +59,17 @@ final class SwitchoverRules {
       SwitchoverPolicy.obstacleToForce(self, MemberReport.tags(node))
           .ifPresentOrElse(refuse, () -> start(turn, asked, self, SwitchoverStep.WITHOUT_LEADER));
     } else {
+      var steps =
+          node.followsSource() ? SwitchoverStep.ON_STANDBY_LEADER : SwitchoverStep.ON_LEADER;
       switch (SwitchoverPolicy.judge(request, view(node))) {
         case SwitchoverPolicy.Verdict.Refuse(var answer) -> {
           turn.info("%s refused: %s".formatted(request.kind().noun(), answer.text()));
           refuse.accept(answer);
         }
         case SwitchoverPolicy.Verdict.HandOver(var successor) ->
-            start(
-                turn,
-                asked,
-                successor,
-                node.followsSource() ? SwitchoverStep.ON_STANDBY_LEADER : SwitchoverStep.ON_LEADER);
+            start(turn, asked, successor, steps);
+        case SwitchoverPolicy.Verdict.AwaitCatchUp(var successor, _) ->
+            start(turn, asked, successor, steps);
       }
     }
   }
@@ -94,7 +97,7 @@ final class SwitchoverRules {
         .ifPresent(it -> {
           var rules = new SwitchoverRules(turn, it);
           if (done) {
-            rules.proceedUnlessRefused();
+            rules.proceed();
           } else {
             rules.fail("could not run a checkpoint. See the leader's log.");
           }
@@ -121,7 +124,7 @@ final class SwitchoverRules {
             EarlyFollowing.of(successor, others(turn.node()).values(), turn.node().syncSet())
                 .map(it -> new SwitchoverOrder(successor, Optional.of(it), Optional.empty()));
       }
-      case AWAIT_QUORUM, HOLD_CLIENTS -> check();
+      case CHECK_SUCCESSOR, AWAIT_QUORUM, HOLD_CLIENTS -> check();
       case STEP_DOWN -> {
         stepDown();
         proceed();
@@ -140,15 +143,14 @@ final class SwitchoverRules {
     var patience = OperatorAnswer.timeout(turn.dynamic.loopWait());
     switch (current.step()) {
       case CHECKPOINT, STEP_DOWN, FORCE_ELECTION -> {}
+      case CHECK_SUCCESSOR -> proceedUnlessRefused();
       case AWAIT_QUORUM -> {
         if (isUrgent() || !isQuorumGrowing(turn.node()) || hasLasted(STANDBYS_TIMEOUT)) {
           proceed();
         }
       }
       case MOVE_STANDBYS -> {
-        // After a reload the primary has to be observed before it can be judged.
-        if (turn.postgres.observed().isPresent()
-            && (notMoved().isEmpty() || hasLasted(STANDBYS_TIMEOUT))) {
+        if (notMoved().isEmpty() || hasLasted(STANDBYS_TIMEOUT)) {
           proceedUnlessRefused();
         }
       }
@@ -192,15 +194,9 @@ final class SwitchoverRules {
   private void awaitHold() {
     switch (HoldRules.await(turn, ClientHold.Cause.SWITCHOVER, isUrgent())) {
       case HoldRules.Verdict.Wait() -> {}
-      case HoldRules.Verdict.Proceed() -> {
-        if (turn.postgres.observed().isPresent()) {
-          proceedUnlessRefused();
-        }
-      }
-      case HoldRules.Verdict.Refuse(var why) -> {
-        undo();
-        end(OperatorAnswer.notPossible("switchover is not possible: " + why));
-      }
+      case HoldRules.Verdict.Proceed() -> proceedUnlessRefused();
+      case HoldRules.Verdict.Refuse(var why) ->
+          cancel(OperatorAnswer.notPossible("switchover is not possible: " + why));
     }
   }
 
@@ -261,15 +257,21 @@ final class SwitchoverRules {
 
   /** The successor may have fallen behind or gone during the step. */
   private void proceedUnlessRefused() {
+    // After a reload the primary has to be observed before it can be judged.
+    if (turn.postgres.observed().isEmpty()) {
+      return;
+    }
     var same =
         new SwitchoverRequest(
             plan.request().kind(), plan.request().leader(), Optional.of(successor));
-    if (SwitchoverPolicy.judge(same, view(turn.node()))
-        instanceof SwitchoverPolicy.Verdict.Refuse(var answer)) {
-      undo();
-      end(answer);
-    } else {
-      proceed();
+    switch (SwitchoverPolicy.judge(same, view(turn.node()))) {
+      case SwitchoverPolicy.Verdict.HandOver _ -> proceed();
+      case SwitchoverPolicy.Verdict.AwaitCatchUp(_, var refusal) -> {
+        if (hasLasted(CATCH_UP_TIMEOUT)) {
+          cancel(refusal);
+        }
+      }
+      case SwitchoverPolicy.Verdict.Refuse(var answer) -> cancel(answer);
     }
   }
 
@@ -278,17 +280,17 @@ final class SwitchoverRules {
   }
 
   private void fail(String why) {
-    undo();
-    end(OperatorAnswer.failed(plan.request().kind(), why));
+    cancel(OperatorAnswer.failed(plan.request().kind(), why));
   }
 
-  private void undo() {
+  private void cancel(OperatorAnswer answer) {
     for (var step : plan.steps().subList(0, current.index() + 1).reversed()) {
       switch (step.undo()) {
         case NOTHING -> {}
         case WITHDRAW_ORDER -> turn.handover = Optional.empty();
       }
     }
+    end(answer);
   }
 
   private void end(OperatorAnswer answer) {

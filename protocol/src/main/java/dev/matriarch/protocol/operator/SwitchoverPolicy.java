@@ -23,6 +23,14 @@ public final class SwitchoverPolicy {
   public sealed interface Verdict {
     record HandOver(NodeId successor) implements Verdict {}
 
+    /**
+     * Only lag is in the way, and one observation can overstate it: a switch to a new WAL segment
+     * adds up to a whole segment until the standby has confirmed it.
+     *
+     * @param refusal the answer if the successor does not catch up
+     */
+    record AwaitCatchUp(NodeId successor, OperatorAnswer refusal) implements Verdict {}
+
     record Refuse(OperatorAnswer answer) implements Verdict {}
   }
 
@@ -33,6 +41,14 @@ public final class SwitchoverPolicy {
 
   /** Checks a request on the leader. */
   public static Verdict judge(SwitchoverRequest request, SwitchoverView view) {
+    var verdict = check(request, view);
+    return verdict instanceof Verdict.Refuse(var refusal)
+            && check(request, view.withoutLagLimit()) instanceof Verdict.HandOver(var successor)
+        ? new Verdict.AwaitCatchUp(successor, refusal)
+        : verdict;
+  }
+
+  private static Verdict check(SwitchoverRequest request, SwitchoverView view) {
     if (!view.primary() || request.leader().filter(it -> !it.equals(view.self())).isPresent()) {
       return new Verdict.Refuse(OperatorAnswer.noLeader());
     }

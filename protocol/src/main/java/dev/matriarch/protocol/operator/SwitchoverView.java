@@ -40,6 +40,22 @@ public record SwitchoverView(
     boolean promotes,
     PrimaryDuties duties) {
 
+  SwitchoverView withoutLagLimit() {
+    return new SwitchoverView(
+        self,
+        primary,
+        written,
+        others,
+        confirmed,
+        sync,
+        mode,
+        Long.MAX_VALUE,
+        paused,
+        storeFailure,
+        promotes,
+        duties);
+  }
+
   boolean isSynchronous(MemberStatus member) {
     return sync.filter(member::isIn).isPresent();
   }

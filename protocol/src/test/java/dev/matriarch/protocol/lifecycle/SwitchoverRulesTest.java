@@ -20,6 +20,7 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
 import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
@@ -143,6 +144,46 @@ class SwitchoverRulesTest {
     return RECORD
         .withConfig(Map.of("synchronous_mode", "quorum"), 5_000)
         .withSync(Optional.of(new SyncSet(Set.of(members), 2)));
+  }
+
+  @Test
+  void aSwitchOfTheWalSegmentOnlyDelaysIt() {
+    primaryHasWritten("0/1000000");
+    ask(TO_B, false);
+    assertThat(operations()).isEmpty();
+    standbysHaveReceived("0/1000000");
+    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+
+    primaryHasWritten("0/2000000");
+    checkpointEnds(true);
+    assertThat(node.state.reported().earlyFollowers()).isEmpty();
+    standbysHaveReceived("0/2000000");
+    assertThat(node.state.reported().earlyFollowers()).isPresent();
+    assertThat(node.answers()).isEmpty();
+  }
+
+  @Test
+  void aSuccessorThatStillLagsAfterThreeSecondsIsRefusedWithoutACheckpoint() {
+    primaryHasWritten("0/1000000");
+    ask(TO_B, false);
+    node.pass(Duration.ofMillis(2_999));
+    assertThat(node.answers()).isEmpty();
+    node.pass(Duration.ofMillis(1));
+    assertOver(
+        OperatorAnswer.notPossible(
+            "switchover is not possible: no good candidates have been found (b lags by 16777207"
+                + " bytes, and maximum_lag_on_failover is 1048576)"));
+    assertThat(operations()).isEmpty();
+  }
+
+  private void primaryHasWritten(String lsn) {
+    node.see(Samples.up(new InstanceStatus.Primary(3, Lsn.parse(lsn), Lsn.parse(lsn))));
+  }
+
+  private void standbysHaveReceived(String lsn) {
+    node.members(
+        Statuses.streaming(new Incarnation(B, 2), AT, lsn),
+        Statuses.streaming(new Incarnation(C, 3), AT, lsn));
   }
 
   @Test

@@ -77,7 +77,7 @@ class SwitchoverPolicyTest {
   @Test
   void whatTheLeaderSawOfAStandbyIsNewerThanItsOwnWord() {
     streaming(B, 1);
-    assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refusedWith("lags by 9999 bytes"));
+    assertThat(judge(Kind.SWITCHOVER, B)).satisfies(awaitsB("lags by 9999 bytes"));
     confirmed.put(B, new Lsn(WRITTEN));
     assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
   }
@@ -146,17 +146,17 @@ class SwitchoverPolicyTest {
   }
 
   @Test
-  void aStandbyThatIsTooFarBehindIsRefused() {
+  void aStandbyThatIsTooFarBehindHasToCatchUp() {
     streaming(B, WRITTEN - LAG_MAX);
     assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
     streaming(B, WRITTEN - LAG_MAX - 1);
     assertThat(judge(Kind.SWITCHOVER, B))
-        .satisfies(refusedWith("b lags by 1001 bytes, and maximum_lag_on_failover is 1000"));
-    assertThat(judge(Kind.SWITCHOVER)).satisfies(refusedWith("b lags by 1001 bytes"));
+        .satisfies(awaitsB("b lags by 1001 bytes, and maximum_lag_on_failover is 1000"));
+    assertThat(judge(Kind.SWITCHOVER)).satisfies(awaitsB("b lags by 1001 bytes"));
   }
 
   @Test
-  void aStandbyWithMuchWalToReplayIsPassedOverOrRefused() {
+  void aStandbyWithMuchWalToReplayIsPassedOverOrHasToCatchUp() {
     streaming(C, 9_500);
     others.put(
         B, StatusBuilder.standby(B, 100 << 20).replayed(0).streaming().postgres(ADDRESS).build());
@@ -165,7 +165,7 @@ class SwitchoverPolicyTest {
 
     others.put(
         B, StatusBuilder.standby(B, 300 << 20).replayed(0).streaming().postgres(ADDRESS).build());
-    assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refusedWith("b has 300 MB of WAL to replay"));
+    assertThat(judge(Kind.SWITCHOVER, B)).satisfies(awaitsB("b has 300 MB of WAL to replay"));
     assertThat(judge(Kind.FAILOVER, B)).isEqualTo(new Verdict.HandOver(B));
     promotes = false;
     assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
@@ -276,6 +276,17 @@ class SwitchoverPolicyTest {
     return verdict ->
         assertThat(verdict)
             .isEqualTo(new Verdict.Refuse(new OperatorAnswer(Result.NOT_POSSIBLE, text)));
+  }
+
+  private static Consumer<Verdict> awaitsB(String refusal) {
+    return verdict ->
+        assertThat(verdict)
+            .isInstanceOfSatisfying(
+                Verdict.AwaitCatchUp.class,
+                it -> {
+                  assertThat(it.successor()).isEqualTo(B);
+                  assertThat(it.refusal().text()).contains(refusal);
+                });
   }
 
   private static Consumer<Verdict> refusedWith(String part) {

@@ -4,6 +4,8 @@ import java.util.List;
 
 /** One step of a switchover. When a step fails, it and all earlier ones are undone, last first. */
 public enum SwitchoverStep {
+  /** Check that the successor is eligible, and wait briefly if it only lags. */
+  CHECK_SUCCESSOR(Undo.NOTHING),
   /**
    * Wait until a standby that has just returned is in the quorum. Otherwise the successor's first
    * commits would wait for the stopped primary until it had changed the set.
@@ -25,8 +27,17 @@ public enum SwitchoverStep {
   AWAIT_OTHER_AGENT(Undo.NOTHING);
 
   public static final List<SwitchoverStep> ON_LEADER =
-      List.of(AWAIT_QUORUM, CHECKPOINT, MOVE_STANDBYS, HOLD_CLIENTS, STEP_DOWN, AWAIT_PRIMARY);
-  public static final List<SwitchoverStep> ON_STANDBY_LEADER = List.of(STEP_DOWN, AWAIT_PRIMARY);
+      List.of(
+          CHECK_SUCCESSOR,
+          AWAIT_QUORUM,
+          CHECKPOINT,
+          CHECK_SUCCESSOR,
+          MOVE_STANDBYS,
+          HOLD_CLIENTS,
+          STEP_DOWN,
+          AWAIT_PRIMARY);
+  public static final List<SwitchoverStep> ON_STANDBY_LEADER =
+      List.of(CHECK_SUCCESSOR, STEP_DOWN, AWAIT_PRIMARY);
   public static final List<SwitchoverStep> WITHOUT_LEADER = List.of(FORCE_ELECTION, AWAIT_PRIMARY);
   public static final List<SwitchoverStep> THROUGH_ETCD = List.of(AWAIT_OTHER_AGENT);
 

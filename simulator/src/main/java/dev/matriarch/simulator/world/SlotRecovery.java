@@ -77,10 +77,13 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
 
   /** Only {@code holder} has a copy when the primary's host fails. */
   private void failOver(Host primary, Host holder) {
-    standbys(primary).forEach(it -> server(it).synchronizes = it.equals(holder));
-    await(() ->
-        standbys(primary).stream()
-            .allMatch(it -> it.equals(holder) || !server(it).hasUsableLogical()));
+    // Cascaded standbys are included: they keep a copy from when they followed the primary.
+    for (var host : slots.servers().keySet()) {
+      if (!host.equals(primary) && !host.equals(holder)) {
+        server(host).synchronizes = false;
+        server(host).logical = ServerSlots.Logical.ABSENT;
+      }
+    }
     world.time.runUntil(world.time.nowUs() + SETTLE_US, () -> {});
     if (!primary().equals(Optional.of(primary)) || !server(holder).hasUsableLogical()) {
       return; // a late fault has changed the leader
@@ -92,12 +95,7 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
     primary.crash(2 * PATIENCE_US);
     await(() -> primary().isPresent());
     primary()
-        // A cascaded standby may have kept a copy.
-        .filter(it ->
-            world.keepsLogicalSlot()
-                && !it.equals(holder)
-                && !server(it).hasUsableLogical()
-                && holder.tags().mayLead())
+        .filter(it -> world.keepsLogicalSlot() && !it.equals(holder) && holder.tags().mayLead())
         .ifPresent(it -> {
           throw new LivenessFailure(
               "%s is promoted, although only %s has the logical slot".formatted(it.id, holder.id));

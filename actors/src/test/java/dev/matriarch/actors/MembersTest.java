@@ -106,7 +106,9 @@ class MembersTest {
     var moved = new Endpoint("elsewhere", 7400);
     var list = book.known().change(B, Optional.of(moved), 1).list();
     var current = Statuses.at(B, "0/2");
-    members.tell(new Members.Told(current, Optional.of(new AddressBook.Announcement(moved, list))));
+    members.tell(
+        new Members.Told(
+            current, Optional.of(new AddressBook.Announcement(moved, list, Optional.empty()))));
     assertThat(watcher.receiveSeveralMessages(2).getLast().members()).containsEntry(B, current);
     members.tell(told(Statuses.at(B, "0/1")));
     publish("0/3");
@@ -120,7 +122,10 @@ class MembersTest {
 
   private static Members.Told told(MemberStatus status) {
     return new Members.Told(
-        status, Optional.of(new AddressBook.Announcement(address(status.node()), MemberList.NONE)));
+        status,
+        Optional.of(
+            new AddressBook.Announcement(
+                address(status.node()), MemberList.NONE, Optional.empty())));
   }
 
   private void publish(String... positions) {

@@ -183,7 +183,8 @@ class WireMessageTest {
             3,
             new TreeMap<>(Map.of(status.node(), address)),
             new TreeMap<>(Map.of(status.node(), List.of(new Endpoint("old", 7400)))));
-    return new Members.Told(status, Optional.of(new AddressBook.Announcement(address, list)));
+    return new Members.Told(
+        status, Optional.of(new AddressBook.Announcement(address, list, Optional.of(list))));
   }
 
   @Test

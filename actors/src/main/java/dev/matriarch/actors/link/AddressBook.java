@@ -30,8 +30,9 @@ public final class AddressBook {
    *
    * @param address its own
    * @param list the newest chosen list that it knows
+   * @param unconfirmed see {@link KnownMembers#unconfirmed}
    */
-  public record Announcement(Endpoint address, MemberList list) {}
+  public record Announcement(Endpoint address, MemberList list, Optional<MemberList> unconfirmed) {}
 
   private final Consumer<MemberList> save;
   private final Map<NodeId, Endpoint> announced = new ConcurrentHashMap<>();
@@ -85,7 +86,8 @@ public final class AddressBook {
   }
 
   public Announcement announcement() {
-    return new Announcement(Objects.requireNonNull(addresses.get(known.self())), known.chosen());
+    return new Announcement(
+        Objects.requireNonNull(addresses.get(known.self())), known.chosen(), known.unconfirmed());
   }
 
   /** Follows the record of this agent's election. */
@@ -97,8 +99,11 @@ public final class AddressBook {
 
   /** Takes what came with a status. Returns false if the sender is a removed or replaced host. */
   public boolean accept(NodeId from, Optional<Announcement> announcement) {
-    announcement.ifPresent(
-        theirs -> update(it -> it.withChosen(theirs.list()).withHeard(from, theirs.address())));
+    announcement.ifPresent(theirs ->
+        update(it ->
+            it.withChosen(theirs.list())
+                .withUnconfirmed(theirs.unconfirmed())
+                .withHeard(from, theirs.address())));
     var list = known.list();
     var address = announcement.map(Announcement::address);
     if (address.map(it -> list.hasRetired(from, it)).orElse(list.hasRemoved(from))) {

@@ -22,7 +22,8 @@ import java.util.stream.Collectors;
  * @param chosen the newest list that is known to be chosen. It is kept apart from the record, so it
  *     survives a lost voter state file, and an older agent that drops the list from the record
  * @param recorded the list in this agent's record, which may never be chosen
- * @param voters those of that record
+ * @param elsewhere the newest such list that another agent has reported
+ * @param voters those of this agent's record
  * @param heardAt the address from which each agent last sent its status
  */
 public record KnownMembers(
@@ -30,32 +31,42 @@ public record KnownMembers(
     SortedMap<NodeId, Endpoint> file,
     MemberList chosen,
     MemberList recorded,
+    MemberList elsewhere,
     Set<NodeId> voters,
     Map<NodeId, Endpoint> heardAt) {
 
   /** For an agent that has not read its record yet. */
   public static KnownMembers atStart(
       NodeId self, SortedMap<NodeId, Endpoint> file, MemberList saved) {
-    return new KnownMembers(self, file, saved, MemberList.NONE, Set.of(), Map.of());
+    return new KnownMembers(
+        self, file, saved, MemberList.NONE, MemberList.NONE, Set.of(), Map.of());
   }
 
   /** With a chosen list that another agent has sent. */
   public KnownMembers withChosen(MemberList list) {
     return list.revision() > chosen.revision()
-        ? new KnownMembers(self, file, list, recorded, voters, heardAt)
+        ? new KnownMembers(self, file, list, recorded, elsewhere, voters, heardAt)
         : this;
+  }
+
+  /** With the {@link #unconfirmed} list of another agent. */
+  public KnownMembers withUnconfirmed(Optional<MemberList> list) {
+    return list.filter(it -> it.revision() > elsewhere.revision())
+        .map(it -> new KnownMembers(self, file, chosen, recorded, it, voters, heardAt))
+        .orElse(this);
   }
 
   public KnownMembers withHeard(NodeId node, Endpoint address) {
     var next = new HashMap<>(heardAt);
     next.put(node, address);
-    return new KnownMembers(self, file, chosen, recorded, voters, Map.copyOf(next));
+    return new KnownMembers(self, file, chosen, recorded, elsewhere, voters, Map.copyOf(next));
   }
 
   /** With this agent's current record. Only the leader knows that its record is chosen. */
   public KnownMembers withRecord(ClusterRecord record, boolean isChosen) {
     var next =
-        new KnownMembers(self, file, chosen, record.memberList(), record.voterNodes(), heardAt);
+        new KnownMembers(
+            self, file, chosen, record.memberList(), elsewhere, record.voterNodes(), heardAt);
     return isChosen ? next.withChosen(record.memberList()) : next;
   }
 
@@ -64,7 +75,12 @@ public record KnownMembers(
    * it.
    */
   public MemberList list() {
-    return recorded.revision() > chosen.revision() ? recorded : chosen;
+    return unconfirmed().orElse(chosen);
+  }
+
+  /** The recorded list, if it is newer than any that is known to be chosen. */
+  public Optional<MemberList> unconfirmed() {
+    return Optional.of(recorded).filter(it -> it.revision() > chosen.revision());
   }
 
   /**
@@ -79,16 +95,19 @@ public record KnownMembers(
             all.putIfAbsent(node, former.getLast());
           }
         });
-    // A recorded move may never be chosen, and that member may be the leader that has the newer
-    // record.
-    chosen
-        .merged(self, file)
-        .forEach((node, address) -> {
-          if (address.equals(heardAt.get(node))) {
-            all.put(node, address);
-          }
-        });
+    // Until a move is known to be chosen, the member may be at either address, and an election may
+    // need it there.
+    all.putAll(heardAsListed(chosen));
+    if (elsewhere.revision() > chosen.revision()) {
+      heardAsListed(elsewhere).forEach(all::replace);
+    }
     return Collections.unmodifiableSortedMap(all);
+  }
+
+  private Map<NodeId, Endpoint> heardAsListed(MemberList list) {
+    var heard = new HashMap<>(list.merged(self, file));
+    heard.entrySet().retainAll(heardAt.entrySet());
+    return heard;
   }
 
   /** The addresses that members have left, and that no member has now. */

@@ -56,6 +56,21 @@ class KnownMembersTest {
   }
 
   @Test
+  void aMoveThatOnlyAnotherAgentHasRecordedAppliesOnceTheMemberIsHeardThere() {
+    var old = Objects.requireNonNull(leader.file().get(C));
+    var moved = leader.change(C, Optional.of(FIRST), 5).apply(Bench.record(5, A, 3));
+    var missed = Bench.known(B).withUnconfirmed(leader.withRecord(moved, false).unconfirmed());
+
+    assertThat(missed.addresses()).containsEntry(C, old);
+    assertThat(missed.withHeard(C, SECOND).addresses()).containsEntry(C, old);
+    assertThat(missed.withHeard(C, FIRST).addresses()).containsEntry(C, FIRST);
+
+    change(D, Optional.of(SECOND));
+    assertThat(missed.withHeard(C, FIRST).withChosen(leader.chosen()).addresses())
+        .containsEntry(C, old);
+  }
+
+  @Test
   void aMemberCanReturnToAFormerAddress() {
     change(C, Optional.of(FIRST));
     change(C, Optional.empty());

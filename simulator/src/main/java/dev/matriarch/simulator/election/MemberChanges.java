@@ -155,7 +155,13 @@ public final class MemberChanges {
             known.put(
                 node,
                 new KnownMembers(
-                    node, file, old.chosen(), old.recorded(), old.voters(), old.heardAt()));
+                    node,
+                    file,
+                    old.chosen(),
+                    old.recorded(),
+                    old.elsewhere(),
+                    old.voters(),
+                    old.heardAt()));
           }
         });
   }
@@ -217,12 +223,17 @@ public final class MemberChanges {
     if (known.isEmpty()) {
       return _ -> true;
     }
-    var list = of(from).chosen();
+    var sender = of(from);
     var address = Objects.requireNonNull(addresses.get(from));
     return to -> {
       if (to.agent.isUp()) {
         var couldReply = reaches(to.id, from);
-        known.put(to.id, of(to.id).withChosen(list).withHeard(from, address));
+        known.put(
+            to.id,
+            of(to.id)
+                .withChosen(sender.chosen())
+                .withUnconfirmed(sender.unconfirmed())
+                .withHeard(from, address));
         if (!couldReply && reaches(to.id, from)) {
           world.marks.reached(MemberMark.SENDER_FOUND_BY_ITS_LIST);
         }

@@ -119,7 +119,8 @@ public abstract class Host {
     world.time.after(
         forUs,
         () -> {
-          if (outage == outages) {
+          // A late first start may have ended the outage, and a running host keeps its clock.
+          if (outage == outages && !on) {
             clock = clock.rebooted(world.time.nowUs(), world.dice.between(0, 20_000_000));
             start();
           }

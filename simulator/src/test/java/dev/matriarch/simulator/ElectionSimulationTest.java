@@ -50,6 +50,7 @@ class ElectionSimulationTest {
             13068700358677L, // a manual promotion and a minority's resume during a restore
             498743072326059L, // the only candidate has missed a move that nobody knows to be chosen
             174089469067151L, // a host's first start falls into an outage
+            345425745456314L, // a voter state file is lost as another member is removed
             410997953545240L, // cascaded standbys with copies of the logical slot
             215492453244561L // recover-majority on a member that has missed an addition
             ));

@@ -50,13 +50,12 @@ public final class Remedies {
 
   /** After the faults. A cluster that has lost only what it can tolerate must elect by itself. */
   void apply(Recovery recovery) {
-
     if (!hasLostTooMuch && !hasRemovedTooMuch()) {
       return;
     }
     hasLostTooMuch = false;
     world.time.runUntil(world.time.nowUs() + SyncRecovery.AFTERMATH_US, world.referee::check);
-    for (var step = 0; step < STEPS_MAX && staysLeaderless(recovery); step++) {
+    for (var step = 0; step < STEPS_MAX && staysBlocked(recovery); step++) {
       world.hosts().stream()
           .filter(MajorityLoss::canRecoverOn)
           // A removed member may be the last one that has both data and a record.
@@ -76,11 +75,14 @@ public final class Remedies {
         && !world.referee.isQuorum(_ -> true);
   }
 
-  private static boolean staysLeaderless(Recovery recovery) {
+  /** A leader keeps its lease while such a removal is pending, but can change nothing else. */
+  private boolean staysBlocked(Recovery recovery) {
     return recovery
         .await(
             LEADER_TIMEOUT_US,
-            () -> Optional.of("no leader").filter(_ -> recovery.leader().isEmpty()))
+            () ->
+                Optional.of("blocked")
+                    .filter(_ -> recovery.leader().isEmpty() || hasRemovedTooMuch()))
         .isPresent();
   }
 

@@ -51,6 +51,7 @@ class ElectionSimulationTest {
             498743072326059L, // the only candidate has missed a move that nobody knows to be chosen
             174089469067151L, // a host's first start falls into an outage
             345425745456314L, // a voter state file is lost as another member is removed
+            769611496327551L, // a leader is reelected while a restore swaps its directory
             410997953545240L, // cascaded standbys with copies of the logical slot
             215492453244561L // recover-majority on a member that has missed an addition
             ));

@@ -111,7 +111,10 @@ final class Commits {
    */
   void elected(ElectionHost host, ClusterRecord record) {
     terms.merge(record.timeline(), record.term(), Math::max);
-    if (record.sync().isEmpty() || !world.referee.guaranteesCommits()) {
+    // A paused leader keeps its lease between the two renames of a swap, and may be reelected then.
+    var isSwapping =
+        record.isPaused() && host.postgres.wal.isEmpty() && world.replacements.protects(host);
+    if (record.sync().isEmpty() || !world.referee.guaranteesCommits() || isSwapping) {
       return;
     }
     var wal =

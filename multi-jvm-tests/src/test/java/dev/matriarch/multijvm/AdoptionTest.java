@@ -112,6 +112,31 @@ class AdoptionTest {
     assertThat(startTime(stranger)).isEqualTo(started);
   }
 
+  @Test
+  void aStandbyDoesNotBootstrapWhileTheLastPrimaryCannotStart() throws IOException {
+    var primary = cluster.node(3);
+    var standby = cluster.node(1);
+    ForeignData.make(primary);
+    ForeignData.start(primary);
+    ForeignData.copy(primary, standby);
+    primary.execute("CREATE TABLE kept AS SELECT 1 AS n");
+    ForeignData.stop(primary);
+    var settings = primary.dataDir().resolve("postgresql.auto.conf");
+    Files.writeString(settings, "work_mem = 'invalid'\n");
+    cluster.startAll();
+    cluster.await(
+        "the standby to wait for the last primary",
+        TestCluster.TIMEOUT,
+        () ->
+            standby.logSince(0).stream()
+                .anyMatch(it -> it.endsWith("waiting for the WAL position of node3")));
+    Await.holdsFor(Duration.ofSeconds(5), () -> !standby.rest().isPrimary(), cluster::state);
+
+    Files.writeString(settings, "");
+    assertThat(cluster.awaitHealthy()).isEqualTo(primary);
+    assertThat(standby.query("SELECT n FROM kept")).containsExactly("1");
+  }
+
   private static List<String> startTime(JvmNode node) {
     return node.query("SELECT pg_postmaster_start_time()::text");
   }

@@ -71,6 +71,11 @@ public final class ForeignData {
     }
   }
 
+  /** Shuts it down cleanly. */
+  public static void stop(JvmNode node) {
+    asPostgres(PROGRAMS.path("pg_ctl"), "--pgdata=" + node.dataDir(), "--wait", "stop");
+  }
+
   private static String read(Path log) {
     try {
       return Files.readString(log);

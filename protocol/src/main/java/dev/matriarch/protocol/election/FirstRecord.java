@@ -76,6 +76,12 @@ final class FirstRecord {
     if (purpose.acceptsLoss() && adopted.systemIdentifier().isEmpty()) {
       return new WinCheck.Ineligible("there is no cluster yet that could have lost anything");
     }
+    if (adopted.systemIdentifier().isEmpty()
+        && promises.stream()
+            .filter(it -> !it.from().equals(turn.self()))
+            .anyMatch(it -> mayDiscardWal(turn, it.unmeasured(), it.position()))) {
+      return new WinCheck.Ineligible("another member may have more WAL");
+    }
     // New data has no commits yet that a winner could lack.
     var skipsComparison = purpose.acceptsLoss() || adopted.awaitsFirstLeader();
     var sync = adopted.sync().filter(_ -> !skipsComparison);
@@ -105,6 +111,19 @@ final class FirstRecord {
             skipsComparison && adopted.sync().isPresent()
                 ? Optional.of(SynchronousWinRules.alone(turn))
                 : sync.map(it -> SynchronousWinRules.joined(turn, it))));
+  }
+
+  /**
+   * Whether a bootstrap from this node's data could discard WAL of another member. No record says
+   * which commits were acknowledged, so no lag is tolerated. The position of a running primary, or
+   * of a standby that is receiving WAL, is only a sample.
+   */
+  static boolean mayDiscardWal(Transition turn, boolean unmeasured, Optional<Position> theirs) {
+    var local = turn.local;
+    return local.position().isPresent()
+        && local.primaryOn().isEmpty()
+        && (unmeasured
+            || (!local.replication().receives() && WinRules.isAhead(theirs, local.position())));
   }
 
   /** The first record of a successor that has all WAL of the old leader. */

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.election;
 
+import dev.matriarch.protocol.election.state.Candidacy;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.Latency;
@@ -160,7 +161,7 @@ final class PreVoteRules {
   /**
    * Whether a bootstrap by this node would exclude another member's data. An empty node could get a
    * majority before the node with the data has promised. A standby would lose whatever its running
-   * primary continues to write.
+   * primary continues to write, and what another member has beyond its own WAL.
    */
   private static boolean wouldExcludeData(
       Transition turn, Collection<ElectionMessage.Opinion> replies) {
@@ -175,7 +176,14 @@ final class PreVoteRules {
     return turn.local.position().isEmpty()
         ? others.stream().anyMatch(it -> it.hasData().orElse(false))
         : turn.local.replication().streamsFrom().isPresent()
-            || others.stream().anyMatch(it -> it.able() && it.primary());
+            || others.stream().anyMatch(it -> it.able() && it.primary())
+            || (replies.stream().noneMatch(it -> it.standing().knowsCluster())
+                && others.stream().anyMatch(it -> mayHaveMoreWal(turn, it)));
+  }
+
+  private static boolean mayHaveMoreWal(Transition turn, Candidacy other) {
+    var unmeasured = other.hasData().orElse(true) && other.position().isEmpty();
+    return FirstRecord.mayDiscardWal(turn, unmeasured, other.position());
   }
 
   private static boolean wouldBootstrap(Transition turn) {

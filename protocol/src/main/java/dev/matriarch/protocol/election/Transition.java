@@ -212,7 +212,12 @@ final class Transition {
         local.position(),
         local.priority(),
         local.replication().receives(),
-        local.onLeadersSite());
+        local.onLeadersSite(),
+        voter
+            .record()
+            .or(machine.bootstrap()::origin)
+            .flatMap(ClusterRecord::systemIdentifier)
+            .isPresent());
   }
 
   /** Delivers this node's messages to itself, including any that they cause, and ends the step. */

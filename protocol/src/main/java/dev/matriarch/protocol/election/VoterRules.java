@@ -353,7 +353,8 @@ final class VoterRules {
             turn.position().filter(_ -> !hasForeignData(turn)),
             CandidateRules.canCampaign(turn),
             FenceRules.hasNoOtherWalSource(turn, ballot),
-            IncarnationRules.mayHaveLostRecord(turn)));
+            IncarnationRules.mayHaveLostRecord(turn),
+            !turn.local.hasNoData() && turn.position().isEmpty()));
   }
 
   private static void refuse(Transition turn, Ballot ballot, Duration retryAfter) {

@@ -195,7 +195,7 @@ final class WinRules {
     turn.becomeFollower(turn.now.plus(delay), "a better candidate is available");
   }
 
-  private static boolean isAhead(Optional<Position> other, Optional<Position> mine) {
+  static boolean isAhead(Optional<Position> other, Optional<Position> mine) {
     return other.isPresent() && mine.filter(it -> it.compareTo(other.get()) >= 0).isEmpty();
   }
 

@@ -1,6 +1,8 @@
 package dev.matriarch.protocol.explain;
 
 import dev.matriarch.protocol.explain.Explanation.Limits;
+import dev.matriarch.protocol.status.Hindrance;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.stream.Collectors;
@@ -35,7 +37,13 @@ public final class Outage {
                   .formatted(self, CandidateReasons.of(cluster, self).because()));
     }
     if (view.record().isEmpty()) {
-      return "the cluster has not been bootstrapped yet";
+      var awaited =
+          view.configured().stream()
+              .filter(it -> view.statusIfReachable(it).filter(Outage::isUnmeasured).isPresent())
+              .map(Object::toString)
+              .collect(Collectors.joining(", "));
+      return "the cluster has not been bootstrapped yet"
+          + (awaited.isEmpty() ? "" : "; waiting for the WAL position of " + awaited);
     }
     var tooFew = cluster.tooFew();
     if (tooFew.isPresent()) {
@@ -53,5 +61,11 @@ public final class Outage {
         : able.stream()
             .map(it -> it.node().value())
             .collect(Collectors.joining(" or ", "", " can be elected"));
+  }
+
+  private static boolean isUnmeasured(MemberStatus member) {
+    return member.ability().stream()
+        .flatMap(it -> it.hindrances().stream())
+        .anyMatch(it -> it == Hindrance.UNKNOWN_POSITION || it == Hindrance.UNREADABLE);
   }
 }

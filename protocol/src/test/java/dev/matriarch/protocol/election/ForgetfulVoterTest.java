@@ -14,6 +14,7 @@ import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.VoterState;
 import java.util.List;
@@ -98,6 +99,28 @@ class ForgetfulVoterTest {
   }
 
   @Test
+  void aPromiseSaysWhetherThereMayBeDataWithoutAPosition() {
+    assertThat(promised().unmeasured()).as("not inspected").isTrue();
+    node.reports(held(Optional.of(EARLIER)));
+    assertThat(promised().unmeasured()).as("before the new number is written").isTrue();
+    node.reports(held(node.machine.orders(node.state, node.now).incarnation()));
+    assertThat(promised().unmeasured()).isFalse();
+  }
+
+  /** The member was still down during the pre-vote. */
+  @Test
+  void aMemberThatMayHaveMoreWalPreventsTheBootstrapWithItsPromise() {
+    for (var position :
+        List.of(Optional.<Position>empty(), Optional.of(new Position(3, new Lsn(101))))) {
+      var candidate = new Bench(VoterState.fresh(A, Bench.store(A), 1));
+      var ballot = candidate.reports(held(Optional.of(EARLIER))).stands().ballot();
+      candidate.hears(forgetful(B, ballot, Optional.empty(), false));
+      candidate.hears(forgetful(C, ballot, position, position.isEmpty()));
+      assertThat(candidate.state.role()).as("%s", position).isInstanceOf(ElectionRole.Idle.class);
+    }
+  }
+
+  @Test
   void whoMayHaveForgottenFoundsNothingWithAMajority() {
     node.reports(held(Optional.of(EARLIER)));
     node.stands().hears(Bench.promise(C, node.ballot(), Optional.empty()));
@@ -122,16 +145,22 @@ class ForgetfulVoterTest {
   }
 
   private ElectionMessage.Promise forgetful(NodeId from) {
+    return forgetful(from, node.ballot(), Optional.empty(), false);
+  }
+
+  private static ElectionMessage.Promise forgetful(
+      NodeId from, Ballot ballot, Optional<Position> position, boolean unmeasured) {
     return new ElectionMessage.Promise(
         from,
         Bench.store(from),
-        node.ballot(),
+        ballot,
         new Incarnation(from, 2),
         Optional.empty(),
-        Optional.empty(),
+        position,
         false,
         false,
-        true);
+        true,
+        unmeasured);
   }
 
   private static LocalPostgres held(Optional<Long> number) {

@@ -22,6 +22,7 @@ import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterState;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -148,6 +149,34 @@ class FoundingTest {
     assertThat(standby.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
     standby.ticksAfter(Bench.TTL_MS - 5_000);
     assertThat(standby.state.role()).isInstanceOf(ElectionRole.Preparing.class);
+  }
+
+  @Test
+  void aMemberWithDataWaitsForEveryOtherThatMayHaveMoreWal() {
+    var starting = new Candidacy(C, false, Optional.of(true), false, Optional.empty(), 1, false);
+    var uninspected = new Candidacy(C, false, Optional.empty(), false, Optional.empty(), 1, false);
+    var unable = new Candidacy(C, false, Optional.of(true), false, at(3, 101), 1, false);
+    for (var other : List.of(starting, uninspected, able(C, 101, 1), unable)) {
+      assertThat(roleBeside(other)).as("%s", other).isInstanceOf(ElectionRole.Idle.class);
+    }
+    for (var other : List.of(Bench.nothing(C), able(C, 99, 1), able(C, 100, 0))) {
+      assertThat(roleBeside(other)).as("%s", other).isInstanceOf(ElectionRole.Preparing.class);
+    }
+  }
+
+  @Test
+  void aMemberThatKnowsTheClusterIsNotWaitedFor() {
+    var broken =
+        new Candidacy(C, false, Optional.of(true), false, Optional.empty(), 1, false, false, true);
+    assertThat(roleBeside(broken)).isInstanceOf(ElectionRole.Preparing.class);
+  }
+
+  /** The role of a standby at position 100 after a pre-vote with this reply. */
+  private static ElectionRole roleBeside(Candidacy other) {
+    var standby = canvassing(standby(100));
+    var round = round(standby);
+    standby.hears(opinion(B, round, true, Bench.nothing(B)));
+    return standby.hears(opinion(C, round, true, other)).state.role();
   }
 
   private static Bench canvassingEmpty() {

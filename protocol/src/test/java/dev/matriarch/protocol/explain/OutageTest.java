@@ -11,10 +11,13 @@ import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.status.Ability;
+import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.StoreReport;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class OutageTest {
@@ -44,6 +47,12 @@ class OutageTest {
     fresh.founded = false;
     assertThat(reason(fresh))
         .isEqualTo("the cluster has not been bootstrapped yet; unreachable: c");
+
+    var starting = new Ability(Set.of(Hindrance.UNKNOWN_POSITION), Optional.empty(), true);
+    assertThat(reason(fresh.hears(new One(B).stopped().ability(Optional.of(starting)))))
+        .isEqualTo(
+            "the cluster has not been bootstrapped yet; waiting for the WAL position of b;"
+                + " unreachable: c");
   }
 
   @Test

@@ -109,7 +109,9 @@ final class MutantCandidate {
             standing.primary(),
             standing.position(),
             standing.priority(),
-            standing.receives());
+            standing.receives(),
+            standing.onLeadersSite(),
+            standing.knowsCluster());
     return new ElectionMessage.Opinion(it.from(), it.round(), it.lost(), it.highestTerm(), blind);
   }
 }

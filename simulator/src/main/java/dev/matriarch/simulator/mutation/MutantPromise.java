@@ -63,7 +63,8 @@ final class MutantPromise {
         it.position(),
         it.able(),
         it.fenced(),
-        it.forgetful());
+        it.forgetful(),
+        it.unmeasured());
   }
 
   private static ElectionMessage.Promise seen(
@@ -80,6 +81,7 @@ final class MutantPromise {
         position,
         it.able(),
         fenced,
-        it.forgetful());
+        it.forgetful(),
+        it.unmeasured());
   }
 }

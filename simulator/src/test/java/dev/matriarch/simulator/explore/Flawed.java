@@ -71,7 +71,8 @@ final class Flawed {
             position,
             it.able(),
             it.fenced(),
-            it.forgetful());
+            it.forgetful(),
+            it.unmeasured());
     return new ElectionInput.Received(now, promise, jitter);
   }
 

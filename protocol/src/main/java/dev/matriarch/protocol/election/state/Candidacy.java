@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param priority its {@code failover_priority}; the higher one wins among equal positions
  * @param receives whether it is still receiving WAL, so that the position is only a sample
  * @param onLeadersSite breaks ties in priority, so that the primary stays on its site
+ * @param knowsCluster whether it knows that the cluster has been bootstrapped
  */
 public record Candidacy(
     NodeId node,
@@ -26,7 +27,8 @@ public record Candidacy(
     Optional<Position> position,
     int priority,
     boolean receives,
-    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean onLeadersSite) {
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean onLeadersSite,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean knowsCluster) {
   private static final Position NOTHING = new Position(0, Lsn.ZERO);
 
   /** Orders by most WAL, then a running primary, priority, site and name. */
@@ -44,7 +46,7 @@ public record Candidacy(
           .reversed()
           .thenComparing(Candidacy::node);
 
-  /** For a node without a site. */
+  /** For a node without a site or a record. */
   public Candidacy(
       NodeId node,
       boolean able,
@@ -53,7 +55,7 @@ public record Candidacy(
       Optional<Position> position,
       int priority,
       boolean receives) {
-    this(node, able, hasData, primary, position, priority, receives, false);
+    this(node, able, hasData, primary, position, priority, receives, false, false);
   }
 
   /**

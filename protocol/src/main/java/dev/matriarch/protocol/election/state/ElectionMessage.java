@@ -141,6 +141,7 @@ public sealed interface ElectionMessage {
    * @param able whether the voter is eligible to be the leader itself
    * @param fenced whether it gets WAL from no node other than the candidate under this promise
    * @param forgetful whether it has no record, but may have lost one with an earlier state file
+   * @param unmeasured whether it may have data, but has no position to report
    */
   record Promise(
       NodeId from,
@@ -151,7 +152,8 @@ public sealed interface ElectionMessage {
       Optional<Position> position,
       boolean able,
       boolean fenced,
-      boolean forgetful)
+      boolean forgetful,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean unmeasured)
       implements ElectionMessage {
     /** From a voter that has not lost a record. */
     public Promise(
@@ -163,7 +165,7 @@ public sealed interface ElectionMessage {
         Optional<Position> position,
         boolean able,
         boolean fenced) {
-      this(from, store, ballot, incarnation, accepted, position, able, fenced, false);
+      this(from, store, ballot, incarnation, accepted, position, able, fenced, false, false);
     }
   }
 

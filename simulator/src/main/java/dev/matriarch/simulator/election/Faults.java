@@ -139,7 +139,7 @@ final class Faults {
 
   /**
    * Whether this host may keep {@code nofailover}: another node can fetch the WAL that it is
-   * missing or, in asynchronous mode, win without it.
+   * missing or, in asynchronous mode, win without it. A bootstrap never discards WAL.
    */
   private boolean othersMayLead(ElectionHost host) {
     return world.setup.lagMaxBytes() >= 1_000_000
@@ -147,18 +147,21 @@ final class Faults {
         && world.hosts().stream()
             .filter(it -> it != host && knowsTheCluster(it) && !world.referee.isRemoved(it))
             .flatMap(it -> it.postgres.wal.stream())
+            .filter(it -> isIdentified() || host.postgres.wal.get().isPrefixOf(it))
             .anyMatch(it -> it.isPrefixOf(host.postgres.wal.get()));
+  }
+
+  private boolean isIdentified() {
+    return world.referee.newestChosen().flatMap(ClusterRecord::systemIdentifier).isPresent();
   }
 
   /**
    * Until it knows the system identifier, an agent takes its data for possibly another cluster's.
    */
   private boolean knowsTheCluster(ElectionHost host) {
-    var isIdentified =
-        world.referee.newestChosen().flatMap(ClusterRecord::systemIdentifier).isPresent();
     return host.disk
         .record()
-        .filter(it -> !isIdentified || it.systemIdentifier().isPresent())
+        .filter(it -> !isIdentified() || it.systemIdentifier().isPresent())
         .isPresent();
   }
 

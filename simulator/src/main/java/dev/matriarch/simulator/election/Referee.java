@@ -6,6 +6,7 @@ import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionStep;
+import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -213,6 +214,7 @@ final class Referee {
       var promises = promises(before, input);
       var version = adopted(promises, before);
       won(it.proposal().value().version().ballot(), version);
+      checkAdoptedData(host, it, step.state().local(), promises);
       var switchover = step.state().leaderContact().succession();
       Optional.ofNullable(records.get(version))
           .ifPresent(record -> world.ledger.won(host.id, it, record, promises, switchover));
@@ -267,6 +269,30 @@ final class Referee {
     Violation.require(
         !isFirst || host.postgres.wal.isPresent() || reported.isEmpty(),
         () -> "%s bootstraps an empty cluster although %s has data".formatted(host.id, reported));
+  }
+
+  /** A bootstrap from a server that neither writes nor receives WAL discards no voter's WAL. */
+  private void checkAdoptedData(
+      ElectionHost winner,
+      ElectionRole.Accepting accepting,
+      LocalPostgres local,
+      List<ElectionMessage.Promise> promises) {
+    if (!(accepting.purpose() instanceof ElectionRole.Purpose.Lead)
+        || accepting.proposal().value().record().systemIdentifier().isPresent()
+        || local.position().isEmpty()
+        || local.primaryOn().isPresent()
+        || local.replication().receives()) {
+      return;
+    }
+    for (var voter : world.hosts()) {
+      var isAhead =
+          promises.stream()
+              .filter(it -> it.from().equals(voter.id) && voter != winner)
+              .flatMap(it -> it.position().or(() -> voter.postgres.wal.map(Wal::position)).stream())
+              .anyMatch(it -> it.compareTo(local.position().orElseThrow()) > 0);
+      Violation.require(
+          !isAhead, () -> "%s bootstraps although %s has more WAL".formatted(winner.id, voter.id));
+    }
   }
 
   /** The winner's promises; none for a successor that inherits, or for a sole voter. */

@@ -67,6 +67,20 @@ final class MutantPromise {
         it.unmeasured());
   }
 
+  static ElectionMessage.Promise measured(ElectionMessage.Promise it) {
+    return new ElectionMessage.Promise(
+        it.from(),
+        it.store(),
+        it.ballot(),
+        it.incarnation(),
+        it.accepted(),
+        it.position(),
+        it.able(),
+        it.fenced(),
+        it.forgetful(),
+        false);
+  }
+
   private static ElectionMessage.Promise seen(
       ElectionMessage.Promise it,
       Incarnation incarnation,

@@ -196,6 +196,12 @@ public final class MutantRules {
           MutantSuccessor.asIfItHadWritten(it, state);
       case ElectionMessage.Opinion it when mutation == Mutation.FOUNDED_BESIDE_DATA ->
           MutantCandidate.withoutData(it);
+      case ElectionMessage.Opinion it
+          when mutation == Mutation.BOOTSTRAP_IGNORES_UNKNOWN_WAL
+              && state.local().position().isPresent() ->
+          MutantCandidate.withoutData(it);
+      case ElectionMessage.Promise it when mutation == Mutation.BOOTSTRAP_IGNORES_UNKNOWN_WAL ->
+          MutantPromise.measured(it);
       case ElectionMessage.Beat it when mutation == Mutation.LONGER_TTL_BEFORE_CHOSEN -> {
         var ttlMs = state.voter().record().map(record -> record.ttlMs()).orElse(it.ttlMs());
         yield new ElectionMessage.Beat(

@@ -123,6 +123,11 @@ public enum Mutation {
       Shows.VIOLATION,
       "found-on-data",
       "an empty member does not bootstrap while another member has data"),
+  BOOTSTRAP_IGNORES_UNKNOWN_WAL(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "bootstrap-position",
+      "a bootstrap waits for the WAL position of every reachable member with data"),
   PROMISE_NOT_SAVED(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,

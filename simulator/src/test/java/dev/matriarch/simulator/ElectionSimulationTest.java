@@ -53,6 +53,7 @@ class ElectionSimulationTest {
             345425745456314L, // a voter state file is lost as another member is removed
             769611496327551L, // a leader is reelected while a restore swaps its directory
             410997953545240L, // cascaded standbys with copies of the logical slot
+            40701622301147L, // recover-majority before a bootstrap, beside members with more WAL
             215492453244561L // recover-majority on a member that has missed an addition
             ));
   }

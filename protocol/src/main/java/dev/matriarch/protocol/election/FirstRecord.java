@@ -116,12 +116,14 @@ final class FirstRecord {
   /**
    * Whether a bootstrap from this node's data could discard WAL of another member. No record says
    * which commits were acknowledged, so no lag is tolerated. The position of a running primary, or
-   * of a standby that is receiving WAL, is only a sample.
+   * of a standby that is receiving WAL, is only a sample. A majority recovery gives up the others'
+   * WAL.
    */
   static boolean mayDiscardWal(Transition turn, boolean unmeasured, Optional<Position> theirs) {
     var local = turn.local;
     return local.position().isPresent()
         && local.primaryOn().isEmpty()
+        && MajorityRecovery.count(turn.voter.record().map(ClusterRecord::term).orElse(0L)) == 0
         && (unmeasured
             || (!local.replication().receives() && WinRules.isAhead(theirs, local.position())));
   }

@@ -279,6 +279,7 @@ final class Referee {
       List<ElectionMessage.Promise> promises) {
     if (!(accepting.purpose() instanceof ElectionRole.Purpose.Lead)
         || accepting.proposal().value().record().systemIdentifier().isPresent()
+        || !recovered.equals(Version.NONE)
         || local.position().isEmpty()
         || local.primaryOn().isPresent()
         || local.replication().receives()) {

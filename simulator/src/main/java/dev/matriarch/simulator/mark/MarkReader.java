@@ -46,7 +46,12 @@ public final class MarkReader {
       case ElectionRole.Leading was -> ended(was, input, after);
       case ElectionRole.PreVoting _ when after.role() instanceof ElectionRole.Idle ->
           marks.reached(Mark.CANVASS_FOUND_A_LEADER);
-      default -> {}
+      default -> {
+        // A sole voter wins within one step.
+        if (after.role() instanceof ElectionRole.Leading && before.local().primaryOn().isEmpty()) {
+          marks.reached(Mark.ELECTED);
+        }
+      }
     }
     for (var effect : step.effects()) {
       if (effect instanceof ElectionEffect.Decided(_, ElectionEffect.Verdict.Chosen _)

@@ -104,6 +104,7 @@ public final class WarmUp {
   }
 
   private long run() {
+    cluster.values().forEach(this::observe); // a bootstrap waits for all positions
     until("founding", () -> leader().isPresent());
     propose(new RecordChange.Identify(DATABASE), record -> record.systemIdentifier().isPresent());
     enableSynchronousMode(2);

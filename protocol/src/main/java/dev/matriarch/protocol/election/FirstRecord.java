@@ -10,8 +10,6 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.MajorityRecovery;
 import dev.matriarch.protocol.record.TimelineReservation;
-import dev.matriarch.protocol.record.Voter;
-import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.timeline.LastWritten;
 import dev.matriarch.protocol.timeline.WalLoss;
 import java.util.ArrayList;
@@ -19,7 +17,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /** Decides whether a candidate is eligible, and derives the first record of its term. */
@@ -28,32 +25,6 @@ final class FirstRecord {
 
   /** How many bytes of the WAL of {@code other} this node is missing. */
   private record Lag(ElectionMessage.Promise other, long bytes) {}
-
-  /** The record to start from if no voter has one. The configured members are its voters. */
-  static ClusterRecord initial(Transition turn, Set<Voter> answered) {
-    var electorate = VoterSet.withUnknownStores(turn.machine.members());
-    for (var voter : answered) {
-      if (turn.machine.members().contains(voter.node())) {
-        electorate = electorate.with(voter);
-      }
-    }
-    var origin = turn.machine.bootstrap().origin();
-    if (origin.isPresent()) {
-      return origin.get().withVoters(electorate, Optional.empty());
-    }
-    return new ClusterRecord(
-        0,
-        Optional.empty(),
-        Optional.empty(),
-        0,
-        electorate,
-        Optional.empty(),
-        Optional.empty(),
-        List.of(),
-        turn.machine.bootstrap().ttlMs(),
-        Optional.empty(),
-        turn.machine.bootstrap().config());
-  }
 
   /** Evaluates the promises of a quorum; {@code adopted} is the newest record among them. */
   static WinCheck of(
@@ -76,10 +47,7 @@ final class FirstRecord {
     if (purpose.acceptsLoss() && adopted.systemIdentifier().isEmpty()) {
       return new WinCheck.Ineligible("there is no cluster yet that could have lost anything");
     }
-    if (adopted.systemIdentifier().isEmpty()
-        && promises.stream()
-            .filter(it -> !it.from().equals(turn.self()))
-            .anyMatch(it -> mayDiscardWal(turn, it.unmeasured(), it.position()))) {
+    if (adopted.systemIdentifier().isEmpty() && BootstrapRules.mayDiscardWal(turn, promises)) {
       return new WinCheck.Ineligible("another member may have more WAL");
     }
     // New data has no commits yet that a winner could lack.
@@ -111,21 +79,6 @@ final class FirstRecord {
             skipsComparison && adopted.sync().isPresent()
                 ? Optional.of(SynchronousWinRules.alone(turn))
                 : sync.map(it -> SynchronousWinRules.joined(turn, it))));
-  }
-
-  /**
-   * Whether a bootstrap from this node's data could discard WAL of another member. No record says
-   * which commits were acknowledged, so no lag is tolerated. The position of a running primary, or
-   * of a standby that is receiving WAL, is only a sample. A majority recovery gives up the others'
-   * WAL.
-   */
-  static boolean mayDiscardWal(Transition turn, boolean unmeasured, Optional<Position> theirs) {
-    var local = turn.local;
-    return local.position().isPresent()
-        && local.primaryOn().isEmpty()
-        && MajorityRecovery.count(turn.voter.record().map(ClusterRecord::term).orElse(0L)) == 0
-        && (unmeasured
-            || (!local.replication().receives() && WinRules.isAhead(theirs, local.position())));
   }
 
   /** The first record of a successor that has all WAL of the old leader. */

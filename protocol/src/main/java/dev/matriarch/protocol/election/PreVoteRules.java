@@ -1,12 +1,10 @@
 package dev.matriarch.protocol.election;
 
-import dev.matriarch.protocol.election.state.Candidacy;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.Latency;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
-import dev.matriarch.protocol.record.ClusterRecord;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -78,7 +76,7 @@ final class PreVoteRules {
             : repliesDueAt;
     if (turn.hasLeader() || !CandidateRules.canCampaign(turn)) {
       turn.becomeFollower(turn.now, "the leader is reachable");
-    } else if (wouldExcludeData(turn, replies.values())) {
+    } else if (BootstrapRules.wouldExcludeData(turn, replies.values())) {
       // A late promise must not complete an earlier attempt to bootstrap.
       turn.latency = turn.latency.withTimedOut(Optional.empty());
       var rest = turn.timing().roundTimeout().plus(turn.jitter);
@@ -116,7 +114,7 @@ final class PreVoteRules {
    * exclude.
    */
   private static Duration replyTimeout(Transition turn) {
-    if (wouldBootstrap(turn)) {
+    if (BootstrapRules.wouldBootstrap(turn)) {
       return Duration.ofMillis(turn.machine.bootstrap().ttlMs());
     }
     return turn.voter.record().isPresent()
@@ -127,7 +125,7 @@ final class PreVoteRules {
   private static Set<NodeId> unanswered(
       Transition turn, Map<NodeId, ElectionMessage.Opinion> replies) {
     var unanswered = new HashSet<NodeId>(turn.allNodes());
-    var bootstraps = wouldBootstrap(turn);
+    var bootstraps = BootstrapRules.wouldBootstrap(turn);
     replies.values().stream()
         .filter(it -> !bootstraps || it.standing().hasData().isPresent())
         .map(ElectionMessage.Opinion::from)
@@ -156,39 +154,6 @@ final class PreVoteRules {
         turn.voter.record().map(it -> it.voters().stores().keySet()).orElse(turn.machine.members());
     var lost = replies.stream().filter(it -> it.lost() && voters.contains(it.from())).count();
     return lost >= voters.size() / 2 + 1;
-  }
-
-  /**
-   * Whether a bootstrap by this node would exclude another member's data. An empty node could get a
-   * majority before the node with the data has promised. A standby would lose whatever its running
-   * primary continues to write, and what another member has beyond its own WAL.
-   */
-  private static boolean wouldExcludeData(
-      Transition turn, Collection<ElectionMessage.Opinion> replies) {
-    if (!wouldBootstrap(turn)) {
-      return false;
-    }
-    var others =
-        replies.stream()
-            .filter(it -> !it.from().equals(turn.self()))
-            .map(ElectionMessage.Opinion::standing)
-            .toList();
-    return turn.local.position().isEmpty()
-        ? others.stream().anyMatch(it -> it.hasData().orElse(false))
-        : turn.local.replication().streamsFrom().isPresent()
-            || others.stream().anyMatch(it -> it.able() && it.primary())
-            || (replies.stream().noneMatch(it -> it.standing().knowsCluster())
-                && others.stream().anyMatch(it -> mayHaveMoreWal(turn, it)));
-  }
-
-  private static boolean mayHaveMoreWal(Transition turn, Candidacy other) {
-    var unmeasured = other.hasData().orElse(true) && other.position().isEmpty();
-    return FirstRecord.mayDiscardWal(turn, unmeasured, other.position());
-  }
-
-  private static boolean wouldBootstrap(Transition turn) {
-    return turn.voter.record().flatMap(ClusterRecord::systemIdentifier).isEmpty()
-        && turn.local.primaryOn().isEmpty();
   }
 
   private static void rank(Transition turn, Map<NodeId, ElectionMessage.Opinion> replies) {

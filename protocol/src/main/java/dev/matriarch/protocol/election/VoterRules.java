@@ -354,7 +354,7 @@ final class VoterRules {
             CandidateRules.canCampaign(turn),
             FenceRules.hasNoOtherWalSource(turn, ballot),
             IncarnationRules.mayHaveLostRecord(turn),
-            !turn.local.hasNoData() && turn.position().isEmpty()));
+            BootstrapRules.isUnmeasured(turn.local.hasData(), turn.position())));
   }
 
   private static void refuse(Transition turn, Ballot ballot, Duration retryAfter) {

@@ -48,7 +48,7 @@ final class WinRules {
             .map(VersionedRecord::record);
     var answered =
         voters(promises.values(), newest.isPresent() || allMembersPromised(turn, promises));
-    return Optional.of(newest.orElseGet(() -> FirstRecord.initial(turn, answered)))
+    return Optional.of(newest.orElseGet(() -> BootstrapRules.initialRecord(turn, answered)))
         .filter(it -> it.isQuorum(answered));
   }
 

@@ -55,6 +55,7 @@ public final class ElectionWorld extends World<ElectionHost> {
   final SyncConfig syncConfig;
   final Network network = new Network(this);
   final Referee referee = new Referee(this);
+  final LossTolerance tolerance = new LossTolerance(this);
   final Commits commits = new Commits(this);
   final LossLedger ledger = new LossLedger(this);
   final Faults faults;
@@ -230,7 +231,7 @@ public final class ElectionWorld extends World<ElectionHost> {
 
   @Override
   protected boolean canSpareData(Host host) {
-    return referee.canSpareData(host(host.id));
+    return tolerance.canSpareData(host(host.id));
   }
 
   @Override

@@ -6,23 +6,18 @@ import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionStep;
-import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.RecordChange;
-import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.Version;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterState;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.simulator.basis.Violation;
-import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.world.Postgres;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -37,8 +32,6 @@ import java.util.stream.Stream;
 
 /** Checks the safety invariants of the election, with a global view of all hosts and records. */
 final class Referee {
-  private record DataReports(Duration since, Set<NodeId> by) {}
-
   private record Promotion(NodeId node, long term) {}
 
   private final ElectionWorld world;
@@ -56,10 +49,8 @@ final class Referee {
   private final Map<Long, NodeId> leaders = new HashMap<>();
   private final Map<Long, ElectionEffect.Verdict> verdicts = new HashMap<>();
 
-  /** For each node, the other members that reported data in its latest pre-vote. */
-  private final Map<NodeId, DataReports> dataReports = new HashMap<>();
-
   private final ModeWatch mode;
+  private final BootstrapChecks bootstrap;
 
   /** The version that the last majority recovery created. */
   private Version recovered = Version.NONE;
@@ -70,6 +61,7 @@ final class Referee {
   Referee(ElectionWorld world) {
     this.world = world;
     mode = new ModeWatch(world);
+    bootstrap = new BootstrapChecks(world);
   }
 
   void check() {
@@ -208,13 +200,17 @@ final class Referee {
       }
     }
     var after = step.state().role();
-    notePreVoteReply(host, before, input);
+    bootstrap.notePreVoteReply(host, before, input);
     if (after instanceof ElectionRole.Accepting it
         && !(before.role() instanceof ElectionRole.Accepting)) {
       var promises = promises(before, input);
       var version = adopted(promises, before);
       won(it.proposal().value().version().ballot(), version);
-      checkAdoptedData(host, it, step.state().local(), promises);
+      // A superseded proposal cannot be chosen, and its voters may have cloned the winner since.
+      var isSuperseded = chosen.higherKey(it.proposal().value().version()) != null;
+      if (recovered.equals(Version.NONE) && !isSuperseded) {
+        bootstrap.checkAdoptedData(host, it, step.state().local(), promises);
+      }
       var switchover = step.state().leaderContact().succession();
       Optional.ofNullable(records.get(version))
           .ifPresent(record -> world.ledger.won(host.id, it, record, promises, switchover));
@@ -228,7 +224,7 @@ final class Referee {
         host.postgres.elected(record.timeline(), StandbyNames.of(setting, host.id));
         marks(host);
         world.commits.elected(host, it.chosen().record());
-        checkBootstrap(host, it.chosen().record());
+        bootstrap.checkEmptyBootstrap(host, it.chosen().record());
       }
       Violation.require(
           other == null || other.equals(host.id),
@@ -243,56 +239,6 @@ final class Referee {
     if (world.hosts().stream()
         .anyMatch(it -> it != winner && it.postgres.phase == Postgres.Phase.PRIMARY)) {
       world.marks.reached(Mark.SUPERSEDED_PRIMARY_RUNS);
-    }
-  }
-
-  private void notePreVoteReply(ElectionHost host, ElectionState before, ElectionInput input) {
-    if (before.role() instanceof ElectionRole.PreVoting preVoting
-        && input instanceof ElectionInput.Received(_, ElectionMessage.Opinion it, _)
-        && preVoting.round() == it.round()) {
-      var reported =
-          dataReports.compute(
-              host.id,
-              (_, was) ->
-                  was == null || !was.since().equals(preVoting.startedAt())
-                      ? new DataReports(preVoting.startedAt(), new HashSet<>())
-                      : was);
-      if (it.standing().hasData().orElse(false) && !it.from().equals(host.id)) {
-        reported.by().add(it.from());
-      }
-    }
-  }
-
-  private void checkBootstrap(ElectionHost host, ClusterRecord record) {
-    var isFirst = record.systemIdentifier().isEmpty() && record.history().size() == 1;
-    var reported = dataReports.getOrDefault(host.id, new DataReports(Duration.ZERO, Set.of())).by();
-    Violation.require(
-        !isFirst || host.postgres.wal.isPresent() || reported.isEmpty(),
-        () -> "%s bootstraps an empty cluster although %s has data".formatted(host.id, reported));
-  }
-
-  /** A bootstrap from a server that neither writes nor receives WAL discards no voter's WAL. */
-  private void checkAdoptedData(
-      ElectionHost winner,
-      ElectionRole.Accepting accepting,
-      LocalPostgres local,
-      List<ElectionMessage.Promise> promises) {
-    if (!(accepting.purpose() instanceof ElectionRole.Purpose.Lead)
-        || accepting.proposal().value().record().systemIdentifier().isPresent()
-        || !recovered.equals(Version.NONE)
-        || local.position().isEmpty()
-        || local.primaryOn().isPresent()
-        || local.replication().receives()) {
-      return;
-    }
-    for (var voter : world.hosts()) {
-      var isAhead =
-          promises.stream()
-              .filter(it -> it.from().equals(voter.id) && voter != winner)
-              .flatMap(it -> it.position().or(() -> voter.postgres.wal.map(Wal::position)).stream())
-              .anyMatch(it -> it.compareTo(local.position().orElseThrow()) > 0);
-      Violation.require(
-          !isAhead, () -> "%s bootstraps although %s has more WAL".formatted(winner.id, voter.id));
     }
   }
 
@@ -370,7 +316,7 @@ final class Referee {
   }
 
   /** The records that a winner may still adopt. */
-  private NavigableMap<Version, ClusterRecord> adoptable() {
+  NavigableMap<Version, ClusterRecord> adoptable() {
     return chosen.isEmpty() ? records : records.tailMap(chosen.lastKey(), true);
   }
 
@@ -384,107 +330,14 @@ final class Referee {
                     && (chosen.containsKey(it.getKey()) || !forced.contains(it.getKey())));
   }
 
-  /**
-   * Whether the cluster tolerates the loss of this host's voter state, and with it its incarnation:
-   * every adoptable record keeps a quorum of voters and a read quorum.
-   */
-  boolean canSpareStore(ElectionHost host) {
-    return canRepairStore(host) && canSpareData(host) && isQuorum(it -> it != host);
-  }
-
-  /** Whether an operator could repair the cluster without a backup after this loss. */
-  boolean canRepairStore(ElectionHost host) {
-    return canRepairData(host)
-        && host.postgres.foreign == host.postgres.disowned
-        && preventsSecondBootstrap(host);
-  }
-
   /** Whether these hosts are a quorum of every record that a winner may adopt. */
   boolean isQuorum(Predicate<ElectionHost> votes) {
     var voters = world.hosts().stream().filter(votes).map(it -> it.disk.voter()).toList();
     return adoptable().values().stream().allMatch(it -> it.isQuorum(voters));
   }
 
-  /**
-   * Whether every majority of the configured members would still include one that knows of the
-   * cluster. A member that has lost everything is indistinguishable from a new one.
-   */
-  private boolean preventsSecondBootstrap(ElectionHost host) {
-    var knowing =
-        world.hosts().stream()
-            .filter(it -> world.members().contains(it.id))
-            .filter(it ->
-                it == host
-                    ? it.postgres.hasDataId()
-                    : it.disk.record().isPresent() || it.disk.predecessor().isPresent())
-            .count();
-    return knowing > world.members().size() - (world.members().size() / 2 + 1);
-  }
-
-  /** Whether an operator could repair the cluster without a backup after this loss. */
-  boolean canRepairData(ElectionHost host) {
-    if (chosen.isEmpty()
-        || host.postgres.primaryOn().isPresent()
-        || isOnlyInData(host)
-        || world.replacements.protects(host)) {
-      return false;
-    }
-    var newest = chosen.lastEntry().getValue();
-    var identifier = newest.systemIdentifier();
-    var held =
-        world.hosts().stream()
-            .filter(it -> it != host)
-            .filter(it -> !it.postgres.foreign && newest.isOfGeneration(it.postgres.generation))
-            .filter(it -> identifier.equals(it.postgres.wal.map(Wal::systemIdentifier)))
-            .toList();
-    // A member that has lost its record does not start PostgreSQL until it hears from a leader.
-    return identifier.isPresent()
-        && held.size() >= 2
-        && held.stream().anyMatch(it -> it.disk.record().isPresent() && !isRemoved(it));
-  }
-
-  /**
-   * Whether the cluster can elect a leader without the data of {@code host}. Without a synchronous
-   * set, all other members may lag too far behind it.
-   */
-  boolean canSpareData(ElectionHost host) {
-    var isMissed =
-        !guaranteesCommits() && world.setup.lagMaxBytes() < ManualPromotions.MISSED_BYTES;
-    if (isMissed || !canRepairData(host)) {
-      return false;
-    }
-    var intact = new HashSet<Incarnation>();
-    for (var it : world.hosts()) {
-      if (it != host
-          && it.postgres.isWhole()
-          && !it.postgres.foreign
-          && it.disk.incarnation().number() == it.postgres.replication.incarnation) {
-        intact.add(it.disk.incarnation());
-      }
-    }
-    var sets = new ArrayList<SyncSet>();
-    adoptable().values().forEach(it -> it.sync().ifPresent(sets::add));
-    world.hosts().forEach(it -> sets.addAll(it.agent.changingSets()));
-    for (var set : sets.stream().map(world.syncConfig::weakestOf).toList()) {
-      // A leader may still add the host from an old observation, which raises the read quorum.
-      var needed =
-          set.members().contains(host.disk.incarnation()) ? set.readQuorum() : set.members().size();
-      if (set.members().stream().filter(intact::contains).count() < needed) {
-        return false;
-      }
-    }
-    return true;
-  }
-
   boolean isRemoved(ElectionHost host) {
     return adoptable().values().stream().anyMatch(it -> it.memberList().hasRemoved(host.id));
-  }
-
-  /** Whether only the data directory shows that this host has lost an earlier state file. */
-  private static boolean isOnlyInData(ElectionHost host) {
-    return host.postgres.hasDataId()
-        && host.disk.record().isEmpty()
-        && host.disk.predecessor().isEmpty();
   }
 
   private static String name(ElectionHost host) {

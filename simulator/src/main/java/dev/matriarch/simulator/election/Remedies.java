@@ -30,13 +30,14 @@ public final class Remedies {
 
   /** Whether the data of this host may be destroyed; if so, it counts as lost. */
   boolean mayLoseData(ElectionHost host) {
-    return world.referee.canSpareData(host) || (world.referee.canRepairData(host) && exceed(host));
+    return world.tolerance.canSpareData(host)
+        || (world.tolerance.canRepairData(host) && exceed(host));
   }
 
   /** Whether the voter state of this host may be destroyed; if so, it counts as lost. */
   boolean mayLoseStore(ElectionHost host) {
-    return world.referee.canSpareStore(host)
-        || (world.referee.canRepairStore(host) && exceed(host));
+    return world.tolerance.canSpareStore(host)
+        || (world.tolerance.canRepairStore(host) && exceed(host));
   }
 
   private boolean exceed(ElectionHost host) {

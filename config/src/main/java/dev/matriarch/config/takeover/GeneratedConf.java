@@ -26,7 +26,7 @@ record GeneratedConf(Map<String, String> parameters) {
   private static final Pattern LINE =
       Pattern.compile("(?m)^([A-Za-z_][\\w$.]*) = '((?:[^'\\\\\n]|''|\\\\.)*)'$");
 
-  /** Parameters that the agent derives from the member's role, addresses and directories. */
+  /** Parameters that the agent derives from the member's role, addresses and host. */
   private static final Set<String> OF_AGENT =
       Set.of(
           "cluster_name",
@@ -39,6 +39,7 @@ record GeneratedConf(Map<String, String> parameters) {
           "primary_conninfo",
           "primary_slot_name",
           "promote_trigger_file",
+          "recovery_init_sync_method",
           "recovery_target_timeline",
           "synchronous_standby_names",
           "wal_keep_segments");

@@ -193,6 +193,7 @@ final class TakeoverTest {
         cluster_name = 'other'
         max_connections = '100'
         primary_conninfo = 'host=10.0.0.1'
+        recovery_init_sync_method = 'syncfs'
         shared_preload_libraries = 'timescaledb'
         track_commit_timestamp = 'False'
         wal_level = 'logical'

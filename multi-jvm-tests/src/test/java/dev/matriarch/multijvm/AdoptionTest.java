@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.store.EtcdServers;
 import dev.matriarch.multijvm.trial.ForeignData;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,6 +15,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Agents take over PostgreSQL servers that are already running. */
 @Tag("operations")
@@ -112,8 +115,12 @@ class AdoptionTest {
     assertThat(startTime(stranger)).isEqualTo(started);
   }
 
-  @Test
-  void aStandbyDoesNotBootstrapWhileTheLastPrimaryCannotStart() throws IOException {
+  @ParameterizedTest(name = "with etcd: {0}")
+  @ValueSource(booleans = {false, true})
+  void aStandbyDoesNotBootstrapWhileTheLastPrimaryCannotStart(boolean withEtcd) throws IOException {
+    if (withEtcd) {
+      cluster.useEtcd(EtcdServers.onLoopback(cluster.folder()).hosts());
+    }
     var primary = cluster.node(3);
     var standby = cluster.node(1);
     ForeignData.make(primary);

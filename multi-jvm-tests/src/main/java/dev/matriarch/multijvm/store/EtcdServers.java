@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -68,6 +69,14 @@ public final class EtcdServers {
     etcd.servers.values().forEach(it -> it.program().start());
     etcd.awaitLeader(hosts);
     return etcd;
+  }
+
+  /** Starts a single server outside of any network namespace. */
+  public static EtcdServers onLoopback(Path folder) {
+    // etcd's ports are fixed, so it gets a loopback address unique to this process.
+    var pid = ProcessHandle.current().pid();
+    var host = "127.%d.%d.%d".formatted(64 + (pid >> 16), (pid >> 8) & 0xff, pid & 0xff);
+    return start(List.of(1), _ -> new Place(host, 0, 0, 0, Optional.empty()), folder);
   }
 
   /** The port for clients in place of that of the REST API, so that {@link Rest} asks there. */

@@ -9,7 +9,6 @@ import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.Distribution;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.NodeFile;
-import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.cluster.Rest;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.OsProcess;
@@ -21,7 +20,6 @@ import java.time.LocalDate;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
@@ -61,11 +59,7 @@ class PatronictlTest {
 
   private static Transcript onPatroni(TestCluster cluster, String ours) throws Exception {
     var folder = Files.createDirectory(cluster.folder().resolve("patroni"));
-    // etcd's ports are fixed, so it gets a loopback address unique to this process.
-    var pid = ProcessHandle.current().pid();
-    var host = "127.%d.%d.%d".formatted(64 + (pid >> 16), (pid >> 8) & 0xff, pid & 0xff);
-    var etcd =
-        EtcdServers.start(List.of(1), _ -> new Place(host, 0, 0, 0, Optional.empty()), folder);
+    var etcd = EtcdServers.onLoopback(folder);
     var members = new ArrayList<PatroniMember>();
     for (var node : cluster.nodes()) {
       var yaml =

@@ -1,8 +1,8 @@
 package dev.matriarch.protocol.explain;
 
 import dev.matriarch.protocol.explain.Explanation.Limits;
-import dev.matriarch.protocol.status.Hindrance;
-import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.status.BootstrapData;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.stream.Collectors;
@@ -37,13 +37,13 @@ public final class Outage {
                   .formatted(self, CandidateReasons.of(cluster, self).because()));
     }
     if (view.record().isEmpty()) {
-      var awaited =
-          view.configured().stream()
-              .filter(it -> view.statusIfReachable(it).filter(Outage::isUnmeasured).isPresent())
-              .map(Object::toString)
-              .collect(Collectors.joining(", "));
+      var reachable =
+          view.configured().stream().flatMap(it -> view.statusIfReachable(it).stream()).toList();
       return "the cluster has not been bootstrapped yet"
-          + (awaited.isEmpty() ? "" : "; waiting for the WAL position of " + awaited);
+          + BootstrapData.obstacle(self, reachable)
+              .filter(_ -> view.self().role() != PgRole.PRIMARY)
+              .map(it -> "; " + it)
+              .orElse("");
     }
     var tooFew = cluster.tooFew();
     if (tooFew.isPresent()) {
@@ -61,11 +61,5 @@ public final class Outage {
         : able.stream()
             .map(it -> it.node().value())
             .collect(Collectors.joining(" or ", "", " can be elected"));
-  }
-
-  private static boolean isUnmeasured(MemberStatus member) {
-    return member.ability().stream()
-        .flatMap(it -> it.hindrances().stream())
-        .anyMatch(it -> it == Hindrance.UNKNOWN_POSITION || it == Hindrance.UNREADABLE);
   }
 }

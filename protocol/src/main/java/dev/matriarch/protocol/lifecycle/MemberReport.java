@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.formation.FormationView;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.Reported;
@@ -162,7 +163,9 @@ public final class MemberReport {
       hindrances.add(Hindrance.UNREADABLE);
     } else if (instance instanceof Instance.Stopped
         || instance instanceof Instance.Killed
-        || instance instanceof Instance.Starting) {
+        || instance instanceof Instance.Starting
+        || (instance instanceof Instance.Unobserved
+            && node.reported().local().flatMap(LocalPostgres::hasData).isEmpty())) {
       hindrances.add(Hindrance.UNKNOWN_POSITION);
     }
     if (node.eligibility().isBackingOff(now)) {

@@ -5,6 +5,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.status.BootstrapData;
 import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.HistoryRow;
 import dev.matriarch.protocol.store.key.StatusKey;
@@ -140,9 +141,15 @@ final class CandidateCheck {
       return Optional.of("the cluster is paused");
     }
     return RaceView.failsafeAllows(view.memory(), view.self())
-        ? unfitness()
+        ? unfitness().or(this::bootstrapObstacle)
         : Optional.of(
             "this member is not in the etcd key 'failsafe', so a leader may still be running");
+  }
+
+  private Optional<String> bootstrapObstacle() {
+    return isBootstrapped() || runsAsPrimary() || isRequested(view.self())
+        ? Optional.empty()
+        : BootstrapData.obstacle(view.self(), view.memory().knownMembers().values());
   }
 
   private Optional<String> unfitness() {
@@ -189,11 +196,11 @@ final class CandidateCheck {
   }
 
   /**
-   * After a leader, all wait for its lease unless it was released. Before the first leader, only a
-   * member without data waits, so that one with data bootstraps the cluster.
+   * After a leader, all wait for its lease unless it was released. Before the first leader, a
+   * member without a running primary waits for the others to register their data.
    */
   private boolean mustWait() {
-    return hadLeader() ? !view.memory().released() : view.local().hasNoData();
+    return hadLeader() ? !view.memory().released() : !runsAsPrimary();
   }
 
   /** Includes a leader that wrote WAL and failed before it stored the system identifier. */

@@ -84,6 +84,7 @@ public final class Members {
   Optional<SyncSet> set = Optional.empty();
   VoterSet voters = voters(A, B, C);
   boolean founded = true;
+  One self = new One(A).primary();
   Duration leaseUntil = NOW.plusSeconds(2);
   boolean paused;
   long end = END;
@@ -162,7 +163,7 @@ public final class Members {
             Map.of());
     return new NodeView(
         "main",
-        new One(A).primary().end(end).status(),
+        self.end(end).status(),
         detail,
         leader.equals(Optional.of(A)),
         leader.equals(Optional.of(A)) ? leaseUntil : Duration.ZERO,

@@ -47,12 +47,38 @@ class OutageTest {
     fresh.founded = false;
     assertThat(reason(fresh))
         .isEqualTo("the cluster has not been bootstrapped yet; unreachable: c");
+  }
 
-    var starting = new Ability(Set.of(Hindrance.UNKNOWN_POSITION), Optional.empty(), true);
-    assertThat(reason(fresh.hears(new One(B).stopped().ability(Optional.of(starting)))))
-        .isEqualTo(
-            "the cluster has not been bootstrapped yet; waiting for the WAL position of b;"
-                + " unreachable: c");
+  private static String beforeBootstrap(One self, One b, One c) {
+    var members = healthy().hears(self).hears(b).hears(c);
+    members.self = self;
+    members.founded = false;
+    return reason(members).replace("the cluster has not been bootstrapped yet", "");
+  }
+
+  @Test
+  void beforeABootstrapTheReasonNamesTheMembersWithoutAPosition() {
+    var unknown = new Ability(Set.of(Hindrance.UNKNOWN_POSITION), Optional.empty(), true);
+    var unexamined = new One(C).empty().ability(Optional.of(unknown));
+
+    assertThat(beforeBootstrap(new One(A), new One(B).stopped(), unexamined))
+        .isEqualTo("; waiting for the WAL position of b, c");
+    assertThat(beforeBootstrap(new One(A).primary(), new One(B).stopped(), unexamined)).isEmpty();
+    assertThat(beforeBootstrap(new One(A), new One(B), new One(C).empty())).isEmpty();
+  }
+
+  @Test
+  void beforeABootstrapTheReasonNamesTheMemberWithTheMostWal() {
+    var excluded = new One(B).end(1001).tags(Map.of("nofailover", true));
+
+    assertThat(beforeBootstrap(new One(A), excluded, new One(C)))
+        .isEqualTo("; b has the most WAL, but its tags forbid a failover to it");
+    assertThat(beforeBootstrap(new One(A), excluded, new One(C).end(1001)))
+        .isEqualTo("; c has the most WAL");
+    assertThat(beforeBootstrap(new One(A), excluded, new One(C).timeline(4).end(900)))
+        .isEqualTo("; c has the most WAL");
+    assertThat(beforeBootstrap(new One(A), excluded, new One(C).primary()))
+        .isEqualTo("; c is running as primary");
   }
 
   @Test

@@ -31,7 +31,10 @@ final class PatroniStatus {
         host.id.value(),
         Optional.of(host.address),
         postgres.runs() ? PgState.RUNNING : PgState.STOPPED,
-        isPrimary ? PgRole.PRIMARY : PgRole.REPLICA,
+        postgres
+            .wal
+            .map(_ -> isPrimary ? PgRole.PRIMARY : PgRole.REPLICA)
+            .orElse(PgRole.UNINITIALIZED),
         Optional.of(COPY).filter(_ -> postgres.phase == Postgres.Phase.NONE),
         postgres.wal.map(Wal::timeline),
         end.filter(_ -> isPrimary),

@@ -14,7 +14,9 @@ import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.stage.Layout;
 import dev.matriarch.simulator.stage.StoreSetup;
 import dev.matriarch.simulator.world.Cascades;
+import dev.matriarch.simulator.world.Clients;
 import dev.matriarch.simulator.world.Host;
+import dev.matriarch.simulator.world.Slots;
 import dev.matriarch.simulator.world.StandbyDrill;
 import dev.matriarch.simulator.world.World;
 import java.time.Duration;
@@ -41,6 +43,7 @@ public final class StoreWorld extends World<StoreHost> {
   final Cascades cascades;
   private final Layout layout;
   private final boolean failsafe;
+  private final boolean adopts;
 
   private StoreWorld(long seed, Optional<StoreRule> off, Dice dice, StoreSetup setup) {
     super(dice, setup.conditions(), Mutation.NONE, Optional.empty());
@@ -51,6 +54,11 @@ public final class StoreWorld extends World<StoreHost> {
     fills =
         setup.patroni() == 0
             && off.map(it -> it == StoreRule.WAIT_AFTER_FULL).orElse(seed % 5 == 2);
+    // The adoption suspends the faults, which would end those of slots and clients.
+    var isPlain = !Slots.areIn(seed) && !Clients.areIn(seed);
+    adopts =
+        setup.patroni() == 0
+            && off.map(it -> it == StoreRule.BOOTSTRAP_POSITION).orElse(isPlain && seed % 11 < 2);
     var isFlat = off.isPresent() || leaves || setup.patroni() > 0;
     layout = isFlat ? Layout.flat() : Layout.drawn(seed, false, Mutation.NONE);
     cascades = new Cascades(this, layout);
@@ -75,10 +83,13 @@ public final class StoreWorld extends World<StoreHost> {
   @Override
   public void run() {
     service.begin();
+    if (adopts) {
+      Adoption.run(this);
+    }
     var faults = new StoreFaults(this);
     faults.begin();
     cascades.begin();
-    time.runUntil(HOSTILE_US, referee::check);
+    time.runUntil(time.nowUs() + HOSTILE_US, referee::check);
     injectsFaults = false;
     cascades.end();
     faults.end();

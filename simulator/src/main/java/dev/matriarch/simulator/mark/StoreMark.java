@@ -3,6 +3,7 @@ package dev.matriarch.simulator.mark;
 /** Coverage points for runs with etcd, which these names call the store. */
 public enum StoreMark implements Situation {
   ELECTED,
+  ADOPTED,
   GOES_ON_AFTER_AGENT_RESTART,
   KEY_TAKEN_AGAIN,
   RENEWED_LEASE_REVOKED,

@@ -55,7 +55,7 @@ final class Operations {
       case NodeEffect.Begin(var decision) -> {
         current.begin(node.work().busy().orElseThrow());
         leaseUntil = leaseUntil();
-        if (postgres.faults.lacksSpaceFor(current.operation())) {
+        if (postgres.faults.fails(current.operation())) {
           current.after(4_000_000, () -> current.end(false));
         } else {
           current.await(() -> !postgres.faults.hangs(), () -> begin(decision, node));

@@ -31,14 +31,18 @@ public final class ServerFaults {
   /** How much longer a clean shutdown takes, because a subscriber receives WAL slowly. */
   public long drainUs;
 
+  /** It does not start as a standby, as with an invalid configuration file. */
+  public boolean cannotStart;
+
   private boolean killedWhileHung;
 
   boolean hangs() {
     return disk == Disk.HUNG;
   }
 
-  boolean lacksSpaceFor(Operation operation) {
-    return disk == Disk.FULL && NEED_SPACE.contains(operation);
+  boolean fails(Operation operation) {
+    return (disk == Disk.FULL && NEED_SPACE.contains(operation))
+        || (cannotStart && operation == Operation.START_STANDBY);
   }
 
   void exited() {

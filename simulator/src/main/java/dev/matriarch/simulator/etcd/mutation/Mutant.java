@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.store.StoreMachine;
 import dev.matriarch.protocol.store.StoreTiming;
 import dev.matriarch.protocol.store.key.StatusKey;
@@ -243,9 +244,16 @@ public record Mutant(Optional<StoreRule> off) {
                 write.conditions().stream().filter(this::isKept).toList(),
                 write.changes().stream()
                     .filter(it -> !(dropsSyncKey(write) && it instanceof StoreChange.PutSync))
+                    .filter(it -> !hidesStoppedPrimary(it))
                     .map(it -> change(it, machine))
                     .toList()))
         : effect;
+  }
+
+  private boolean hidesStoppedPrimary(StoreChange change) {
+    return is(StoreRule.BOOTSTRAP_POSITION)
+        && change instanceof StoreChange.Announce(var status, _)
+        && status.role() == PgRole.DEMOTED;
   }
 
   private boolean dropsSyncKey(StoreWrite write) {

@@ -33,6 +33,8 @@ public enum StoreRule {
       "knows-it-left", "a member that does not know that the cluster has left etcd does not serve"),
   OWN_ATTEMPT(
       "own-attempt", "a vote is valid only for the attempt to leave etcd in which it was cast"),
+  BOOTSTRAP_POSITION(
+      "bootstrap-position", "a bootstrap waits for the WAL position of every member with data"),
   VOTES(
       "synchronous-votes",
       "in quorum mode, a leader has all WAL of enough synchronous set members"),

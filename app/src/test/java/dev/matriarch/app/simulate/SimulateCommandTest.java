@@ -213,7 +213,7 @@ final class SimulateCommandTest {
     assertThat(simulate("--store", "--seeds", "3").out()).contains("3 seeds, ").contains("elected");
     assertThat(simulate("--store", "--list-rules").out()).contains("heirs-wait");
 
-    var told = simulate("--store", "--seed", "1", "--trace");
+    var told = simulate("--store", "--seed", "0", "--trace");
     assertThat(told.status()).isZero();
     assertThat(told.out()).contains("is elected for timeline 1");
     assertThat(simulate("--store", "--without", "majority").err())

@@ -130,6 +130,16 @@ class AdoptionTest {
     ForeignData.stop(primary);
     var settings = primary.dataDir().resolve("postgresql.auto.conf");
     Files.writeString(settings, "work_mem = 'invalid'\n");
+    if (withEtcd) {
+      // Without a member list, the others know only of agents that have registered.
+      primary.start();
+      cluster.await(
+          "the last primary's agent to reach etcd",
+          TestCluster.TIMEOUT,
+          () ->
+              primary.logSince(0).stream()
+                  .anyMatch(it -> it.contains("cannot acquire the leader key")));
+    }
     cluster.startAll();
     cluster.await(
         "the standby to wait for the last primary",

@@ -85,8 +85,9 @@ final class CandidateCheck {
                   + " pause. Start its agent, or fail over to another member.")
               .formatted(unbound.get()));
     }
+    // An empty member waits less: its bootstrap leaves the data of a late member untouched.
     var free =
-        hadLeader()
+        hadLeader() || !view.local().hasNoData()
             ? view.memory().leaseExpiry(view.timing().ttl())
             : view.memory().leaderSeenAt().plus(view.timing().loopWait());
     var isOwn = runsAsPrimary() && PauseRules.unbound(keys).equals(Optional.of(view.self()));
@@ -95,7 +96,7 @@ final class CandidateCheck {
           free,
           hadLeader()
               ? "the previous leader's lease may not have expired"
-              : "the bootstrap waits for loop_wait, in case another member has data");
+              : "the bootstrap waits for other members to register, in case they have data");
     }
     if (backsOff(view.memory(), view.local(), view.timing(), view.now())) {
       return new RaceVerdict.Wait(

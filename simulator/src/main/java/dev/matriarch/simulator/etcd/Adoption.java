@@ -28,14 +28,20 @@ final class Adoption {
         // On an older timeline, diverged WAL may end later.
         host.postgres.has(old.grown(dice.between(0, 45L * newest.timeline())));
       }
-      world.time.after(dice.between(0, SECOND_US / 4), host::start);
+    }
+    // Empty members alone wait only for loop_wait.
+    var hasStandby =
+        world.hosts().stream().anyMatch(it -> it != last && it.postgres.wal.isPresent());
+    for (var host : world.hosts()) {
+      var latestUs = host == last && hasStandby ? 2 * SECOND_US : SECOND_US / 4;
+      world.time.after(dice.between(0, latestUs), host::start);
     }
     last.postgres.faults.cannotStart = true;
     world.time.after(
         dice.between(0, 10 * SECOND_US), () -> last.postgres.faults.cannotStart = false);
     if (dice.hits(0.5)) {
       world.time.after(
-          dice.between(2 * SECOND_US, 5 * SECOND_US),
+          dice.between(3 * SECOND_US, 5 * SECOND_US),
           () -> last.restartAgent(dice.between(0, 8 * SECOND_US)));
     }
     world.injectsFaults = false;

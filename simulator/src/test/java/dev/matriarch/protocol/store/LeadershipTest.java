@@ -64,6 +64,8 @@ class LeadershipTest {
   void aNewClusterIsLedByWhoHasData() {
     var b = bench.starts("b", empty());
     var a = bench.starts("a", standby(1, 100));
+    bench.passes(TTL.minus(SECOND));
+    assertThat(a.leads()).as("a member with more WAL may still register").isFalse();
     bench.passes(SECOND.multipliedBy(3));
 
     assertThat(a.leads()).isTrue();

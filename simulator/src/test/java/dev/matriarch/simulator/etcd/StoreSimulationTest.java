@@ -44,6 +44,7 @@ class StoreSimulationTest {
     SEEDS.put(StoreRule.OWN_LEADERSHIP, 2L);
     SEEDS.put(StoreRule.MARK_STAYS, 23L);
     SEEDS.put(StoreRule.KNOWS_IT_LEFT, 2L);
+    SEEDS.put(StoreRule.BOOTSTRAP_POSITION, 2L);
     SEEDS.put(StoreRule.VOTES, 17L);
     SEEDS.put(StoreRule.SET_OF_HEIR, 25L);
   }

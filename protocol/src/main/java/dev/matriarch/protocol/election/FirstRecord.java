@@ -120,7 +120,7 @@ final class FirstRecord {
    * A later timeline than the record's comes from a manual promotion, except in a standby cluster,
    * where it comes from the source.
    */
-  private static boolean isOfCluster(Position position, ClusterRecord adopted) {
+  static boolean isOfCluster(Position position, ClusterRecord adopted) {
     return position.timeline() <= adopted.timeline()
         || adopted.followsSource()
         || TimelineReservation.isOpen(adopted);

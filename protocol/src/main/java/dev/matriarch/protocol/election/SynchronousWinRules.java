@@ -35,6 +35,10 @@ final class SynchronousWinRules {
     if (!turn.local.hasDataOf(adopted) || !mayLead(turn)) {
       return Optional.of(new WinCheck.Ineligible("this node may not lead"));
     }
+    // Positions compare by timeline first, so this WAL would seem to include all commits.
+    if (mine.filter(it -> !FirstRecord.isOfCluster(it, adopted)).isPresent()) {
+      return Optional.of(new WinCheck.Ineligible("this node's timeline was not assigned"));
+    }
     var counted = promises.stream().filter(it -> counts(it, sync, adopted)).toList();
     if (mine.isEmpty() || counted.size() < sync.readQuorum()) {
       return Optional.of(new WinCheck.Waits());

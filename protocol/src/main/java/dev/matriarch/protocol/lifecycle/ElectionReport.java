@@ -10,6 +10,7 @@ import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.SyncView;
+import dev.matriarch.protocol.timeline.TimelineOwnership;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
@@ -35,7 +36,10 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
   private LocalPostgres local() {
     var tags = MemberReport.tags(node);
     var rebuilding = node.work().rebuildsData();
-    var position = rebuilding || isUnfenced() ? Optional.<Position>empty() : position();
+    var position =
+        rebuilding || isUnfenced() || hasStoppedUnassignedPrimary()
+            ? Optional.<Position>empty()
+            : position();
     // Data with an unknown end may be ahead of the other members or behind them.
     var able =
         tags.mayLead()
@@ -61,6 +65,20 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
         node.isOnLeadersSite(),
         node.postgres().observed().map(Observation::generation).orElse(before.generation()),
         instance instanceof Instance.Empty empty && empty.remains());
+  }
+
+  /**
+   * The next observation disowns the data of a manually promoted server. Until then, it must not
+   * pass for a standby with the most WAL.
+   */
+  private boolean hasStoppedUnassignedPrimary() {
+    return instance instanceof Instance.Unobserved
+        && primaryOn().isEmpty()
+        && before
+            .primaryOn()
+            .filter(it ->
+                !TimelineOwnership.isAssigned(node.self(), it, Optional.empty(), node.record()))
+            .isPresent();
   }
 
   /**

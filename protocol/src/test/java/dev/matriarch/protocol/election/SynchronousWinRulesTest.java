@@ -36,6 +36,18 @@ class SynchronousWinRulesTest {
   }
 
   @Test
+  void walOnATimelineThatNoRecordAssignedDoesNotWin() {
+    var foreign = Bench.local(Optional.empty(), Optional.of(new Position(4, new Lsn(50))));
+    node.reports(Bench.with(foreign, held(50, Optional.empty()).replication())).stands();
+    node.reports(Bench.with(foreign, held(50, Optional.of(node.ballot())).replication()));
+    var second = promise(C, 1, 100, true);
+
+    node.hears(promise(B, 1, 100, true)).hears(second);
+
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
+  }
+
+  @Test
   void aMajorityWithoutAReadQuorumWaits() {
     stands(100).hears(promise(C, 2, 90, true));
     assertThat(node.state.role())

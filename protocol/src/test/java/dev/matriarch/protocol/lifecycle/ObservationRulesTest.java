@@ -2,11 +2,17 @@ package dev.matriarch.protocol.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.record.HistoryEntry;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class ObservationRulesTest {
@@ -23,6 +29,33 @@ class ObservationRulesTest {
 
     node.see(stopped);
     assertThat(node.state.work().busy()).contains(Operation.START_PRIMARY);
+  }
+
+  @Test
+  void aManuallyPromotedServerIsNoCandidateBetweenItsStopAndTheNextObservation() {
+    var node = DrivenNode.undecided();
+    var record = Samples.record(Samples.TIMELINE);
+    var election =
+        new HistoryEntry(
+            5,
+            Samples.TIMELINE,
+            Lsn.ZERO,
+            record.leader().orElseThrow(),
+            Optional.empty(),
+            "",
+            Optional.empty());
+    node.lease(new LeaseView.Vacant(Optional.of(record.withHistory(List.of(election)))));
+    node.see(Samples.primary(Samples.TIMELINE, Instant.EPOCH));
+    node.decide();
+    node.begin(new Decision.Stop(true, "not elected"));
+
+    node.end();
+    node.decide();
+
+    var reported = node.state.reported().local().orElseThrow();
+    assertThat(reported.primaryOn()).isEmpty();
+    assertThat(reported.position()).isEmpty();
+    assertThat(reported.promotable()).isFalse();
   }
 
   @Test

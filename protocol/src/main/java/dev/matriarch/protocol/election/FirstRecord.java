@@ -134,7 +134,7 @@ final class FirstRecord {
     return lags(turn, adopted, promises).stream()
         .filter(it -> it.bytes() > 0)
         .map(Lag::other)
-        .filter(ElectionMessage.Promise::able)
+        .filter(it -> it.able() && !adopted.memberList().hasRemoved(it.from()))
         .max(SynchronousWinRules.BY_POSITION);
   }
 

@@ -111,6 +111,7 @@ final class WinRules {
                 .filter(it ->
                     !lead.acceptsLoss() && !turn.leaderContact.released() && isAhead(turn, it))
                 .or(() -> holderOfUnknownData(turn, adopted, promises.values()))
+                .or(() -> substituteForRemoved(turn, adopted, promises.values()))
                 .ifPresent(
                     it -> turn.send(it.from(), new ElectionMessage.Yield(preparing.ballot())));
             withdraw(turn);
@@ -138,6 +139,19 @@ final class WinRules {
             it.able()
                 && it.accepted().flatMap(known -> known.record().generation()).equals(generation))
         .findFirst();
+  }
+
+  /**
+   * The best remaining member, if this node learns of its own removal only from a promise. It does
+   * not store that record, and so would keep its rank in every pre-vote.
+   */
+  private static Optional<ElectionMessage.Promise> substituteForRemoved(
+      Transition turn, ClusterRecord adopted, Collection<ElectionMessage.Promise> promises) {
+    var members = adopted.memberList();
+    return promises.stream()
+        .filter(it -> it.able() && it.position().isPresent() && !members.hasRemoved(it.from()))
+        .max(SynchronousWinRules.BY_POSITION)
+        .filter(_ -> members.hasRemoved(turn.self()));
   }
 
   /** A strict order, so that two members with diverged WAL do not keep yielding to each other. */

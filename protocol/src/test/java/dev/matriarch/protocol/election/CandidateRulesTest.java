@@ -20,11 +20,13 @@ import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.MemberList;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.Version;
@@ -33,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class CandidateRulesTest {
@@ -170,6 +173,32 @@ class CandidateRulesTest {
     var newer = value(ballot(6, B), 1, record(6, B, 4));
     node.hears(promise(C, node.ballot(), Optional.of(newer)));
     assertThat(node.state.voter().record().orElseThrow().timeline()).isEqualTo(5);
+  }
+
+  @Test
+  void aCandidateThatLearnsOfItsRemovalYieldsToARemainingMember() {
+    var list =
+        new MemberList(
+            1,
+            new TreeMap<>(Map.of(B, new Endpoint("b", 7400), C, new Endpoint("c", 7400))),
+            new TreeMap<>(Map.of(A, List.of(new Endpoint("a", 7400)))));
+    var removal =
+        value(ballot(5, B), 9, new RecordChange.SetMember(A, list, 0).apply(record(5, B, 3)));
+
+    node.stands().hears(promise(B, node.ballot(), Optional.of(removal)));
+    node.hears(
+        new ElectionMessage.Promise(
+            C,
+            Bench.store(C),
+            node.ballot(),
+            new Incarnation(C, 1),
+            Optional.empty(),
+            node.state.local().position(),
+            true,
+            true));
+
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.sent(C, ElectionMessage.Yield.class)).hasSize(1);
   }
 
   @Test

@@ -55,6 +55,7 @@ class ElectionSimulationTest {
             410997953545240L, // cascaded standbys with copies of the logical slot
             40701622301147L, // recover-majority before a bootstrap, beside members with more WAL
             319291633236125L, // a manually promoted server stops during its own candidacy
+            3958545033873L, // a fenced voter has missed the record with the synchronous set
             452657695760996L, // a superseded bootstrap completes its promises late
             215492453244561L // recover-majority on a member that has missed an addition
             ));

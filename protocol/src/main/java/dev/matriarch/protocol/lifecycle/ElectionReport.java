@@ -181,7 +181,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
   }
 
   private Optional<Position> position() {
-    var synchronous = node.isSynchronous();
+    // A member that has missed the record with the synchronous set is fenced too.
+    var synchronous = node.isSynchronous() || node.orders().fenceFor().isPresent();
     var fence = node.walFence();
     // Behind a fence only the measured position counts: a lower one would hide WAL.
     var sealed = synchronous && fence.state() != HaView.FenceState.OPEN;

@@ -79,6 +79,19 @@ class WalFenceTest {
   }
 
   @Test
+  void aMemberUnawareOfSynchronousModeReportsOnlyTheMeasuredPosition() {
+    node.see(standby(Optional.of(SHOWN.lsn())));
+    assertThat(node.report().position()).contains(SHOWN);
+    node.orders(FENCE);
+
+    node.begin(new Decision.Fence("test"));
+    node.end(new Learned.Measured(MEASURED, true));
+
+    assertThat(node.report().replication().fencedFor()).contains(BALLOT);
+    assertThat(node.report().position()).contains(MEASURED);
+  }
+
+  @Test
   void aFailedFenceIsNone() {
     synchronous();
     node.see(standby(Optional.of(SHOWN.lsn())));

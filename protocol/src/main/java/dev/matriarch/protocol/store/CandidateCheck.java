@@ -98,6 +98,10 @@ final class CandidateCheck {
               ? "the previous leader's lease may not have expired"
               : "the bootstrap waits for other members to register, in case they have data");
     }
+    // A watch can fail unnoticed, and the transaction does not compare the member keys.
+    if (!hadLeader() && mustWait() && view.memory().readAt().compareTo(free) < 0) {
+      return new RaceVerdict.Read(view.now().plus(RECHECK_INTERVAL));
+    }
     if (backsOff(view.memory(), view.local(), view.timing(), view.now())) {
       return new RaceVerdict.Wait(
           view.now().plus(RECHECK_INTERVAL),

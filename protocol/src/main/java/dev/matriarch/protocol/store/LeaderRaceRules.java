@@ -33,6 +33,10 @@ final class LeaderRaceRules {
         turn.role = new StoreRole.Following(leftLog);
       }
       case RaceVerdict.Wait(var until, var because) -> turn.follow(until, because);
+      case RaceVerdict.Read(var recheckAt) -> {
+        turn.readNow();
+        turn.follow(recheckAt, "reading the member keys again before the bootstrap");
+      }
       case RaceVerdict.Ask() -> {
         turn.role = new StoreRole.Asking();
         if (!turn.calls.contains(StoreCall.ASK)) {

@@ -118,6 +118,21 @@ class CandidateCheckTest {
   }
 
   @Test
+  void aBootstrapNeedsKeysThatWereReadAfterTheWaitForOtherMembers() {
+    var keys = new StoreModel().keys();
+    var stale = StoreMemory.first(keys, NOW.minus(TTL));
+
+    assertThat(judgedAlone(stale)).isInstanceOf(RaceVerdict.Read.class);
+    assertThat(judgedAlone(stale.afterRead(keys, NOW))).isInstanceOf(RaceVerdict.Campaign.class);
+  }
+
+  private static RaceVerdict judgedAlone(StoreMemory memory) {
+    var timing = new StoreTiming(TTL, Duration.ofSeconds(1), 0.01, SyncMode.OFF, Duration.ZERO);
+    return CandidateCheck.judge(
+        new RaceView(new NodeId("a"), memory, standby(1, 100), timing, NOW, Optional.of(Map.of())));
+  }
+
+  @Test
   void notForWhoHasDataOfAnotherCluster() {
     assertThat(judged(true, "7000000000000000002")).isInstanceOf(RaceVerdict.Campaign.class);
   }

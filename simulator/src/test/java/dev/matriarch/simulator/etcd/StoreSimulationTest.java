@@ -32,21 +32,21 @@ class StoreSimulationTest {
   private static final Map<StoreRule, Long> SEEDS = new EnumMap<>(StoreRule.class);
 
   static {
-    SEEDS.put(StoreRule.DRIFT, 172L);
-    SEEDS.put(StoreRule.STATUS_UNCHANGED, 2332L);
-    SEEDS.put(StoreRule.RENEWAL_CONFIRMED, 258L);
+    SEEDS.put(StoreRule.DRIFT, 5196L);
+    SEEDS.put(StoreRule.STATUS_UNCHANGED, 1892L);
+    SEEDS.put(StoreRule.RENEWAL_CONFIRMED, 410L);
     SEEDS.put(StoreRule.HEIRS_WAIT, 153L);
     SEEDS.put(StoreRule.FIRST_READING, 1087L);
-    SEEDS.put(StoreRule.ALL_AGREE, 117L);
-    SEEDS.put(StoreRule.HEARD_WITHOUT_STORE, 222L);
-    SEEDS.put(StoreRule.WAIT_AFTER_FULL, 240L);
-    SEEDS.put(StoreRule.TOLD_TIMELINE, 4L);
-    SEEDS.put(StoreRule.OWN_LEADERSHIP, 2L);
-    SEEDS.put(StoreRule.MARK_STAYS, 23L);
-    SEEDS.put(StoreRule.KNOWS_IT_LEFT, 2L);
+    SEEDS.put(StoreRule.ALL_AGREE, 54L);
+    SEEDS.put(StoreRule.HEARD_WITHOUT_STORE, 48L);
+    SEEDS.put(StoreRule.WAIT_AFTER_FULL, 406L);
+    SEEDS.put(StoreRule.TOLD_TIMELINE, 60L);
+    SEEDS.put(StoreRule.OWN_LEADERSHIP, 14L);
+    SEEDS.put(StoreRule.MARK_STAYS, 42L);
+    SEEDS.put(StoreRule.KNOWS_IT_LEFT, 42L);
     SEEDS.put(StoreRule.BOOTSTRAP_POSITION, 2L);
     SEEDS.put(StoreRule.VOTES, 17L);
-    SEEDS.put(StoreRule.SET_OF_HEIR, 25L);
+    SEEDS.put(StoreRule.SET_OF_HEIR, 61L);
   }
 
   /**

@@ -21,6 +21,9 @@ public sealed interface RaceVerdict {
 
   record Wait(Duration until, String because) implements RaceVerdict {}
 
+  /** Read the keys, because the known ones are too old for a decision. */
+  record Read(Duration recheckAt) implements RaceVerdict {}
+
   /** Query the other members' WAL positions. */
   record Ask() implements RaceVerdict {}
 }

@@ -16,6 +16,7 @@ import java.util.Optional;
 /**
  * The last keys that were read, and what this agent has concluded from all reads since it started.
  *
+ * @param readAt when the keys arrived
  * @param leaderSeenAt when a leader was last seen active, or else the time of the first read
  * @param released whether the last leader stopped PostgreSQL and released its key
  * @param lastLeader the last leader key that was seen
@@ -29,6 +30,7 @@ import java.util.Optional;
  */
 public record StoreMemory(
     StoreKeys keys,
+    Duration readAt,
     Duration leaderSeenAt,
     boolean released,
     Optional<LeaderKey> lastLeader,
@@ -49,6 +51,7 @@ public record StoreMemory(
     return new StoreMemory(
         keys,
         now,
+        now,
         isReleasedByMatriarch(keys, Optional.empty()),
         keys.leader(),
         timeline(keys),
@@ -68,6 +71,7 @@ public record StoreMemory(
     known.putAll(statuses(newer));
     return new StoreMemory(
         newer,
+        now,
         leaderSeen ? now : leaderSeenAt,
         isReleasedByMatriarch(newer, lastLeader) || isReleasedByPatroni(newer, leaderSeen),
         newer.leader().or(() -> lastLeader),
@@ -81,13 +85,13 @@ public record StoreMemory(
     var all = new HashMap<>(failoverTimings);
     all.put(ofTimeline, summary);
     return new StoreMemory(
-        keys, leaderSeenAt, released, lastLeader, timeline, knownMembers, all, full);
+        keys, readAt, leaderSeenAt, released, lastLeader, timeline, knownMembers, all, full);
   }
 
   /** A leader was seen through its failsafe request. */
   public StoreMemory leaderSeen(Duration now) {
     return new StoreMemory(
-        keys, now, false, lastLeader, timeline, knownMembers, failoverTimings, full);
+        keys, readAt, now, false, lastLeader, timeline, knownMembers, failoverTimings, full);
   }
 
   /** Why the last leader stepped down. Patroni and older agents give no reason. */
@@ -97,7 +101,15 @@ public record StoreMemory(
 
   public StoreMemory filled() {
     return new StoreMemory(
-        keys, leaderSeenAt, released, lastLeader, timeline, knownMembers, failoverTimings, true);
+        keys,
+        readAt,
+        leaderSeenAt,
+        released,
+        lastLeader,
+        timeline,
+        knownMembers,
+        failoverTimings,
+        true);
   }
 
   /**
@@ -107,7 +119,7 @@ public record StoreMemory(
   public StoreMemory writable(Duration now) {
     return full
         ? new StoreMemory(
-            keys, now, released, lastLeader, timeline, knownMembers, failoverTimings, false)
+            keys, readAt, now, released, lastLeader, timeline, knownMembers, failoverTimings, false)
         : this;
   }
 

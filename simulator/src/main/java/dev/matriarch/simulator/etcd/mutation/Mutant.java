@@ -203,6 +203,7 @@ public record Mutant(Optional<StoreRule> off) {
             .map(it ->
                 new StoreMemory(
                     it.keys(),
+                    it.readAt(),
                     LONG_AGO,
                     it.released(),
                     it.lastLeader(),

@@ -19,7 +19,21 @@ final class LossTolerance {
    * every adoptable record keeps a quorum of voters and a read quorum.
    */
   boolean canSpareStore(ElectionHost host) {
-    return canRepairStore(host) && canSpareData(host) && world.referee.isQuorum(it -> it != host);
+    return canRepairStore(host)
+        && canSpareData(host)
+        && world.referee.isQuorum(it -> it != host)
+        && unsavedRecordsKeepQuorum(host);
+  }
+
+  /** The referee learns of a proposal only after its save, which a suspended agent delays. */
+  private boolean unsavedRecordsKeepQuorum(ElectionHost lost) {
+    var others = world.hosts().stream().filter(it -> it != lost).toList();
+    var voters = others.stream().map(it -> it.disk.voter()).toList();
+    return others.stream()
+        .filter(
+            it -> it.agent.isUp() && !it.agent.state.voter().version().equals(it.disk.version()))
+        .flatMap(it -> it.agent.state.voter().record().stream())
+        .allMatch(it -> it.isQuorum(voters));
   }
 
   /** Whether an operator could repair the cluster without a backup after this loss. */

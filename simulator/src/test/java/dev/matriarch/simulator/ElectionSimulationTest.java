@@ -56,6 +56,8 @@ class ElectionSimulationTest {
             40701622301147L, // recover-majority before a bootstrap, beside members with more WAL
             319291633236125L, // a manually promoted server stops during its own candidacy
             3958545033873L, // a fenced voter has missed the record with the synchronous set
+            30311262740981L, // a leader is suspended while it saves the removal of a vote
+            30311262744084L, // recover-majority on a stopped server without a recorded identifier
             452657695760996L, // a superseded bootstrap completes its promises late
             215492453244561L // recover-majority on a member that has missed an addition
             ));

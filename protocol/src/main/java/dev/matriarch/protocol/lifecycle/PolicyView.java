@@ -18,6 +18,7 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.timeline.Rejoin;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 
 /** Reduces the node's state to what {@link HaPolicy} decides on. */
 final class PolicyView {
@@ -137,8 +138,13 @@ final class PolicyView {
   }
 
   private static boolean noClusterExists(NodeState node) {
+    // After a majority recovery, what the lost members know no longer counts.
+    var isOnlyVoter =
+        node.record()
+            .filter(it -> it.voters().stores().keySet().equals(Set.of(node.self())))
+            .isPresent();
     return node.record().flatMap(ClusterRecord::systemIdentifier).isEmpty()
-        && node.members().knowNoCluster(node.self(), node.member().configured());
+        && (isOnlyVoter || node.members().knowNoCluster(node.self(), node.member().configured()));
   }
 
   /** The member that gets the lease back if this node cannot be promoted. */

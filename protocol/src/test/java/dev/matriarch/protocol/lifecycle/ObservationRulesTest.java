@@ -5,14 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.record.VoterSet;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class ObservationRulesTest {
@@ -56,6 +60,35 @@ class ObservationRulesTest {
     assertThat(reported.primaryOn()).isEmpty();
     assertThat(reported.position()).isEmpty();
     assertThat(reported.promotable()).isFalse();
+  }
+
+  @Test
+  void theOnlyVoterStartsPostgresWithoutARecordedSystemIdentifier() {
+    var node = new DrivenNode();
+    node.lease(unidentified(Set.of(DrivenNode.A, DrivenNode.B, DrivenNode.C)));
+    node.see(Samples.DOWN);
+    assertThat(node.state.work().busy()).isEmpty();
+
+    node.lease(unidentified(Set.of(DrivenNode.A)));
+
+    node.begins(Operation.START_STANDBY);
+  }
+
+  private static LeaseView unidentified(Set<NodeId> voters) {
+    return new LeaseView.Vacant(
+        Optional.of(
+            new ClusterRecord(
+                4,
+                Optional.empty(),
+                Optional.empty(),
+                Samples.TIMELINE,
+                VoterSet.withUnknownStores(voters),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                5_000,
+                Optional.empty(),
+                Map.of())));
   }
 
   @Test

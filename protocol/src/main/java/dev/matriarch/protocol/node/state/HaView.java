@@ -27,7 +27,7 @@ import java.util.Set;
  * @param crashes consecutive failed promotions, or crashes of the primary soon after its start
  * @param needsHigherLimits WAL replay is paused until a restart with higher parameter values
  * @param noClusterExists a majority of the configured members, including this one, is reachable,
- *     and none of them knows a system identifier
+ *     and none of them knows a system identifier; the only voter needs no other member
  * @param obstacle why this node must not be promoted, such as a refusal of the operator's script
  * @param shuttingDownFor how long PostgreSQL has been in a shutdown that this agent did not request
  * @param successor the best failover candidate

@@ -58,6 +58,7 @@ class ElectionSimulationTest {
             3958545033873L, // a fenced voter has missed the record with the synchronous set
             30311262740981L, // a leader is suspended while it saves the removal of a vote
             30311262744084L, // recover-majority on a stopped server without a recorded identifier
+            923337879682556L, // nofailover is set on the only member with the restored data
             452657695760996L, // a superseded bootstrap completes its promises late
             215492453244561L // recover-majority on a member that has missed an addition
             ));

@@ -139,13 +139,15 @@ final class Faults {
 
   /**
    * Whether this host may keep {@code nofailover}: another node can fetch the WAL that it is
-   * missing or, in asynchronous mode, win without it. A bootstrap never discards WAL.
+   * missing or, in asynchronous mode, win without it. A bootstrap never discards WAL, and data that
+   * a restore has replaced cannot win.
    */
   private boolean othersMayLead(ElectionHost host) {
     return world.setup.lagMaxBytes() >= 1_000_000
         && host.postgres.wal.isPresent()
         && world.hosts().stream()
             .filter(it -> it != host && knowsTheCluster(it) && !world.referee.isRemoved(it))
+            .filter(it -> it.postgres.generation == host.postgres.generation)
             .flatMap(it -> it.postgres.wal.stream())
             .filter(it -> isIdentified() || host.postgres.wal.get().isPrefixOf(it))
             .anyMatch(it -> it.isPrefixOf(host.postgres.wal.get()));

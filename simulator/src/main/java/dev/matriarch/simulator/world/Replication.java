@@ -103,6 +103,11 @@ public final class Replication {
     restores = false;
   }
 
+  /** Its WAL sender is terminated. The standby reconnects by itself. */
+  void disconnect() {
+    heardUs = NEVER;
+  }
+
   private void stream(long thisConnection) {
     if (connection == thisConnection) {
       receive(!world.injectsFaults || world.dice.hits(0.8));

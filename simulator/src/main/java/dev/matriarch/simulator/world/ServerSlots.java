@@ -223,8 +223,10 @@ final class ServerSlots {
     switch (step) {
       case SlotPlan.Step.Create(var name, var reserves) ->
           physical.putIfAbsent(name, start(reserves));
-      case SlotPlan.Step.Disconnect _ ->
-          throw new IllegalStateException("no simulated disk fills: " + step);
+      case SlotPlan.Step.Disconnect(var name, _) ->
+          host.postgres.replication.connected().stream()
+              .filter(it -> SlotNames.of(it.identity().node()).equals(name))
+              .forEach(Replication::disconnect);
       case SlotPlan.Step.Drop(var name) -> {
         if (!inUse.contains(name)) {
           physical.remove(name);

@@ -73,6 +73,13 @@ class StoreSimulationTest {
     Runs.assertReached(marks, StoreMark.values(), SlotMark.values());
   }
 
+  @Test
+  void aRunPassesInWhichTheAgentTerminatesAWalSender() {
+    var report = SimulationRun.withEtcd(348079446064348L, Optional.empty(), Optional.empty());
+
+    assertThat(report.failure()).isEmpty();
+  }
+
   @ParameterizedTest
   @MethodSource("rules")
   @Tag("simulation")

@@ -75,9 +75,9 @@ class StoreSimulationTest {
 
   @Test
   void aRunPassesInWhichTheAgentTerminatesAWalSender() {
-    var report = SimulationRun.withEtcd(348079446064348L, Optional.empty(), Optional.empty());
+    var marks = Runs.withEtcd(LongStream.of(348079446064348L));
 
-    assertThat(report.failure()).isEmpty();
+    assertThat(marks.count(SlotMark.WAL_SENDER_TERMINATED)).isPositive();
   }
 
   @ParameterizedTest

@@ -30,7 +30,10 @@ public final class ClusterHealth {
       return Optional.of("the agent of %s has ended".formatted(dead.get()));
     }
     if (!cluster.isHealthy(nodes)) {
-      return Optional.of("all nodes agree that all stream from one leader");
+      return Optional.of(
+          cluster.isJoined(nodes)
+              ? "all nodes agree that all stream from one leader"
+              : "all agents are in one Pekko cluster");
     }
     var inForce =
         cluster

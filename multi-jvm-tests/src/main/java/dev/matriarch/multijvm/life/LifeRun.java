@@ -102,6 +102,7 @@ public final class LifeRun {
               "\n",
               node.rest().get("/cluster").body(),
               node.rest().get("/explain?format=text").body(),
+              node.rest().get("/metrics").body(),
               node.logTail(5_000)));
     }
     return begun.isEmpty()

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The {@code member} commands on the files of {@code matriarch init}. */
+/** Changes of the members, on the files of {@code matriarch init}. */
 @Tag("clients")
 class MemberCommandsTest {
   @Test
@@ -79,6 +79,35 @@ class MemberCommandsTest {
       added.crash();
       assertThat(cluster.awaitHealthy(List.of(absent, third)).query("TABLE kept"))
           .containsExactly("1");
+    }
+  }
+
+  @Test
+  void aMemberThatWasRemovedFromTheFilesDoesNotKeepARestartedAgentOut() {
+    assumeTrue(Network.isPossible(), "network namespaces need root");
+    try (var cluster = TestCluster.initialized("removed-from-files", Network.Family.IPV4)) {
+      cluster.startAll();
+      var leader = cluster.awaitHealthy();
+      cluster.awaitQuorum(leader, 2);
+      var standby = cluster.others(leader).getFirst();
+      var removed = cluster.others(leader).getLast();
+      var entry = "    %s: %s\n".formatted(removed, removed.place().agent());
+
+      // The standby rejoins first, so the Pekko cluster outlives the restarts of both agents.
+      standby.stop(TIMEOUT);
+      standby.edit(entry, "");
+      standby.start();
+      cluster.await(
+          "the standby to rejoin",
+          TIMEOUT,
+          () -> standby.rest().metric("matriarch_members_joined").orElse(0.0) >= 2);
+
+      removed.stop(TIMEOUT);
+      leader.operate("remove", removed.name(), "--force");
+      leader.edit(entry, "");
+      leader.operate("restart-agent", leader.name(), "--force");
+
+      assertThat(cluster.awaitHealthy(List.of(leader, standby))).isEqualTo(leader);
     }
   }
 }

@@ -129,10 +129,14 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   private void dropVacated() {
     for (var lost : cluster.state().getUnreachable()) {
       if (!lost.status().equals(org.apache.pekko.cluster.MemberStatus.down())
-          && book.known().vacated().stream().map(this::address).anyMatch(lost.address()::equals)) {
+          && book.known().isVacant(endpoint(lost.address()))) {
         cluster.manager().tell(new Down(lost.address()));
       }
     }
+  }
+
+  private static Endpoint endpoint(Address address) {
+    return Endpoint.parse(address.getHost().orElseThrow() + ":" + address.getPort().orElseThrow());
   }
 
   private Address address(Endpoint endpoint) {

@@ -4,13 +4,11 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * What one agent knows about the members and their addresses.
@@ -110,13 +108,16 @@ public record KnownMembers(
     return heard;
   }
 
-  /** The addresses that members have left, and that no member has now. */
-  public Set<Endpoint> vacated() {
-    var inUse = addresses().values();
-    return chosen.former().values().stream()
-        .flatMap(List::stream)
-        .filter(it -> !inUse.contains(it))
-        .collect(Collectors.toSet());
+  /**
+   * Whether no member has this address. False while it may belong to a voter: an agent with an
+   * outdated file must not take the leader for a former member.
+   */
+  public boolean isVacant(Endpoint address) {
+    var inUse = addresses();
+    return !voters.isEmpty()
+        && inUse.keySet().containsAll(voters)
+        && voters.stream().noneMatch(it -> address.equals(heardAt.get(it)))
+        && !inUse.containsValue(address);
   }
 
   /** The members, including this one. */

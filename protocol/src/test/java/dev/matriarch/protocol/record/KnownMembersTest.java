@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.election.Bench;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -74,10 +75,33 @@ class KnownMembersTest {
   void aMemberCanReturnToAFormerAddress() {
     change(C, Optional.of(FIRST));
     change(C, Optional.empty());
-    assertThat(leader.vacated()).contains(FIRST);
     assertThat(change(C, Optional.of(FIRST)).hasRetired(C, FIRST)).isFalse();
     assertThat(leader.addresses()).containsEntry(C, FIRST);
-    assertThat(leader.vacated()).containsExactly(leader.file().get(C));
+  }
+
+  @Test
+  void anAddressIsVacantAfterAMoveByCommandOrByEdit() {
+    var old = Objects.requireNonNull(leader.file().get(C));
+    var record = Bench.record(5, A, 3);
+    var file = new TreeMap<>(leader.file());
+    file.put(C, FIRST);
+    var edited = KnownMembers.atStart(A, file, MemberList.NONE).withRecord(record, true);
+    var commanded = leader.withRecord(leader.change(C, Optional.of(FIRST), 5).apply(record), true);
+
+    assertThat(leader.withRecord(record, true).isVacant(old)).isFalse();
+    assertThat(List.of(edited, commanded)).allMatch(it -> it.isVacant(old) && !it.isVacant(FIRST));
+  }
+
+  @Test
+  void noAddressIsVacantWhileItMayBelongToAVoter() {
+    var file = new TreeMap<>(leader.file());
+    var missing = Objects.requireNonNull(file.remove(C));
+    var outdated = KnownMembers.atStart(A, file, MemberList.NONE);
+
+    assertThat(outdated.isVacant(missing)).isFalse();
+    assertThat(outdated.withRecord(Bench.record(5, A, 3), false).isVacant(missing)).isFalse();
+    assertThat(leader.withRecord(Bench.record(5, A, 3), false).withHeard(C, FIRST).isVacant(FIRST))
+        .isFalse();
   }
 
   @Test

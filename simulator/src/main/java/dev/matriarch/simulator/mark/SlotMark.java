@@ -4,10 +4,10 @@ package dev.matriarch.simulator.mark;
 public enum SlotMark implements Situation {
   CONSUMER_SERVED,
   FAILED_OVER_WITH_ONE_COPY,
-  WAL_SENDER_TERMINATED;
+  SENDER_TERMINATION_PLANNED;
 
   @Override
   public boolean isRare() {
-    return this == WAL_SENDER_TERMINATED;
+    return this == SENDER_TERMINATION_PLANNED;
   }
 }

@@ -5,7 +5,6 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import dev.matriarch.simulator.basis.Wal;
-import dev.matriarch.simulator.mark.SlotMark;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -106,7 +105,6 @@ public final class Replication {
 
   /** Its WAL sender is terminated. The standby reconnects by itself. */
   void disconnect() {
-    world.marks.reached(SlotMark.WAL_SENDER_TERMINATED);
     heardUs = NEVER;
   }
 

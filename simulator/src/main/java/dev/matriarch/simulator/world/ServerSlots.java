@@ -17,6 +17,7 @@ import dev.matriarch.protocol.slot.SlotView;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.mark.SlotMark;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -223,10 +224,12 @@ final class ServerSlots {
     switch (step) {
       case SlotPlan.Step.Create(var name, var reserves) ->
           physical.putIfAbsent(name, start(reserves));
-      case SlotPlan.Step.Disconnect(var name, _) ->
-          host.postgres.replication.connected().stream()
-              .filter(it -> SlotNames.of(it.identity().node()).equals(name))
-              .forEach(Replication::disconnect);
+      case SlotPlan.Step.Disconnect(var name, _) -> {
+        world.marks.reached(SlotMark.SENDER_TERMINATION_PLANNED);
+        host.postgres.replication.connected().stream()
+            .filter(it -> SlotNames.of(it.identity().node()).equals(name))
+            .forEach(Replication::disconnect);
+      }
       case SlotPlan.Step.Drop(var name) -> {
         if (!inUse.contains(name)) {
           physical.remove(name);

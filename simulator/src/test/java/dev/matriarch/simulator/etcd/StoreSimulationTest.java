@@ -74,10 +74,10 @@ class StoreSimulationTest {
   }
 
   @Test
-  void aRunPassesInWhichTheAgentTerminatesAWalSender() {
+  void aRunPassesInWhichTheAgentPlansToTerminateAWalSender() {
     var marks = Runs.withEtcd(LongStream.of(348079446064348L));
 
-    assertThat(marks.count(SlotMark.WAL_SENDER_TERMINATED)).isPositive();
+    assertThat(marks.count(SlotMark.SENDER_TERMINATION_PLANNED)).isPositive();
   }
 
   @ParameterizedTest

@@ -2,6 +2,7 @@ package dev.matriarch.postgres;
 
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.data.OwnDirectories;
+import dev.matriarch.postgres.file.MemberSlotsFile;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,6 +38,7 @@ public record Remains(Path dataDir) {
       var now = LocalDateTime.now(ZoneId.systemDefault());
       if (own.isPresent()) {
         own.get().add(MoveAside.suffix(reason, now));
+        new MemberSlotsFile(own.get().controlDir()).saveForReplacedData();
       }
       var moved = new MoveAside(dataDir).run(reason, now);
       if (moved instanceof Outcome.Done(var where)) {

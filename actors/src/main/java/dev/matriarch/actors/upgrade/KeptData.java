@@ -5,6 +5,7 @@ import dev.matriarch.actors.replacement.ReplacedData;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.file.MemberSlotsFile;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.process.ControlData;
@@ -65,17 +66,18 @@ record KeptData(PostgresHost host, int major) {
   }
 
   /**
-   * Gives the agents' roles their configured passwords, which may have changed since the upgrade.
-   * This continues the old timeline, on which no other member can write anymore.
+   * Gives the agents' roles their configured passwords, which may have changed since the upgrade,
+   * and drops the slots that no agent would release. This continues the old timeline, on which no
+   * other member can write anymore.
    */
-  void setPasswords(Path directory) throws IOException {
+  void prepare(Path directory) throws IOException {
     var swap = NewData.in(host, Optional.of(directory.toString())).swap().orElseThrow();
     var problem = swap.problem(OsUser.of(host.dataDir()).name());
     if (problem.isPresent()) {
       throw new StepFailure(problem.get());
     }
     if (!NewData.isComplete(directory)) {
-      return; // its swap was interrupted, so the passwords were set before
+      return; // its swap was interrupted, so it was prepared before
     }
     var running = RunningPostmaster.in(directory);
     if (running.isPresent()) {
@@ -85,7 +87,7 @@ record KeptData(PostgresHost host, int major) {
     try (var script =
         SecretFile.of(
             host.agentDir(),
-            Roles.passwordScript(host.settings()),
+            Roles.passwordScript(host.settings()) + dropObsoleteSlots(),
             programs.tools().user().switchTo())) {
       var argv =
           new ArrayList<>(
@@ -106,9 +108,17 @@ record KeptData(PostgresHost host, int major) {
       }
       if (programs.command(directory, argv).runToSuccess(PostgresHost.LOCAL_WORK)
           instanceof Outcome.Failed(var reason)) {
-        throw new StepFailure("could not set the passwords in %s: %s".formatted(directory, reason));
+        throw new StepFailure(
+            "could not prepare the old data in %s: %s".formatted(directory, reason));
       }
     }
+  }
+
+  private String dropObsoleteSlots() {
+    var names =
+        new MemberSlotsFile(host.resources().guardian().controlDir()).obsoleteInReplacedData();
+    return "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_type = 'physical' AND slot_name = ANY (string_to_array('%s', ','))\n"
+        .formatted(String.join(",", names));
   }
 
   /** Other values would change the data, for example by discarding the commit timestamps. */

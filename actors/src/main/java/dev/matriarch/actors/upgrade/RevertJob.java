@@ -34,7 +34,7 @@ record RevertJob(PostgresHost host, OwnAgent cluster, UpgradePlan plan)
       case Work.Prepare(var next) -> {
         var directory = newData();
         if (directory.isPresent()) {
-          new KeptData(host, plan.from()).setPasswords(directory.get());
+          new KeptData(host, plan.from()).prepare(directory.get());
         }
         yield next;
       }

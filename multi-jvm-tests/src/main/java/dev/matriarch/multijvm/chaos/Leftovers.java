@@ -23,7 +23,7 @@ public final class Leftovers {
               + "|state/(voter\\.json(\\.lock|\\.reserve)?|pgpass|(members|passwords)\\.json|control)"
               + "|state/pgbackrest\\.conf"
               + "|state/control/(guardian\\.(fifo|pid|log)|postgresql\\.log(\\.1)?|reserved-timelines"
-              + "|synchronous-standby-names|own-directories|member-slots|data-volume)");
+              + "|synchronous-standby-names|own-directories|member-slots|replaced-slots|data-volume)");
 
   private static final Pattern HALF_DONE =
       Pattern.compile(

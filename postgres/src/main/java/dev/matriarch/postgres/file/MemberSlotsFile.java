@@ -29,28 +29,55 @@ public record MemberSlotsFile(Path controlDir) {
   }
 
   public Reading read() {
+    return read(file());
+  }
+
+  private static Reading read(Path file) {
     List<String> lines;
     try {
-      lines = Files.readAllLines(file(), StandardCharsets.UTF_8);
+      lines = Files.readAllLines(file, StandardCharsets.UTF_8);
     } catch (NoSuchFileException e) {
       return new Reading.Noted(Set.of());
     } catch (IOException e) {
-      return new Reading.Unreadable("could not read %s: %s".formatted(file(), e));
+      return new Reading.Unreadable("could not read %s: %s".formatted(file, e));
     }
     if (lines.isEmpty() || !lines.getLast().equals(LAST_LINE)) {
-      return new Reading.Unreadable(file() + " is damaged");
+      return new Reading.Unreadable(file + " is damaged");
     }
     var names = lines.subList(0, lines.size() - 1);
     return names.stream().allMatch(it -> SLOT.matcher(it).matches())
         ? new Reading.Noted(Set.copyOf(names))
-        : new Reading.Unreadable(file() + " is damaged");
+        : new Reading.Unreadable(file + " is damaged");
   }
 
   /** Replaces the list, which is durable when the call returns. */
   public void note(Set<String> names) throws IOException {
+    write(file(), names);
+  }
+
+  /** Saves the list for data that is about to be replaced. A revert brings its slots back. */
+  public void saveForReplacedData() throws IOException {
+    write(ofReplacedData(), names(file()));
+  }
+
+  /** The agent's slots in the replaced data that it no longer maintains. */
+  public List<String> obsoleteInReplacedData() {
+    var current = names(file());
+    return names(ofReplacedData()).stream().filter(it -> !current.contains(it)).sorted().toList();
+  }
+
+  private static Set<String> names(Path file) {
+    return read(file) instanceof Reading.Noted(var names) ? names : Set.of();
+  }
+
+  private static void write(Path file, Set<String> names) throws IOException {
     var text = new StringBuilder();
     names.forEach(it -> text.append(it).append('\n'));
-    DurableFiles.replace(file(), text.append(LAST_LINE).append('\n').toString());
+    DurableFiles.replace(file, text.append(LAST_LINE).append('\n').toString());
+  }
+
+  private Path ofReplacedData() {
+    return controlDir.resolve("replaced-slots");
   }
 
   private Path file() {

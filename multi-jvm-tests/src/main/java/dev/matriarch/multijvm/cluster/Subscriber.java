@@ -56,6 +56,12 @@ public final class Subscriber {
         () -> answers("SELECT srsubstate FROM pg_subscription_rel", "r"));
   }
 
+  /** Drops the subscription, its rows, and its slot on the primary. */
+  public void unsubscribe() {
+    value("DROP SUBSCRIPTION " + SLOT);
+    value("TRUNCATE " + TABLE);
+  }
+
   /** Drops the subscription and its rows, without contacting the cluster. */
   public void reset() {
     value("ALTER SUBSCRIPTION %s DISABLE".formatted(SLOT));

@@ -3,6 +3,7 @@ package dev.matriarch.multijvm.slot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.NodeFile;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.Subscriber;
 import dev.matriarch.multijvm.cluster.TestCluster;
@@ -15,36 +16,59 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What a logical consumer adds to the time from a crash of the leader to the next commit. */
-@Tag("timing-cluster")
+/**
+ * What a logical consumer adds to the time from a crash of the leader to the next commit.
+ *
+ * <p>A failover keeps two CPUs busy, so its time follows the speed of the machine. Short series
+ * with and without a subscriber alternate, so that a slow period affects both.
+ */
+@Tag("timing-slots")
 class FailoverTimeTest {
-  private static final int ROUNDS = 7;
+  /** With a standard deviation of 140 ms, the difference of two means of 16 has one of 50 ms. */
+  private static final int SERIES = 8;
+
+  private static final int ROUNDS = 2;
+  private static final String LOGICAL_SLOTS =
+      "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical'";
 
   @Test
   void aSubscriberDelaysAFailoverByAtMostAFifthOfASecond() {
     var programs = PostgresPrograms.of(18);
+    var without = new ArrayList<Long>();
+    var with = new ArrayList<Long>();
     try (var cluster = SlotCluster.of("failover-time-with-slot", programs)) {
       SlotCluster.start(cluster);
-      try (var trial = Trial.on(cluster)) {
-        var without = times(cluster, trial, () -> SlotCluster.whole(cluster));
-        var subscriber = SlotCluster.subscriber(cluster, programs, "failover = true");
-        var with =
-            times(
-                cluster,
-                trial,
-                () -> {
-                  subscriber.awaitRowsOf(SlotCluster.whole(cluster));
-                  return SlotCluster.awaitReady(cluster, Subscriber.SLOT);
-                });
-        System.out.printf("failovers in ms: %s without a subscriber, %s with one%n", without, with);
-        assertThat(with.get(ROUNDS / 2)).isLessThanOrEqualTo(without.get(ROUNDS / 2) + 200);
-        trial.verify();
+      var subscriber = new Subscriber(cluster, programs);
+      var primary = SlotCluster.primary(cluster, "postgres", NodeFile.PASSWORD);
+      for (var series = 0; series < SERIES; series++) {
+        try (var trial = Trial.on(cluster)) {
+          without.addAll(times(cluster, trial, () -> SlotCluster.whole(cluster)));
+          subscriber.subscribe(primary, "failover = true");
+          with.addAll(times(cluster, trial, () -> awaitSlot(cluster, subscriber)));
+          trial.verify();
+        }
         subscriber.assertEquals(cluster.leader());
+        subscriber.unsubscribe();
+        cluster.await(
+            "the removal of the slot from all members",
+            TestCluster.TIMEOUT,
+            () -> cluster.nodes().stream().allMatch(it -> it.query(LOGICAL_SLOTS).isEmpty()));
       }
+      System.out.printf("failovers in ms: %s without a subscriber, %s with one%n", without, with);
+      assertThat(mean(with)).isLessThanOrEqualTo(mean(without) + 200);
     }
   }
 
-  /** In milliseconds, sorted. */
+  private static JvmNode awaitSlot(TestCluster cluster, Subscriber subscriber) {
+    subscriber.awaitRowsOf(SlotCluster.whole(cluster));
+    return SlotCluster.awaitReady(cluster, Subscriber.SLOT);
+  }
+
+  private static double mean(List<Long> times) {
+    return times.stream().mapToLong(Long::longValue).average().orElseThrow();
+  }
+
+  /** In milliseconds. */
   private static List<Long> times(TestCluster cluster, Trial trial, Supplier<JvmNode> settled) {
     var times = new ArrayList<Long>();
     for (var round = 0; round < ROUNDS; round++) {
@@ -65,6 +89,6 @@ class FailoverTimeTest {
       leader.start();
     }
     SlotCluster.whole(cluster);
-    return times.stream().sorted().toList();
+    return times;
   }
 }

@@ -113,6 +113,9 @@ class ExplorerTest {
     var outcome = explore(scene.getKey(), scene.getValue());
     assertThat(outcome.trace()).isEmpty();
     assertThat(outcome.complete()).as("all states visited").isTrue();
+    if (scene.getValue().change().isPresent()) {
+      assertThat(outcome.sights()).containsKeys(Sight.CHANGE_CHOSEN, Sight.CHANGE_IN_FORCE);
+    }
     outcome.sights().forEach((sight, count) -> SEEN.merge(sight, count, Long::sum));
   }
 

@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * The election machines of the three nodes. Steps are cached, because the many states of a cluster
@@ -114,7 +115,12 @@ final class Machines {
       case Stimulus.Told(var local) ->
           Optional.of(step(node, site, new ElectionInput.LocalChanged(Normal.NOW, local)));
       case Stimulus.Asked(var change) -> {
-        var proposed = site.at(Site.Stage.PROPOSED);
+        // A leader refuses to become the only copy unless a majority has answered recently.
+        var voters =
+            site.leading().orElseThrow().chosen().record().voters().stores().entrySet().stream()
+                .map(it -> new Voter(it.getKey(), it.getValue()))
+                .collect(Collectors.toSet());
+        var proposed = answeredBy(site, voters).at(Site.Stage.PROPOSED);
         yield Optional.of(step(node, proposed, new ElectionInput.Propose(Normal.NOW, 1, change)));
       }
       case Stimulus.Stands() -> stands(node, site);
@@ -206,6 +212,14 @@ final class Machines {
       Site site,
       Set<Voter> present,
       Function<ElectionRole.Leading, ElectionInput> input) {
+    var reaction = step(node, answeredBy(site, present), input.apply(site.leading().orElseThrow()));
+    return Optional.of(reaction)
+        .filter(it ->
+            sites.value(it.site()).leading().flatMap(ElectionRole.Leading::proposal).isPresent());
+  }
+
+  /** Gives a leader one answered heartbeat, because {@link Normal} removes them all. */
+  private static Site answeredBy(Site site, Set<Voter> present) {
     var was = site.leading().orElseThrow();
     var beats =
         new TreeMap<>(
@@ -221,10 +235,7 @@ final class Machines {
             was.proposal(),
             was.queue());
     var state = Normal.with(site.state(), site.state().voter(), heard);
-    var reaction = step(node, site.with(state, site.disk()), input.apply(was));
-    return Optional.of(reaction)
-        .filter(it ->
-            sites.value(it.site()).leading().flatMap(ElectionRole.Leading::proposal).isPresent());
+    return site.with(state, site.disk());
   }
 
   /**

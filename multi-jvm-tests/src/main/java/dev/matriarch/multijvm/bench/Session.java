@@ -101,8 +101,8 @@ final class Session implements AutoCloseable {
       var outcome = scenario.isByHand() ? round.runByHand() : round.run();
       if (scenario == Scenario.POSTGRES_CRASH) {
         crashForgotten = round.recovered() + MEMORY.toNanos();
-      } else if (scenario.failsOverOnSilence()) {
-        // The old leader learns of the failover only when it returns.
+      } else if (scenario.failsOverOnSilence() || scenario == Scenario.AGENT_AND_POSTGRES_KILLED) {
+        // The old leader learns of the failover only when it returns, and does not know its cause.
         silenceForgotten = System.nanoTime() + MEMORY.toNanos();
       }
       return outcome;

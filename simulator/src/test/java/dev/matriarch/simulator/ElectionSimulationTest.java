@@ -60,6 +60,7 @@ class ElectionSimulationTest {
             30311262744084L, // recover-majority on a stopped server without a recorded identifier
             923337879682556L, // nofailover is set on the only member with the restored data
             452657695760996L, // a superseded bootstrap completes its promises late
+            41386640170429L, // a candidate stores the winner's record before its own fence ends
             215492453244561L // recover-majority on a member that has missed an addition
             ));
   }

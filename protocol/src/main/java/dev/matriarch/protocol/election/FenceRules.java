@@ -107,15 +107,27 @@ final class FenceRules {
             && turn.local.primaryOn().isPresent();
   }
 
-  /**
-   * Lifts the fence, because the stored record has an active leader. If that cancels a pending
-   * fence request, its term is never promised: see {@link VoterRules#onPrepare}.
-   */
+  /** Lifts the fence, because the stored record has an active leader. */
   static void unfence(Transition turn) {
-    turn.fencing.ifPresent(it -> turn.unfencedTerm = it.ballot().term());
-    turn.fencing = Optional.empty();
+    withdrawRequest(turn);
     if (turn.voter.fenced()) {
       turn.voter = turn.voter.fenced(false);
     }
+  }
+
+  /**
+   * Keeps this node from promising the ballot of its own abandoned campaign, which would force the
+   * winner into a re-election. The fence of an earlier promise stays.
+   */
+  static void withdrawOwnRequest(Transition turn) {
+    if (turn.fencing.filter(it -> it.ballot().candidate().equals(turn.self())).isPresent()) {
+      withdrawRequest(turn);
+    }
+  }
+
+  /** The term of a withdrawn request is never promised: see {@link VoterRules#onPrepare}. */
+  private static void withdrawRequest(Transition turn) {
+    turn.fencing.ifPresent(it -> turn.unfencedTerm = it.ballot().term());
+    turn.fencing = Optional.empty();
   }
 }

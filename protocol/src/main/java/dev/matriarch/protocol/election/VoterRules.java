@@ -205,6 +205,7 @@ final class VoterRules {
     }
     if (!candidate.equals(turn.self())) {
       stepAside(turn);
+      FenceRules.withdrawOwnRequest(turn);
       turn.leaderContact =
           isNewBallot
               ? turn.leaderContact.withNewLeader(turn.now)

@@ -146,6 +146,21 @@ class FenceRulesTest {
   }
 
   @Test
+  void aCandidateThatStoresTheWinnersRecordDoesNotPromiseItsOwnBallot() {
+    voter.hears(prepare(ballot(6, C))).reports(held(100, Optional.of(ballot(6, C))));
+    voter.hears(new ElectionMessage.Yield(ballot(6, C)));
+    assertThat(voter.orders().fenceFor()).contains(ballot(7, A));
+
+    var record = Bench.record(6, C, 4).withSync(Optional.of(set(2, A, B, C)));
+    voter.hears(new ElectionMessage.Accept(Bench.value(ballot(6, C), 1, record)));
+    voter.reports(held(100, Optional.of(ballot(7, A))));
+    assertThat(voter.orders().fenceFor()).as("the fence of its promise").contains(ballot(6, C));
+
+    voter.hears(beat(ballot(6, C), at(4, 120), true));
+    assertThat(voter.sent(C, ElectionMessage.Granted.class)).hasSize(1);
+  }
+
+  @Test
   void aVoterThatDidNotPromiseWaitsForTheSameHeartbeat() {
     var record = Bench.record(6, C, 4).withSync(Optional.of(set(2, A, B, C)));
     voter.hears(new ElectionMessage.Accept(Bench.value(ballot(6, C), 1, record)));

@@ -48,12 +48,12 @@ SQL
   return "$status"
 }
 
-# systemd restarts it after a second.
 kill_agent() {
   local before
   before=$(agent_start "$primary")
   on "$primary" systemctl kill --kill-who=main --signal=KILL matriarch
   await 120 has_other_agent "$primary" "$before"
+  expect 'the restart after a single crash is not delayed' not logged "$primary" 'delaying the restart'
 }
 
 # outage SECONDS HOST...
@@ -114,7 +114,7 @@ check_busy() {
   disturb "$(scaled 64) clients that log in for each query, for $(duration) s" many_logins
   disturb "an update of $(scaled 2000000) rows, then a checkpoint" large_update
   disturb "$(scaled 150) sessions that only compute, for $(duration) s" computing_sessions
-  disturb "the leader's agent is killed, and restarted after 1 s" kill_agent
+  disturb "the leader's agent is killed, and systemd restarts it" kill_agent
   disturb "the primary's host is unreachable for 1 s" outage 1 "$primary"
   disturb 'no host reaches any other for 3 s' outage 3 "${nodes[@]}"
   keep_steady_load

@@ -75,6 +75,7 @@ crash_and_invalid_file() {
   expect 'systemctl reload fails with an invalid file' not on "$node" systemctl reload matriarch
   on "$node" systemctl kill --kill-who=main --signal=KILL matriarch
   await 120 logged "$node" 'Error: .* problem' -p err
+  await 120 logged "$node" 'delaying the restart'
   expect 'PostgreSQL keeps running while the agent fails to start' not is_shut_down "$node"
   on "$node" systemctl stop matriarch
   expect 'systemctl stop then stops PostgreSQL' is_shut_down "$node"

@@ -2,15 +2,33 @@ package dev.matriarch.simulator.basis;
 
 import dev.matriarch.protocol.model.NodeId;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 
 /** The random numbers of a run; the same seed gives the same sequence. */
 public class Dice {
+  private final long seed;
   private final SplittableRandom random;
+  private final Map<String, Dice> streams = new HashMap<>();
 
   public Dice(long seed) {
+    this.seed = seed;
     random = new SplittableRandom(seed);
+  }
+
+  /**
+   * The sequence with this name. It depends only on the seed and the name, so that a further draw
+   * in one part of the simulation does not shift the numbers of another.
+   */
+  public Dice stream(String name) {
+    var stream = streams.get(name);
+    if (stream == null) {
+      stream = new Dice(new SplittableRandom(seed).nextLong() ^ name.hashCode());
+      streams.put(name, stream);
+    }
+    return stream;
   }
 
   public boolean hits(double probability) {

@@ -36,7 +36,7 @@ final class Disturbances {
 
   Disturbances(ElectionWorld world) {
     this.world = world;
-    dice = world.dice;
+    dice = world.dice.stream("disturbances");
   }
 
   void run() {

@@ -224,7 +224,8 @@ final class ElectionAgent extends Program implements Leadership {
   }
 
   private Duration jitter() {
-    return world.dice.jitter(host.id, world.setup.timing().rankStep());
+    return world.dice.stream("jitter").stream(host.id.value())
+        .jitter(host.id, world.setup.timing().rankStep());
   }
 
   private void tick() {

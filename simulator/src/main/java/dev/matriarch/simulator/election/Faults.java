@@ -37,7 +37,7 @@ final class Faults {
 
   Faults(ElectionWorld world) {
     this.world = world;
-    dice = world.dice;
+    dice = world.dice.stream("faults");
     losses = new Losses(world, this);
     fault(3, this::pause);
     fault(2, this::crashAgent);
@@ -109,7 +109,7 @@ final class Faults {
   }
 
   private void injectOne() {
-    var at = dice.between(0, (long) (total * 1000)) / 1000.0;
+    var at = dice.stream("kind").between(0, (long) (total * 1000)) / 1000.0;
     for (var fault : faults) {
       at -= fault.weight();
       if (at <= 0) {

@@ -28,7 +28,7 @@ final class Losses {
   Losses(ElectionWorld world, Faults faults) {
     this.world = world;
     this.faults = faults;
-    dice = world.dice;
+    dice = world.dice.stream("losses");
   }
 
   void backUp() {

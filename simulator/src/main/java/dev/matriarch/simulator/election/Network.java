@@ -26,7 +26,7 @@ final class Network {
 
   void send(NodeId from, NodeId to, ElectionMessage message) {
     if (!message.getClass().equals(mute.get(from))) {
-      send(from, to, () -> world.host(to).agent.receive(message));
+      send(from, to, message.getClass(), () -> world.host(to).agent.receive(message));
     }
   }
 
@@ -42,6 +42,7 @@ final class Network {
         send(
             from,
             host.id,
+            MemberStatus.class,
             () -> {
               var newest = newestStatus.merge(new Link(from, host.id), number, Math::max);
               if (isAccepted.test(host) && (!calm || newest == number)) {
@@ -52,8 +53,9 @@ final class Network {
     }
   }
 
-  private void send(NodeId from, NodeId to, Runnable delivery) {
-    var dice = world.dice;
+  private void send(NodeId from, NodeId to, Class<?> kind, Runnable delivery) {
+    // An additional message changes nothing on other links, or for other kinds of message.
+    var dice = world.dice.stream(kind.getSimpleName()).stream(from.value()).stream(to.value());
     var setup = world.setup;
     if (cut.contains(new Link(from, to))
         || !world.memberChanges.reaches(from, to)

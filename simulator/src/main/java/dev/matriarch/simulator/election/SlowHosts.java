@@ -26,7 +26,7 @@ final class SlowHosts {
 
   SlowHosts(ElectionWorld world) {
     this.world = world;
-    dice = world.dice;
+    dice = world.dice.stream("slow hosts");
     recovery = new Recovery(world);
     saveUs = (long) dice.of(0, 600_000, 600_000, 1_500_000, 4_000_000);
     linkUs = (long) (saveUs == 0 ? dice.of(300_000, 700_000) : dice.of(0, 0, 300_000));

@@ -28,7 +28,7 @@ final class TargetedFaults {
   TargetedFaults(ElectionWorld world, Faults faults) {
     this.world = world;
     this.faults = faults;
-    dice = world.dice;
+    dice = world.dice.stream("targeted faults");
     var drawn = dice.of(0, 0.1, 0.4);
     // With a mutation these faults are always on, because its effect is rare enough even then.
     var usual = world.mutation == Mutation.NONE || drawn > 0 ? drawn : 0.1;

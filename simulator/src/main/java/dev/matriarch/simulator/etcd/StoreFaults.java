@@ -24,14 +24,15 @@ final class StoreFaults {
 
   StoreFaults(StoreWorld world) {
     this.world = world;
-    dice = world.dice;
+    dice = world.dice.stream("faults");
   }
 
   void begin() {
     for (var host : world.hosts()) {
       world.time.after(dice.between(0, 3 * SECOND_US), host::start);
     }
-    world.repeatDuringFaults(world.setup.faultEveryUs(), () -> inject(dice.of(world.hosts())));
+    world.repeatDuringFaults(
+        world.setup.faultEveryUs(), () -> inject(dice.stream("host").of(world.hosts())));
     if (world.leaves) {
       world.time.after(dice.between(8 * SECOND_US, 40 * SECOND_US), this::leaveStore);
     }
@@ -87,7 +88,7 @@ final class StoreFaults {
   }
 
   private void inject(StoreHost host) {
-    switch ((int) dice.between(0, 19)) {
+    switch ((int) dice.stream("kind").between(0, 19)) {
       case 0, 1, 2 -> hangs(host);
       case 3, 4, 5 -> {
         if (host.agent instanceof StoreAgent) {

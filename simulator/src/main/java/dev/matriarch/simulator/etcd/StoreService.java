@@ -6,6 +6,7 @@ import dev.matriarch.protocol.store.key.StoreKey;
 import dev.matriarch.protocol.store.key.StoreKeys;
 import dev.matriarch.protocol.store.key.StoreLease;
 import dev.matriarch.protocol.store.key.StoreWrite;
+import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.Program;
 import dev.matriarch.simulator.mark.StoreMark;
 import java.time.Duration;
@@ -146,8 +147,9 @@ final class StoreService {
         };
     var sentUs = world.time.nowUs();
     var server = from.server();
-    var needs = delay();
-    var isLost = from.cutOff || isLost();
+    var link = world.dice.stream("etcd").stream(from.id.value());
+    var needs = delay(link);
+    var isLost = from.cutOff || isLost(link);
     if (isLost || needs >= TIMEOUT_US) {
       program.later(TIMEOUT_US, () -> unanswered(from, answer));
     }
@@ -165,8 +167,8 @@ final class StoreService {
             return;
           }
           var left = sentUs + TIMEOUT_US - world.time.nowUs();
-          var back = delay();
-          if (result.isPresent() && back < left && !from.cutOff && !isLost()) {
+          var back = delay(link);
+          if (result.isPresent() && back < left && !from.cutOff && !isLost(link)) {
             program.later(back, () -> answer.accept(result));
           } else {
             result.ifPresent(_ -> world.marks.reached(StoreMark.ANSWER_LOST));
@@ -180,12 +182,11 @@ final class StoreService {
     answer.accept(Optional.empty());
   }
 
-  private boolean isLost() {
-    return world.injectsFaults && world.dice.hits(world.setup.lost());
+  private boolean isLost(Dice dice) {
+    return world.injectsFaults && dice.hits(world.setup.lost());
   }
 
-  private long delay() {
-    var dice = world.dice;
+  private long delay(Dice dice) {
     if (!world.injectsFaults || !dice.hits(0.1)) {
       return dice.between(500, 10_000);
     }

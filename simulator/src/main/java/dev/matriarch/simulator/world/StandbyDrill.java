@@ -49,7 +49,7 @@ public final class StandbyDrill {
   public StandbyDrill(World<?> world, Cluster cluster) {
     this.world = world;
     this.cluster = cluster;
-    dice = world.dice;
+    dice = world.dice.stream("standby drill");
     source = new SourceCluster(world);
     world.addSource(source);
   }

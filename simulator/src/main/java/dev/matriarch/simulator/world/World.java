@@ -43,6 +43,7 @@ public abstract class World<H extends Host> {
   private final List<H> hosts = new ArrayList<>();
   private Optional<SourceCluster> source = Optional.empty();
   private long lastId;
+  private int schedules;
 
   protected World(
       Dice dice, Conditions conditions, Mutation mutation, Optional<Consumer<String>> listener) {
@@ -143,12 +144,16 @@ public abstract class World<H extends Host> {
 
   /** Runs the action at random intervals with this mean, until the faults end. */
   public final void repeatDuringFaults(long meanUs, Runnable action) {
+    repeatDuringFaults(dice.stream("schedule " + schedules++), meanUs, action);
+  }
+
+  private void repeatDuringFaults(Dice intervals, long meanUs, Runnable action) {
     time.after(
-        dice.exponential(meanUs),
+        intervals.exponential(meanUs),
         () -> {
           if (injectsFaults) {
             action.run();
-            repeatDuringFaults(meanUs, action);
+            repeatDuringFaults(intervals, meanUs, action);
           }
         });
   }

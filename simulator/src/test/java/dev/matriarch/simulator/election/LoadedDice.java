@@ -18,6 +18,11 @@ final class LoadedDice extends Dice {
   }
 
   @Override
+  public Dice stream(String name) {
+    return this;
+  }
+
+  @Override
   public boolean hits(double probability) {
     return probability >= 0.5;
   }

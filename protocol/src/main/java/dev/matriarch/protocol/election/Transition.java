@@ -241,6 +241,8 @@ final class Transition {
             address,
             latency);
     var save = voter.equals(before.voter()) ? Optional.<VoterState>empty() : Optional.of(voter);
-    return new ElectionStep(after, save, effects);
+    var step = new ElectionStep(after, save, effects);
+    ElectionInvariants.check(before, step);
+    return step;
   }
 }

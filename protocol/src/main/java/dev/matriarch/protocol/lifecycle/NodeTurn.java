@@ -148,7 +148,9 @@ final class NodeTurn {
 
   NodeStep result() {
     effects.addAll(last);
-    return new NodeStep(node(), Collections.unmodifiableList(effects));
+    var step = new NodeStep(node(), Collections.unmodifiableList(effects));
+    NodeInvariants.check(step);
+    return step;
   }
 
   Instance instance() {
@@ -199,6 +201,7 @@ final class NodeTurn {
   void report() {
     var local = ElectionReport.of(node(), now);
     if (!reported.local().equals(Optional.of(local))) {
+      NodeInvariants.checkReport(node(), local, now);
       reported = reported.with(local);
       emit(new NodeEffect.Report(local));
     }

@@ -16,6 +16,7 @@ import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.formation.FormationView;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.request.ScheduledRestart;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.Ballot;
@@ -128,7 +129,7 @@ public final class TestAgent {
   private void leads(ClusterRecord record, Duration lease, Set<NodeId> reachableVoters) {
     var until = Duration.ofNanos(HostClock.bootNanos()).plus(lease);
     var ballot = new Ballot(record.term(), host.name(), new StoreId("test"));
-    hears(new LeaseView.Mine(ballot, until, record), reachableVoters);
+    hears(new LeaseView.Mine(ballot, until, record), ElectionOrders.NONE, reachableVoters);
   }
 
   /** The election has made this node the leader of {@code record}, after {@code from}. */
@@ -149,15 +150,27 @@ public final class TestAgent {
   }
 
   public void hears(LeaseView lease) {
-    hears(lease, Set.of());
+    hears(lease, ElectionOrders.NONE, Set.of());
   }
 
-  private void hears(LeaseView lease, Set<NodeId> reachableVoters) {
+  /** Orders a fence for {@code ballot}, and returns the position that the agent votes with. */
+  public Position votes(Ballot ballot, ClusterRecord known) {
+    var orders = new ElectionOrders(Optional.of(ballot), Optional.empty(), Optional.empty());
+    hears(new LeaseView.Vacant(Optional.of(known)), orders, Set.of());
+    return toldLocal(
+            "the fenced position",
+            it ->
+                it.replication().fencedFor().equals(orders.fenceFor()) && it.position().isPresent())
+        .position()
+        .orElseThrow();
+  }
+
+  private void hears(LeaseView lease, ElectionOrders orders, Set<NodeId> reachableVoters) {
     supervisor.tell(
         new Supervisor.Leadership(
             new ElectionView(
                 lease,
-                ElectionOrders.NONE,
+                orders,
                 Optional.of(IncarnationFile.NONE),
                 reachableVoters,
                 false,

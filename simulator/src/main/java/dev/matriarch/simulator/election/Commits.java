@@ -33,12 +33,23 @@ final class Commits {
     this.world = world;
   }
 
-  /**
-   * Drops the tracked commits when the guarantee ends, as when an asynchronous record may be
-   * adopted.
-   */
+  /** Drops the tracked commits, because an operator has replaced the data. */
   void forget() {
     acknowledged.clear();
+    suspend();
+  }
+
+  /** Gives up the commits that a forced or asynchronous leader does not have, and no others. */
+  void keepThoseOf(ElectionHost leader) {
+    acknowledged.forEach((timeline, byTerm) -> {
+      long has = leader.postgres.wal.map(it -> it.reaches(timeline)).orElse(-1L);
+      byTerm.replaceAll((_, end) -> Math.min(end, has));
+    });
+    suspend();
+  }
+
+  /** Tracks no further commits until the next synchronous set is chosen. */
+  private void suspend() {
     guaranteed.clear();
     newest = Optional.empty();
   }

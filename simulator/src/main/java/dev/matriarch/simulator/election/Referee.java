@@ -116,8 +116,10 @@ final class Referee {
     var same = records.putIfAbsent(value.version(), value.record());
     if (same == null) {
       mode.adoptable(adoptable().values());
-      if (value.record().sync().isEmpty() || value.record().awaitsFirstLeader()) {
+      if (value.record().awaitsFirstLeader()) {
         world.commits.forget();
+      } else if (value.record().sync().isEmpty() && adoptable().containsKey(value.version())) {
+        value.record().leader().map(world::host).ifPresent(world.commits::keepThoseOf);
       }
     }
     Violation.require(
@@ -180,7 +182,7 @@ final class Referee {
         && lead.acceptsLoss()) {
       world.marks.reached(Mark.FORCED);
       forced.add(it.proposal().value().version());
-      world.commits.forget();
+      world.commits.keepThoseOf(world.host(before.voter().node()));
     }
   }
 
@@ -189,7 +191,7 @@ final class Referee {
     recovered = survivor.disk.version();
     forced.add(recovered);
     chosen.clear(); // changes that the survivor had not heard of are lost
-    world.commits.forget();
+    world.commits.keepThoseOf(survivor);
     stored(survivor, survivor.disk);
   }
 

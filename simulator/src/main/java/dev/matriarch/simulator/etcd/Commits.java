@@ -63,12 +63,17 @@ final class Commits {
   /**
    * A member has acquired the leader key, even if it never receives the response.
    *
-   * @param isForced whether an operator has accepted the loss of commits, including later ones of
-   *     an old primary
+   * @param isForced whether an operator has accepted the loss of the commits that it does not have,
+   *     including later ones of an old primary
    */
   void taken(StoreHost leader, boolean isForced) {
     forced = Optional.of(leader).filter(_ -> isForced);
-    acknowledged = acknowledged.filter(_ -> !isForced);
+    if (isForced) {
+      acknowledged =
+          acknowledged
+              .flatMap(all -> leader.postgres.wal.map(all::commonWith))
+              .map(it -> written(it, it.end()));
+    }
   }
 
   void forget() {

@@ -8,6 +8,7 @@ import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.simulator.stage.StoreSetup;
 import dev.matriarch.simulator.world.Postgres;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,11 +21,14 @@ import java.util.stream.Stream;
 final class StoreReferee {
   private record Timeline(String systemIdentifier, int number) {}
 
+  private static final long LONGEST_LEASE_US = StoreSetup.LONG_TTL.toNanos() / 1000;
+
   final Commits commits;
   private final StoreWorld world;
   private final Set<Timeline> begun = new HashSet<>();
   private final Map<Long, RecordChange> asked = new HashMap<>();
   private final Map<Long, Verdict> verdicts = new HashMap<>();
+  private final Map<StoreHost, Long> supersededAtUs = new HashMap<>();
 
   /** The number of forced failovers in the built-in election. */
   private long forced;
@@ -36,22 +40,34 @@ final class StoreReferee {
 
   /**
    * Checks that there is at most one primary. In synchronous mode the built-in election may replace
-   * a running primary, so only the acknowledged commits are checked then.
+   * a running primary, which must then stop by the end of its lease.
    */
   void check() {
-    if (world.setup.timing().mode() != SyncMode.OFF
-        && world.service.model.keys().leader().filter(LeaderKey::isLeftMarker).isPresent()) {
-      return;
+    var newest = 0;
+    for (var host : world.hosts()) {
+      if (host.postgres.phase == Postgres.Phase.PRIMARY) {
+        newest = Math.max(newest, host.postgres.timeline());
+      } else {
+        supersededAtUs.remove(host);
+      }
     }
     Optional<StoreHost> primary = Optional.empty();
     for (var host : world.hosts()) {
-      if (host.postgres.phase == Postgres.Phase.PRIMARY) {
+      if (host.postgres.phase == Postgres.Phase.PRIMARY
+          && !(host.postgres.timeline() < newest && mayStillRun(host))) {
         if (primary.isPresent()) {
           throw new Violation("two primaries: %s and %s".formatted(primary.get().id, host.id));
         }
         primary = Optional.of(host);
       }
     }
+  }
+
+  private boolean mayStillRun(StoreHost superseded) {
+    var nowUs = world.time.nowUs();
+    return world.setup.timing().mode() != SyncMode.OFF
+        && world.service.model.keys().leader().filter(LeaderKey::isLeftMarker).isPresent()
+        && nowUs - supersededAtUs.computeIfAbsent(superseded, _ -> nowUs) <= LONGEST_LEASE_US;
   }
 
   /**

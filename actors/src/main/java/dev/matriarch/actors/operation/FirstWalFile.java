@@ -62,7 +62,7 @@ final class FirstWalFile {
       due = due.map(_ -> now.plus(AFTER_PROMOTION));
     } else if (node.work().isIdle()
         && due.filter(it -> now.compareTo(it) >= 0).isPresent()
-        && node.walFence().state() == FenceState.OPEN
+        && node.fenceState() == FenceState.OPEN
         && node.orders().fenceFor().isEmpty()) {
       due = Optional.empty();
       if (!isConfigured(node.dynamic())) {

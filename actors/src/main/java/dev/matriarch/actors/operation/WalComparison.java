@@ -30,7 +30,7 @@ record WalComparison(PostgresHost host) {
   Supplier<OperationResult> with(Upstream upstream, int timeline, NodeState node) {
     var dynamic = node.dynamic();
     var against = new OperationResult.Against(upstream.node(), node.term());
-    var measured = node.walFence().measured();
+    var measured = node.data().measured();
     var isNewCopy = node.rejoining().isNewCopy();
     var isInexact = node.readings().tags().isPassive() || node.followsSource();
     var running =

@@ -37,7 +37,7 @@ public final class WalReceiverRetry {
           node.leaderStatus()
               .filter(it -> !it.node().equals(node.self()) && it.state() == PgState.RUNNING)
               // A fenced standby has no upstream, or briefly one that must not be reloaded.
-              .filter(_ -> node.walFence().state() == FenceState.OPEN)
+              .filter(_ -> node.fenceState() == FenceState.OPEN)
               .flatMap(_ -> node.postgres().standby())
               .filter(it -> !it.upstream().isEmpty() && !it.replayDelayed())
               .flatMap(_ -> node.postgres().postmaster())

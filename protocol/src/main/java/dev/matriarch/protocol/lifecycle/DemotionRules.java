@@ -27,7 +27,7 @@ final class DemotionRules {
     if (set.isEmpty()) {
       return 0;
     }
-    var end = node.walFence().measured();
+    var end = node.data().measured();
     Predicate<MemberStatus> counts =
         instance instanceof Instance.Primary
             ? MemberStatus::streams
@@ -52,7 +52,7 @@ final class DemotionRules {
         && node.work().isIdle()
         && turn.hasCome(turn.requests.identifyAfter())
         && turn.instance() instanceof Instance.Standby standby
-        && node.walFence().measured().filter(it -> it.timeline() == node.timeline()).isPresent()
+        && node.data().measured().filter(it -> it.timeline() == node.timeline()).isPresent()
         && missingCopies(node, standby) == 0) {
       turn.requests = turn.requests.identified(turn.after(ASK_AGAIN));
       turn.emit(new NodeEffect.ChangeSyncSet(Optional.empty()));

@@ -2,15 +2,14 @@ package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.server.KnownData;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.WalFenceRules;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
-import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.SyncView;
-import dev.matriarch.protocol.timeline.TimelineOwnership;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
@@ -36,10 +35,7 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
   private LocalPostgres local() {
     var tags = MemberReport.tags(node);
     var rebuilding = node.work().rebuildsData();
-    var position =
-        rebuilding || isUnfenced() || hasStoppedUnassignedPrimary()
-            ? Optional.<Position>empty()
-            : position();
+    var position = rebuilding || isUnfenced() ? Optional.<Position>empty() : position();
     // Data with an unknown end may be ahead of the other members or behind them.
     var able =
         tags.mayLead()
@@ -53,32 +49,18 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
     var primaryOn = primaryOn();
     return new LocalPostgres(
         able,
-        hasData(),
+        node.data().exists(),
         primaryOn,
         position,
-        rebuilding ? Optional.empty() : systemIdentifier(),
+        rebuilding ? Optional.empty() : node.data().systemIdentifier(),
         tags.failoverPriority(),
         // What a standby leader lacks, it gets from the source.
         node.followsSource() ? Long.MAX_VALUE : node.dynamic().maximumLagOnFailoverBytes(),
         replication(),
         node.orders().guardFor().filter(_ -> primaryOn.isEmpty() || endsWithLease()),
         node.isOnLeadersSite(),
-        node.postgres().observed().map(Observation::generation).orElse(before.generation()),
-        instance instanceof Instance.Empty empty && empty.remains());
-  }
-
-  /**
-   * The next observation disowns the data of a manually promoted server. Until then, it must not
-   * pass for a standby with the most WAL.
-   */
-  private boolean hasStoppedUnassignedPrimary() {
-    return instance instanceof Instance.Unobserved
-        && primaryOn().isEmpty()
-        && before
-            .primaryOn()
-            .filter(it ->
-                !TimelineOwnership.isAssigned(node.self(), it, Optional.empty(), node.record()))
-            .isPresent();
+        node.postgres().generation(),
+        node.data() instanceof KnownData.Disowned);
   }
 
   /**
@@ -87,8 +69,9 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
   private boolean isUnfenced() {
     return FeedRules.skipsFence(node, instance)
         || (node.orders().fenceFor().isPresent()
-            && node.walFence().state() == HaView.FenceState.OPEN
-            && instance instanceof Instance.Standby
+            && node.fenceState() == HaView.FenceState.OPEN
+            && primaryOn().isEmpty()
+            && node.data() instanceof KnownData.Sampled
             && before.position().isEmpty());
   }
 
@@ -118,7 +101,7 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
             .filter(_ ->
                 node.isForeign(instance)
                     || FeedRules.skipsFence(node, instance)
-                    || WalFenceRules.isFenced(instance, node.walFence().state(), work.busy())),
+                    || WalFenceRules.isFenced(instance, node.fenceState(), work.busy())),
         work.isIdle() && instance instanceof Instance.Standby standby
             ? standby.source()
             : Optional.empty(),
@@ -136,23 +119,6 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
         .flatMap(InstanceStatus.WalReceiver::silence)
         .filter(it -> it.compareTo(recently) < 0)
         .isPresent();
-  }
-
-  /** An unreadable directory may contain data. */
-  private Optional<Boolean> hasData() {
-    return switch (instance) {
-      case Instance.Absent _, Instance.Empty _ -> Optional.of(false);
-      case Instance.Unobserved _ -> before.hasData();
-      case Instance.Unusable _,
-          Instance.Stopped _,
-          Instance.Killed _,
-          Instance.Starting _,
-          Instance.Promoting _,
-          Instance.Primary _,
-          Instance.Standby _,
-          Instance.Unresponsive _ ->
-          Optional.of(true);
-    };
   }
 
   private Optional<Integer> primaryOn() {
@@ -184,34 +150,21 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
     // A member that has missed the record with the synchronous set is fenced too.
     var synchronous = node.isSynchronous() || node.orders().fenceFor().isPresent();
     var fence = node.walFence();
-    // Behind a fence only the measured position counts: a lower one would hide WAL.
-    var sealed = synchronous && fence.state() != HaView.FenceState.OPEN;
-    return switch (instance) {
-      case Instance.Absent _, Instance.Unusable _, Instance.Empty _, Instance.Killed _ ->
+    // Without a position, no standby follows before the promotion has ended.
+    if (instance instanceof Instance.Promoting && synchronous && !fence.atRecordBoundary()) {
+      return Optional.empty();
+    }
+    return switch (node.data()) {
+      case KnownData.Uninspected _, KnownData.Empty _, KnownData.Disowned _, KnownData.Unknown _ ->
           Optional.empty();
-      // Only the shutdown checkpoint lies beyond this position, and no commit waits for it.
-      case Instance.Stopped _ -> node.postgres().shutDownAt().filter(_ -> synchronous);
-      case Instance.Primary(_, var position) -> Optional.of(position);
-      // Without a position, no standby follows before the promotion has ended.
-      case Instance.Promoting _ ->
-          before.position().filter(_ -> !synchronous || fence.atRecordBoundary());
-      case Instance.Unobserved _, Instance.Starting _, Instance.Unresponsive _ ->
-          sealed ? fence.measured() : before.position();
-      case Instance.Standby(_, var position, var read, _, _, _) ->
-          sealed ? fence.measured() : Optional.of(position).filter(_ -> read || !synchronous);
-    };
-  }
-
-  private Optional<String> systemIdentifier() {
-    return switch (instance) {
-      case Instance.Absent _, Instance.Unusable _, Instance.Empty _ -> Optional.empty();
-      case Instance.Unobserved _,
-          Instance.Killed _,
-          Instance.Starting _,
-          Instance.Promoting _,
-          Instance.Unresponsive _ ->
-          before.systemIdentifier();
-      case Instance.Stopped _, Instance.Primary _, Instance.Standby _ -> instance.dataOf();
+      case KnownData.Measured(_, var end) -> Optional.of(end);
+      case KnownData.ShutDown(_, var end) -> Optional.of(end).filter(_ -> synchronous);
+      case KnownData.Sampled(_, var position, _) when instance instanceof Instance.Primary ->
+          Optional.of(position);
+      // Behind a fence only the measured position counts: a lower one would hide WAL.
+      case KnownData.Sampled(_, var position, var coversDisk) ->
+          Optional.of(fence.position(position))
+              .filter(_ -> !synchronous || (coversDisk && !fence.isClosed()));
     };
   }
 }

@@ -93,7 +93,7 @@ final class LeadershipRules {
             decision.successor(),
             turn.postgres
                 .shutDownAt()
-                .or(() -> turn.walFence.measured().filter(_ -> turn.node().followsSource())),
+                .or(() -> turn.postgres.data().measured().filter(_ -> turn.node().followsSource())),
             failure.map(DisplayText::stored),
             Optional.of(requested ? Departure.REQUESTED : decision.because()),
             turn.work.stopBegan().map(turn.now::minus)));

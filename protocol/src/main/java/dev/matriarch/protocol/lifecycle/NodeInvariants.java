@@ -43,7 +43,7 @@ final class NodeInvariants {
         && instance instanceof Instance.Standby
         && !node.isForeign(instance)) {
       require(
-          report.position().equals(node.walFence().measured()),
+          report.position().equals(node.data().measured()),
           "a fenced standby reports only its measured position",
           node);
     }

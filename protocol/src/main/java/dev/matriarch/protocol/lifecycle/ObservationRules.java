@@ -29,11 +29,22 @@ final class ObservationRules {
     var node = turn.node();
     var newest = turn.postgres.observed().map(look::notBehind).orElse(look);
     var observation = runs ? newest.with(running(node, newest.seen())) : newest;
+    if (turn.work.isIdle()
+        && turn.postgres
+            .observed()
+            .filter(it -> !it.postmaster().equals(look.postmaster()))
+            .isPresent()) {
+      invalidate(turn); // an operator has started or stopped the server
+    }
     var streaming = streams(observation, node.timeline());
     turn.members = turn.members.looked(node.leaderStatus());
     // A delayed replica connects to a new upstream only when it has replayed what it holds.
     var isFed = streaming || (FeedRules.isPassive(node) && isDelaying(observation));
     turn.postgres = turn.postgres.with(observation, turn.work.isIdle(), isFed, turn.now);
+    if (turn.work.is(Operation.PROMOTE)) {
+      // Standbys follow by the position that was elected, which replay may not have reached.
+      turn.postgres = turn.postgres.with(node.postgres().data());
+    }
     if (streaming) {
       turn.failures = turn.failures.roleReached();
       turn.rejoining = turn.rejoining.streaming();
@@ -67,9 +78,12 @@ final class ObservationRules {
   static void observeAgain(NodeTurn turn) {
     if (turn.work.isIdle()) {
       turn.work = turn.work.nextEpoch();
-      turn.postgres =
-          turn.postgres.with(
-              turn.postgres.observed().filter(it -> !(it.seen() instanceof Observation.Seen.Down)));
+      if (turn.postgres
+          .observed()
+          .filter(it -> it.seen() instanceof Observation.Seen.Down)
+          .isPresent()) {
+        invalidate(turn);
+      }
       turn.observe();
     }
   }
@@ -78,7 +92,19 @@ final class ObservationRules {
   static void directoryChanged(NodeTurn turn) {
     turn.work = turn.work.nextEpoch();
     turn.postgres = turn.postgres.changed();
+    invalidate(turn);
     turn.observe();
+  }
+
+  /** Forgets the position after anything that may have shortened or replaced the WAL. */
+  static void invalidate(NodeTurn turn) {
+    // A stop in progress has read the final position itself.
+    var data = turn.postgres.data();
+    turn.postgres =
+        turn.postgres
+            .with(Optional.empty())
+            .with(turn.postgres.shutDown().isPresent() ? data : data.invalidated());
+    turn.walFence = turn.walFence.unmeasured();
   }
 
   private static Observation.Seen running(NodeState node, Observation.Seen seen) {
@@ -124,7 +150,7 @@ final class ObservationRules {
 
   static void exited(NodeTurn turn, boolean byGuardian) {
     foundDown(turn, byGuardian);
-    turn.postgres = turn.postgres.with(Optional.empty());
+    invalidate(turn);
     turn.work = turn.work.nextEpoch();
     turn.observe();
   }

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.server.KnownData;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.WalFence;
 import dev.matriarch.protocol.node.state.Operation;
@@ -41,6 +42,9 @@ final class OperationResultRules {
       case Outcome.Failed(var reason) -> failed(turn, result.operation(), reason, postmasterRuns);
     }
     turn.postgres = turn.postgres.changed();
+    if (!result.operation().keepsPosition()) {
+      ObservationRules.invalidate(turn);
+    }
     if (result.operation().wal() == Operation.Wal.RECEIVED_ONCE_OPEN) {
       turn.rejoining = turn.rejoining.dataChanged();
     }
@@ -142,6 +146,9 @@ final class OperationResultRules {
       case OperationResult.Learned.Closed() -> turn.walFence = turn.walFence.closed();
       case OperationResult.Learned.Measured(var position, var whole) -> {
         turn.walFence = turn.walFence.measured(position, whole);
+        turn.postgres =
+            turn.postgres.with(
+                new KnownData.Measured(turn.postgres.data().systemIdentifier(), position));
         turn.rejoining = turn.rejoining.measured();
       }
       case OperationResult.Learned.Refused(var why) ->

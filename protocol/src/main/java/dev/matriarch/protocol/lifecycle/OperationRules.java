@@ -29,6 +29,9 @@ final class OperationRules {
         .operation()
         .ifPresent(operation -> {
           turn.walFence = turn.walFence.begun(decision);
+          if (!turn.walFence.isClosed()) {
+            turn.postgres = turn.postgres.with(turn.postgres.data().unfenced());
+          }
           turn.work =
               turn.work.begun(decision, rebuilding(turn.node(), decision, turn.now), turn.now);
           turn.tasks = turn.tasks.begun(operation, turn.dynamic);

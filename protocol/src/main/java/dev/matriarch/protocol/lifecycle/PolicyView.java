@@ -48,7 +48,7 @@ final class PolicyView {
         node.lease(),
         node.readings().guardian().deadline(),
         orders.forData(incarnation, registered),
-        node.walFence().state(),
+        node.fenceState(),
         node.walFence().upstream(),
         incarnation.isPresent()
             && registered.equals(incarnation)
@@ -128,7 +128,7 @@ final class PolicyView {
     return source.isPresent()
         && instance instanceof Instance.Standby standby
         && standby.upstream().equals(source)
-        && node.walFence().state() == HaView.FenceState.OPEN;
+        && node.fenceState() == HaView.FenceState.OPEN;
   }
 
   private static boolean isStuck(NodeState node, Instance instance) {

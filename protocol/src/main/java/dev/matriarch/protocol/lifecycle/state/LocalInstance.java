@@ -63,7 +63,7 @@ record LocalInstance(NodeState node, Duration now) {
     var receiver = standby.walReceiver().filter(_ -> standby.isStreaming());
     return new Instance.Standby(
         systemIdentifier,
-        node.walFence().position(standby.position()),
+        node.data().measured().orElse(node.walFence().position(standby.position())),
         standby.received().isPresent(),
         // A standby that connects under an outdated name has to follow again.
         upstream

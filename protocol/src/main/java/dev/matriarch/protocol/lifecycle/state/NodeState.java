@@ -19,6 +19,7 @@ import dev.matriarch.protocol.lifecycle.state.server.Cascade;
 import dev.matriarch.protocol.lifecycle.state.server.Eligibility;
 import dev.matriarch.protocol.lifecycle.state.server.Failures;
 import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
+import dev.matriarch.protocol.lifecycle.state.server.KnownData;
 import dev.matriarch.protocol.lifecycle.state.server.Rejoining;
 import dev.matriarch.protocol.lifecycle.state.server.Retries;
 import dev.matriarch.protocol.lifecycle.state.server.SeenPostgres;
@@ -27,9 +28,11 @@ import dev.matriarch.protocol.lifecycle.state.server.WalFence;
 import dev.matriarch.protocol.lifecycle.state.server.Work;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
+import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.operator.EarlyFollowing;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -250,6 +253,24 @@ public record NodeState(
   /** Whether {@code node} has left this leader's heartbeats unanswered for more than a moment. */
   public boolean isLost(NodeId node, Duration now) {
     return election.present().isLost(node, ABSENT_UNTIL_LOST, now);
+  }
+
+  public KnownData data() {
+    if (member.witness()) {
+      return new KnownData.Empty();
+    }
+    return hasSupersededData() && postgres.seen().orElseThrow() instanceof Observation.Seen.Down
+        ? new KnownData.Disowned()
+        : postgres.data();
+  }
+
+  public HaView.FenceState fenceState() {
+    if (!walFence.isClosed()) {
+      return HaView.FenceState.OPEN;
+    }
+    return postgres.data() instanceof KnownData.Measured
+        ? HaView.FenceState.MEASURED
+        : HaView.FenceState.CLOSED;
   }
 
   public Instance instance(Duration now) {

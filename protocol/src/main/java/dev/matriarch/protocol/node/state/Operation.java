@@ -123,6 +123,24 @@ public enum Operation {
     };
   }
 
+  /** Whether the WAL still reaches a position that was known before the operation. */
+  public boolean keepsPosition() {
+    return switch (this) {
+      case PROMOTE, FOLLOW, JUDGE, TAKE_INCARNATION, CONFIGURE -> true;
+      case INITIALISE,
+          RESTORE,
+          CLONE,
+          START_PRIMARY,
+          START_STANDBY,
+          STOP,
+          CRASH_RECOVERY,
+          REWIND,
+          FENCE,
+          FETCH ->
+          false;
+    };
+  }
+
   /** Whether the server process is the same afterwards. */
   public boolean keepsPostmaster() {
     return this == PROMOTE || this == FOLLOW || this == TAKE_INCARNATION || this == CONFIGURE;

@@ -1,9 +1,9 @@
 package dev.matriarch.protocol.lifecycle.state.server;
 
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.record.Generation;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param incarnation the ID in the data directory; 0 for data without one
  * @param primarySince present if the server was a primary when it last answered
  * @param shuttingDownSince since when it has been shutting down on a request from outside the agent
+ * @param generation the generation ID in the data directory, as last observed
  */
 public record SeenPostgres(
     Optional<Observation> observed,
@@ -23,7 +24,9 @@ public record SeenPostgres(
     Optional<Duration> primarySince,
     Optional<Duration> silentSince,
     Optional<Duration> shuttingDownSince,
-    Optional<Duration> notStreamingSince) {
+    Optional<Duration> notStreamingSince,
+    KnownData data,
+    long generation) {
   public static final SeenPostgres NOTHING =
       new SeenPostgres(
           Optional.empty(),
@@ -32,7 +35,9 @@ public record SeenPostgres(
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),
-          Optional.empty());
+          Optional.empty(),
+          new KnownData.Uninspected(),
+          Generation.NONE);
 
   private static final Duration FIRST_STANDBY = Duration.ofMillis(500);
   private static final Duration STEADY_AFTER = Duration.ofMinutes(1);
@@ -75,17 +80,9 @@ public record SeenPostgres(
             .isPresent();
   }
 
-  /**
-   * A position inside the shutdown checkpoint of a cleanly stopped primary. That record is sent in
-   * one piece, so a standby that has reached this position has all WAL.
-   */
+  /** See {@link KnownData.ShutDown}. */
   public Optional<Position> shutDownAt() {
-    return seen()
-        .flatMap(it ->
-            it instanceof Observation.Seen.Down(_, var newest, var how)
-                    && how == Instance.Shutdown.PRIMARY_CLEAN
-                ? Optional.of(new Position(newest.timeline(), newest.lsn().next()))
-                : Optional.empty());
+    return data instanceof KnownData.ShutDown(_, var end) ? Optional.of(end) : Optional.empty();
   }
 
   /**
@@ -107,7 +104,9 @@ public record SeenPostgres(
         role.isEmpty() ? primarySince : since(primarySince, !standby, now),
         since(silentSince, silent, now),
         since(shuttingDownSince, observation.shuttingDown() && idle, now),
-        silent ? notStreamingSince : since(notStreamingSince, standby && !streaming, now));
+        silent ? notStreamingSince : since(notStreamingSince, standby && !streaming, now),
+        data.after(shutDown.orElse(observation.seen())),
+        observation.generation());
   }
 
   private static Optional<Duration> since(Optional<Duration> before, boolean holds, Duration now) {
@@ -123,7 +122,9 @@ public record SeenPostgres(
         primarySince,
         silentSince,
         shuttingDownSince,
-        notStreamingSince);
+        notStreamingSince,
+        observation.map(it -> data.after(shutDown.orElse(it.seen()))).orElse(data),
+        generation);
   }
 
   public SeenPostgres shutDown(Observation.Seen.Down last) {
@@ -134,7 +135,22 @@ public record SeenPostgres(
         primarySince,
         silentSince,
         shuttingDownSince,
-        notStreamingSince);
+        notStreamingSince,
+        data.after(last),
+        generation);
+  }
+
+  public SeenPostgres with(KnownData known) {
+    return new SeenPostgres(
+        observed,
+        shutDown,
+        incarnation,
+        primarySince,
+        silentSince,
+        shuttingDownSince,
+        notStreamingSince,
+        known,
+        generation);
   }
 
   /** An operation has ended, so earlier observations are out of date. */
@@ -146,7 +162,9 @@ public record SeenPostgres(
         primarySince,
         silentSince,
         Optional.empty(),
-        notStreamingSince);
+        notStreamingSince,
+        data,
+        generation);
   }
 
   public SeenPostgres numbered(long id) {
@@ -157,7 +175,9 @@ public record SeenPostgres(
         primarySince,
         silentSince,
         shuttingDownSince,
-        notStreamingSince);
+        notStreamingSince,
+        data,
+        generation);
   }
 
   public SeenPostgres exited() {
@@ -168,6 +188,8 @@ public record SeenPostgres(
         Optional.empty(),
         silentSince,
         shuttingDownSince,
-        notStreamingSince);
+        notStreamingSince,
+        data,
+        generation);
   }
 }

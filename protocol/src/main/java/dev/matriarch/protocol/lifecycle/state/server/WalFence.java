@@ -3,7 +3,6 @@ package dev.matriarch.protocol.lifecycle.state.server;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
-import dev.matriarch.protocol.node.state.HaView;
 import java.util.Optional;
 
 /**
@@ -17,13 +16,13 @@ import java.util.Optional;
  * @param upstream the member that PostgreSQL was last told to stream from, if known
  */
 public record WalFence(
-    HaView.FenceState state,
+    boolean isClosed,
     Optional<Position> least,
     boolean atRecordBoundary,
     Optional<NodeId> upstream,
     Gate gate) {
   public static final WalFence OPEN =
-      new WalFence(HaView.FenceState.OPEN, Optional.empty(), false, Optional.empty(), Gate.PASSED);
+      new WalFence(false, Optional.empty(), false, Optional.empty(), Gate.PASSED);
 
   /** Whether a clone or rewind in progress may end by following its source. */
   public enum Gate {
@@ -32,38 +31,30 @@ public record WalFence(
     CLOSED
   }
 
-  /** The end of all local WAL, which is known only while none can arrive. */
-  public Optional<Position> measured() {
-    return least.filter(_ -> state == HaView.FenceState.MEASURED);
-  }
-
   /**
    * The standby's position. Without a WAL receiver the server shows the timeline of its control
    * file, which may be one behind, and a position that went back would count as different data.
    */
   public Position position(Position shown) {
-    return least
-        .filter(it -> state == HaView.FenceState.MEASURED || it.compareTo(shown) > 0)
-        .orElse(shown);
+    return least.filter(it -> it.compareTo(shown) > 0).orElse(shown);
   }
 
   public WalFence begun(Decision decision) {
-    var open = HaView.FenceState.OPEN;
+
     var none = Optional.<Position>empty();
     return switch (decision) {
       case Decision.Follow(var source, _, _) ->
-          new WalFence(open, least, false, Optional.of(source), gate);
-      case Decision.Promote _ -> new WalFence(open, none, atRecordBoundary, upstream, gate);
+          new WalFence(false, least, false, Optional.of(source), gate);
+      case Decision.Promote _ -> new WalFence(false, none, atRecordBoundary, upstream, gate);
       case Decision.Initialise _, Decision.StartPrimary _, Decision.RecoverCrash _ ->
-          new WalFence(open, none, false, upstream, gate);
+          new WalFence(false, none, false, upstream, gate);
       case Decision.Clone(var source, _, _) ->
-          new WalFence(open, none, false, Optional.of(source), Gate.UNDECIDED);
+          new WalFence(false, none, false, Optional.of(source), Gate.UNDECIDED);
       case Decision.Rewind(var source, _) ->
-          new WalFence(open, none, false, Optional.of(source), Gate.UNDECIDED);
-      case Decision.CloneFromBackup _ -> new WalFence(open, none, false, upstream, Gate.UNDECIDED);
+          new WalFence(false, none, false, Optional.of(source), Gate.UNDECIDED);
+      case Decision.CloneFromBackup _ -> new WalFence(false, none, false, upstream, Gate.UNDECIDED);
       case Decision.StartStandby(var source, _) ->
-          new WalFence(
-              source.isEmpty() ? HaView.FenceState.CLOSED : open, none, false, source, gate);
+          new WalFence(source.isEmpty(), none, false, source, gate);
       case Decision.Restore _,
           Decision.Stop _,
           Decision.CompareWal _,
@@ -85,20 +76,23 @@ public record WalFence(
   }
 
   public WalFence with(Gate next) {
-    return new WalFence(state, least, atRecordBoundary, upstream, next);
+    return new WalFence(isClosed, least, atRecordBoundary, upstream, next);
   }
 
-  /** No WAL can arrive, and the end of the local WAL is not known yet. */
+  /** No WAL can arrive. */
   public WalFence closed() {
-    return new WalFence(HaView.FenceState.CLOSED, least, atRecordBoundary, Optional.empty(), gate);
+    return new WalFence(true, least, atRecordBoundary, Optional.empty(), gate);
   }
 
   public WalFence measured(Position end, boolean isWhole) {
-    return new WalFence(
-        HaView.FenceState.MEASURED, Optional.of(end), isWhole, Optional.empty(), gate);
+    return new WalFence(true, Optional.of(end), isWhole, Optional.empty(), gate);
+  }
+
+  public WalFence unmeasured() {
+    return new WalFence(isClosed, Optional.empty(), false, upstream, gate);
   }
 
   public WalFence opened() {
-    return new WalFence(HaView.FenceState.OPEN, least, false, upstream, gate);
+    return new WalFence(false, least, false, upstream, gate);
   }
 }

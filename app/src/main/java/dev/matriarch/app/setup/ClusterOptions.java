@@ -24,6 +24,13 @@ final class ClusterOptions {
   private Optional<Path> dataDir = Optional.empty();
 
   @Option(
+      names = "--strict",
+      description =
+          "Block commits while no standby is available, instead of acknowledging them on the"
+              + " primary alone.")
+  private boolean strict;
+
+  @Option(
       names = "--pgbouncer",
       description =
           "Also configure a PgBouncer on each member, so that clients wait during a switchover"
@@ -64,6 +71,10 @@ final class ClusterOptions {
   private Optional<String> endpoint = Optional.empty();
 
   @Mixin private final S3Keys keys = new S3Keys();
+
+  boolean isStrict() {
+    return strict;
+  }
 
   boolean withPgBouncer() {
     return withPgBouncer;
@@ -106,6 +117,11 @@ final class ClusterOptions {
     if (repository.filter(it -> it.startsWith("s3://")).isEmpty()
         && (region.isPresent() || endpoint.isPresent() || keys.isGiven())) {
       problems.add("the options for S3 require --backup s3://BUCKET/PATH.");
+    }
+    if (strict && members.stream().filter(it -> !it.isWitness()).count() < 2) {
+      problems.add(
+          "--strict would block all commits, because there is no standby. Specify at least two"
+              + " members with PostgreSQL.");
     }
     if (!problems.isEmpty()) {
       throw new CliFailure(

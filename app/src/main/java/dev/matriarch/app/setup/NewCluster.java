@@ -106,6 +106,7 @@ final class NewCluster {
               "      username: " + lookup.username(),
               "      password: " + scalar(lookup.password().orElseThrow()),
               line);
+      case "synchronous_mode_strict:" -> Stream.of(key + " " + options.isStrict());
       case "maximum_lag_on_failover:" -> Stream.concat(Stream.of(line), block(dynamic, 4));
       case "use_pg_rewind:" -> Stream.concat(Stream.of(line), block(Map.of("pg_hba", hba()), 6));
       case "pg_hba:" ->

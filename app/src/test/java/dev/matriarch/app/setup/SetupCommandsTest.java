@@ -321,6 +321,15 @@ class SetupCommandsTest {
     assertThat(folder.resolve("c/w/s3-keys.conf")).doesNotExist();
   }
 
+  @ParameterizedTest
+  @CsvSource({"'', false", "' --strict', true"})
+  void strictModeIsAnOption(String option, boolean strict) throws IOException {
+    succeeds("init main --dir ./c 192.0.2.1 192.0.2.2 192.0.2.3" + option);
+
+    assertThat(dynamic(written("node1")).synchronous().strict()).isEqualTo(strict);
+    assertThat(text("c/node1/matriarch.yml")).contains("on the primary alone");
+  }
+
   @Test
   void twoMembersGetAWarning() {
     assertThat(succeeds("init main --dir ./c 192.0.2.1 192.0.2.2")).contains("survives no failure");
@@ -357,6 +366,7 @@ class SetupCommandsTest {
           main 192.0.2.1 --clients 10.0.0.0/33 | is not a network
           main 192.0.2.1 --virtual-ip 192.0.2.1 | belongs to a member
           main 192.0.2.1 --virtual-ip 192.0.2.9/24 | --virtual-ip is not
+          main 192.0.2.1 --witness 192.0.2.2 --strict | there is no standby
           main 192.0.2.1 --backup relative | --backup is not
           main 192.0.2.1 --backup /b --s3-region a | require --backup s3
           main 192.0.2.1 --backup s3://abc --s3-key-file /dev/null | ACCESS_KEY:SECRET_KEY

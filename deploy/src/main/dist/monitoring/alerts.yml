@@ -72,6 +72,12 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: {{ $value | humanize1024 }}B of WAL would be lost if the leader failed now"
           manual: production/replication-modes.md#failure-tolerance
+      - alert: MatriarchCommitsUnreplicated
+        expr: max by (scope) (matriarch_commits_unreplicated) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: the primary is acknowledging commits without a synchronous standby"
+          manual: production/replication-modes.md#strict-mode
       - alert: MatriarchSourceNotReplicating
         expr: patroni_standby_leader == 1 unless matriarch_replicating == 1
         for: 2m

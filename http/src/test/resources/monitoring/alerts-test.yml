@@ -12,6 +12,16 @@ tests:
         exp_alerts:
           - exp_labels: {scope: slow, name: a, severity: warning}
             exp_annotations: {summary: 'slow: the disk of cluster.data_dir on a is slow or full, which delays failovers', manual: 'production/timeouts.md#slow-disks-and-links'}
+  - interval: 1m
+    input_series:
+      - {series: 'matriarch_commits_unreplicated{scope="alone", name="a"}', values: '0 0 1 0'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: MatriarchCommitsUnreplicated}
+      - eval_time: 2m
+        alertname: MatriarchCommitsUnreplicated
+        exp_alerts:
+          - exp_labels: {scope: alone, severity: warning}
+            exp_annotations: {summary: 'alone: the primary is acknowledging commits without a synchronous standby', manual: 'production/replication-modes.md#strict-mode'}
   - interval: 10s
     input_series:
       - {series: 'patroni_primary{scope="well", name="a"}', values: '1x60'}

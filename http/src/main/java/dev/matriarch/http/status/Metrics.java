@@ -8,6 +8,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.slot.SlotOverview;
 import dev.matriarch.protocol.slot.SlotSummary;
 import dev.matriarch.protocol.status.BackupReport;
@@ -18,6 +19,8 @@ import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.PoolerReport;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.store.state.StoreFacts;
+import dev.matriarch.protocol.sync.SyncMode;
+import dev.matriarch.protocol.sync.SyncSetting;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -211,6 +214,10 @@ final class Metrics {
         "1 if the replica is streaming, or is not because of its nostream tag or its delay",
         it -> it.running() && it.view().self().replicates());
     flag(
+        "matriarch_commits_unreplicated",
+        "1 if this primary acknowledges commits without a standby although synchronous mode is on",
+        Metrics::commitsAlone);
+    flag(
         "matriarch_second_site_missing",
         "1 if synchronous_cross_site asks for commits on two sites, and no synchronous standby is"
             + " on another site",
@@ -227,6 +234,17 @@ final class Metrics {
                 "matriarch_pgbouncer_routing",
                 "1 if all PgBouncer processes of this member route to the last known primary",
                 it.stream().allMatch(PoolerReport::routes) ? 1 : 0));
+  }
+
+  private static boolean commitsAlone(NodeSnapshot node) {
+    var view = node.view();
+    var policy = node.limits().synchronous();
+    return node.running()
+        && view.self().role() == PgRole.PRIMARY
+        && view.leader().equals(Optional.of(view.self().node()))
+        && policy.mode() != SyncMode.OFF
+        && policy.settingFor(view.record().flatMap(ClusterRecord::sync))
+            instanceof SyncSetting.Unset;
   }
 
   private void addElection() {

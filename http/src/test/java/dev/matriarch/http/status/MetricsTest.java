@@ -111,6 +111,19 @@ class MetricsTest {
   }
 
   @Test
+  void onlyAPrimaryThatLacksItsSynchronousStandbyReportsUnreplicatedCommits() {
+    assertThat(
+            List.of(
+                Views.leader().alone("quorum"),
+                Views.leader().sync("quorum"),
+                Views.leader(),
+                Views.replica().alone("quorum")))
+        .map(it -> Metrics.page(Views.IDENTITY, it.picture()))
+        .map(it -> it.contains("matriarch_commits_unreplicated{scope=\"main\",name=\"db2\"} 1"))
+        .containsExactly(true, false, false, false);
+  }
+
+  @Test
   void whoWouldFollowTheLeaderIsTold() {
     assertThat(Metrics.page(Views.IDENTITY, Views.replica().picture()))
         .contains("matriarch_successor{scope=\"main\",name=\"db2\"} 1\n")

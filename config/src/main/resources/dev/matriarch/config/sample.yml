@@ -1,6 +1,7 @@
 # The configuration file of one member. 'scope', 'cluster.members' and 'bootstrap' are the same on
 # all members. The keys are those of patroni.yml, plus 'cluster', 'heartbeat', 'suspicion',
-# 'fence_timeout', 'commit_timeout', 'on_disk_full', 'disk_full_leads_at_least' and 'pgbouncer'.
+# 'fence_timeout', 'commit_timeout', 'on_disk_full', 'disk_full_leads_at_least',
+# 'synchronous_catchup_timeout' and 'pgbouncer'.
 #
 #   matriarch init                      writes the files of a new cluster, with passwords and TLS
 #   matriarch --validate-config FILE    reports all errors and warnings
@@ -61,6 +62,7 @@ bootstrap:
     synchronous_mode: quorum         # quorum: any standby can confirm a commit; on: only selected standbys;
                                      # off (default): asynchronous, so a failover can lose the latest commits
     synchronous_mode_strict: false   # true: block commits while no synchronous standby is available
+    synchronous_catchup_timeout: 15  # without strict mode: how long commits wait for a standby that is catching up
     synchronous_node_count: 1        # number of standbys that must confirm each commit
     maximum_lag_on_syncnode: -1      # maximum lag of a synchronous standby behind the best one; -1: no limit
     maximum_lag_on_failover: 1MB     # without synchronous_mode: a replica that is known to lag by more than

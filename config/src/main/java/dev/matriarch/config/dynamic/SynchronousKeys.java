@@ -6,6 +6,7 @@ import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.Placement;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -19,7 +20,7 @@ import java.util.function.Predicate;
 
 /**
  * The keys of synchronous replication in the dynamic configuration; names and meanings are
- * Patroni's, and so is the default, off.
+ * Patroni's, except for {@code synchronous_catchup_timeout}, and so is the default, off.
  */
 public final class SynchronousKeys {
   /** The hint for a member name that is not valid for a synchronous standby. */
@@ -32,6 +33,7 @@ public final class SynchronousKeys {
   private static final String STRICT = "synchronous_mode_strict";
   private static final String NODE_COUNT = "synchronous_node_count";
   private static final String LAG = "maximum_lag_on_syncnode";
+  private static final String CATCH_UP = "synchronous_catchup_timeout";
 
   private static final String CROSS_SITE = "synchronous_cross_site";
   private static final String CROSS_SITE_VALUES =
@@ -55,6 +57,10 @@ public final class SynchronousKeys {
               NODE_COUNT,
               value -> Quantity.integer(value).filter(count -> count >= 1).isPresent(),
               "Specify the number of synchronous standbys, an integer of at least 1."),
+          new Key(
+              CATCH_UP,
+              value -> Quantity.duration(value).filter(time -> !time.isNegative()).isPresent(),
+              "Specify a time in seconds or with a unit, such as '15s', or 0 not to wait."),
           new Key(
               LAG,
               value -> Quantity.bytes(value).filter(bytes -> bytes >= -1).isPresent(),
@@ -90,7 +96,8 @@ public final class SynchronousKeys {
         SyncPolicy.GRACE_PERIOD,
         Placement.of(
             root.read(CROSS_SITE, "any", CROSS_SITE_VALUES, SynchronousKeys::crossSite)
-                .orElse(CrossSite.ANY)));
+                .orElse(CrossSite.ANY)),
+        root.duration(CATCH_UP, SyncPolicy.CATCH_UP_TIMEOUT, Duration.ZERO));
   }
 
   /**

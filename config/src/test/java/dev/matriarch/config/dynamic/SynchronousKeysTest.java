@@ -59,6 +59,18 @@ class SynchronousKeysTest {
   }
 
   @Test
+  void theCatchUpTimeoutIsATimeThatIsNotNegative() {
+    var key = "synchronous_catchup_timeout";
+    assertThat(policy(Map.of()).catchUpTimeout()).hasSeconds(15);
+    assertThat(policy(Map.of(key, "2min")).catchUpTimeout()).hasMinutes(2);
+    assertThat(policy(Map.of(key, 0)).catchUpTimeout()).isZero();
+    for (var wrong : List.<Object>of(-1, "long", true)) {
+      assertThat(SynchronousKeys.problems(Map.of(key, wrong))).containsOnlyKeys(key);
+      assertThat(SettingsReview.mistakes(Map.of(), Map.of(key, wrong))).isNotEmpty();
+    }
+  }
+
+  @Test
   void aLagOfNothingOrLessIsNoLimit() {
     for (var value : List.<Object>of(-1, "-1", 0, "0")) {
       var configuration = Map.of("maximum_lag_on_syncnode", value);

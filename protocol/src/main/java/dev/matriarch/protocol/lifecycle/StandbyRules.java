@@ -87,7 +87,7 @@ final class StandbyRules {
   }
 
   /** Commits must not wait for a standby that is about to stop. */
-  private static Tags tags(NodeState node, NodeId standby) {
+  static Tags tags(NodeState node, NodeId standby) {
     return node.members()
         .of(standby)
         .map(it -> isStopping(it) ? NOSYNC : inEffect(node, it))

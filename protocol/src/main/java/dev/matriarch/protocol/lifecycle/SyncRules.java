@@ -88,7 +88,7 @@ public final class SyncRules {
     turn.sync =
         turn.sync.with(node.holdsLease() ? turn.sync.unansweredSince() : Map.of(), lease.isEmpty());
     if (!node.holdsLease()) {
-      turn.sync = turn.sync.proposing(Optional.empty());
+      turn.sync = turn.sync.proposing(Optional.empty()).catchingUp(Map.of());
     }
     if (lease.isPresent()) {
       me(node).ifPresent(it -> lead(turn, lease.get(), it));
@@ -108,6 +108,7 @@ public final class SyncRules {
                     it.by().equals(lease.ballot()) && !(it.chosen() && it.set().equals(set))));
     var unchecked = StandbyProvisions.unchecked(turn.node());
     var standbys = StandbyRules.standbys(turn, me, lease.record(), unchecked);
+    var catchingUp = CatchUpRules.advance(turn, standbys);
     if (turn.sync.pace().working()) {
       return;
     }
@@ -123,7 +124,14 @@ public final class SyncRules {
     var proposed = turn.sync.proposal().isPresent();
     var view =
         new SyncView(
-            me, set, proposed, turn.sync.waitsFor().orElseThrow(), standbys, unchecked, turn.now);
+            me,
+            set,
+            proposed,
+            turn.sync.waitsFor().orElseThrow(),
+            standbys,
+            unchecked,
+            catchingUp,
+            turn.now);
     var step = SyncPlan.next(turn.node().syncPolicy(me.node()), view);
     var suspects =
         standbys.stream()

@@ -19,6 +19,8 @@ import java.util.Set;
  *     not used; empty for no limit
  * @param gracePeriod how long a member that is suspected to have failed stays in the set
  * @param placement {@code synchronous_cross_site}, with the known sites
+ * @param catchUpTimeout {@code synchronous_catchup_timeout}: how long commits wait for a standby
+ *     that is catching up, before the leader acknowledges them alone
  */
 public record SyncPolicy(
     SyncMode mode,
@@ -26,7 +28,8 @@ public record SyncPolicy(
     int nodeCount,
     OptionalLong lagMaxBytes,
     Duration gracePeriod,
-    Placement placement) {
+    Placement placement,
+    Duration catchUpTimeout) {
   /**
    * The default grace period. Commits may stall for this long, but one slow reply removes no
    * standby.
@@ -34,9 +37,12 @@ public record SyncPolicy(
   public static final Duration GRACE_PERIOD = Duration.ofMillis(500);
 
   /**
-   * The set shrinks to the leader alone once all its standbys have been suspected for this long.
+   * The set shrinks to the leader alone once all its standbys have been suspected for this long,
+   * unless a standby is catching up.
    */
   public static final Duration ALONE_AFTER = Duration.ofSeconds(1);
+
+  public static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(15);
 
   /** Asynchronous replication. */
   public static final SyncPolicy ASYNCHRONOUS =
@@ -70,11 +76,11 @@ public record SyncPolicy(
       int nodeCount,
       OptionalLong lagMaxBytes,
       Duration gracePeriod) {
-    this(mode, strict, nodeCount, lagMaxBytes, gracePeriod, Placement.ANYWHERE);
+    this(mode, strict, nodeCount, lagMaxBytes, gracePeriod, Placement.ANYWHERE, CATCH_UP_TIMEOUT);
   }
 
   public SyncPolicy with(Placement other) {
-    return new SyncPolicy(mode, strict, nodeCount, lagMaxBytes, gracePeriod, other);
+    return new SyncPolicy(mode, strict, nodeCount, lagMaxBytes, gracePeriod, other, catchUpTimeout);
   }
 
   /** Whether commits wait rather than be acknowledged on one site alone. */

@@ -27,7 +27,7 @@ final class SyncTarget {
     var placement = policy.placement();
     var eligible = withoutSpareCascaded(policy, eligible(policy, view));
     if (eligible.isEmpty()) {
-      return policy.strict() || mayReturn(view, _ -> true)
+      return policy.strict() || mayReturn(view, _ -> true) || awaitsCatchUp(policy, view)
           ? view.record()
           : Optional.of(new SyncSet(Set.of(view.leader()), 1));
     }
@@ -78,6 +78,18 @@ final class SyncTarget {
                 && it.suspectedSince()
                     .filter(since -> view.now().minus(since).compareTo(SyncPolicy.ALONE_AFTER) < 0)
                     .isPresent());
+  }
+
+  /**
+   * Whether commits should keep waiting for a standby that is catching up. The timeout runs from
+   * the loss of the last member, so that standbys cannot extend it by taking turns.
+   */
+  private static boolean awaitsCatchUp(SyncPolicy policy, SyncView view) {
+    return view.catchingUp().stream().anyMatch(policy.placement()::admits)
+        && view.standbys().stream()
+            .anyMatch(it ->
+                view.isMember(it.incarnation())
+                    && it.mayReturn(view.now(), policy.catchUpTimeout()));
   }
 
   /** The eligible standbys, best first, with one incarnation of each node. */

@@ -21,6 +21,7 @@ import java.util.Set;
  *     record
  * @param standbys one entry per incarnation; a member without one is unavailable
  * @param unchecked members whose WAL may have diverged; no setting may name them
+ * @param catchingUp standbys that cannot confirm commits yet, but are making progress
  * @param now monotonic, on the clock of {@link Standby#suspectedSince}
  */
 public record SyncView(
@@ -30,6 +31,7 @@ public record SyncView(
     Postgres postgres,
     List<Standby> standbys,
     Set<NodeId> unchecked,
+    Set<NodeId> catchingUp,
     Duration now) {
 
   public SyncView {
@@ -81,11 +83,11 @@ public record SyncView(
       Optional<Duration> suspectedSince,
       Tags tags) {
 
-    NodeId node() {
+    public NodeId node() {
       return incarnation.node();
     }
 
-    boolean isHealthy() {
+    public boolean isHealthy() {
       return streaming && suspectedSince.isEmpty();
     }
 

@@ -29,7 +29,8 @@ class TopologyExplanationTest {
           1,
           OptionalLong.empty(),
           SyncPolicy.GRACE_PERIOD,
-          Placement.of(CrossSite.REMOTE_ONLY));
+          Placement.of(CrossSite.REMOTE_ONLY),
+          SyncPolicy.CATCH_UP_TIMEOUT);
 
   private static Explanation explain(Members members) {
     return Explanation.of(members.view(), new Explanation.Limits(1 << 20, QUORUM), Members.NOW);

@@ -7,12 +7,14 @@ import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Observations of PostgreSQL, and a cluster record that fits them. */
@@ -102,5 +104,21 @@ public final class Samples {
 
   public static ClusterRecord record(int timeline) {
     return record(5, OTHER, timeline);
+  }
+
+  /** A record of the built-in election, in quorum mode. */
+  static ClusterRecord quorumRecord(NodeId leader, SyncSet set) {
+    return new ClusterRecord(
+        5,
+        Optional.of(leader),
+        Optional.of(leader),
+        TIMELINE,
+        VoterSet.withUnknownStores(Set.of(DrivenNode.A, DrivenNode.B, DrivenNode.C)),
+        Optional.empty(),
+        Optional.of(set),
+        List.of(),
+        5_000,
+        Optional.of(ID),
+        Map.of("synchronous_mode", "quorum"));
   }
 }

@@ -38,7 +38,14 @@ class SyncPlanTest extends SyncViews {
     var postgres = new SyncView.Postgres(Set.of(first(set)), first(set), Optional.empty(), false);
     var view =
         new SyncView(
-            seen.leader(), seen.record(), false, postgres, seen.standbys(), Set.of(), seen.now());
+            seen.leader(),
+            seen.record(),
+            false,
+            postgres,
+            seen.standbys(),
+            Set.of(),
+            Set.of(),
+            seen.now());
     assertWaits(ONE, seen);
     assertAsks(ONE, view, first(set));
   }
@@ -171,7 +178,14 @@ class SyncPlanTest extends SyncViews {
     var view = view(ASYNCHRONOUS, UNSET, well("b"));
     var busy =
         new SyncView(
-            view.leader(), view.record(), true, view.postgres(), view.standbys(), Set.of(), NOW);
+            view.leader(),
+            view.record(),
+            true,
+            view.postgres(),
+            view.standbys(),
+            Set.of(),
+            Set.of(),
+            NOW);
     assertWaits(ONE, busy);
     assertWaits(SyncPolicy.ASYNCHRONOUS, busy);
   }

@@ -83,6 +83,7 @@ abstract class SyncViews {
         new SyncView.Postgres(Set.copyOf(inUse), requested, proven, true),
         List.of(standbys),
         Set.of(),
+        Set.of(),
         NOW);
   }
 

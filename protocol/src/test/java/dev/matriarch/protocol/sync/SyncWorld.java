@@ -107,6 +107,7 @@ final class SyncWorld {
         new SyncView.Postgres(inUse, requested, proven, inForceAt >= 0),
         rows,
         Set.of(),
+        Set.of(),
         NOW);
   }
 

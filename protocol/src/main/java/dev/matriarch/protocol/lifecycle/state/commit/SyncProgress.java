@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state.commit;
 
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
@@ -14,12 +16,14 @@ import java.util.Optional;
  * @param waitsFor for whom the commits of the local primary wait, if known
  * @param proposal a change of the record that is not in it yet
  * @param unansweredSince since when standbys have not streamed, or their agents have not answered
+ * @param catchUps the progress of standbys that cannot confirm commits yet
  * @param settled no change is in progress, and no standby is about to leave the set
  */
 public record SyncProgress(
     Optional<SyncView.Postgres> waitsFor,
     Optional<Proposal> proposal,
     Map<Incarnation, Duration> unansweredSince,
+    Map<NodeId, CatchUp> catchUps,
     boolean settled,
     Pace pace) {
   public static final SyncProgress NONE =
@@ -27,28 +31,41 @@ public record SyncProgress(
           Optional.empty(),
           Optional.empty(),
           Map.of(),
+          Map.of(),
           true,
           new Pace(false, Duration.ZERO, Duration.ZERO));
 
   /** A proposal with an unknown outcome stays open until this leadership ends. */
   public record Proposal(Ballot by, Optional<SyncSet> set, boolean chosen) {}
 
+  /**
+   * The progress of one standby.
+   *
+   * @param replayed the replay position that it last reported
+   * @param stallsAt when it counts as stalled, unless it makes further progress
+   */
+  public record CatchUp(Optional<Lsn> replayed, Duration stallsAt) {}
+
   /** One piece of work on the setting runs at a time, and none soon after a failure. */
   public record Pace(boolean working, Duration beganAt, Duration notBefore) {}
 
   public SyncProgress waitingFor(Optional<SyncView.Postgres> standbys) {
-    return new SyncProgress(standbys, proposal, unansweredSince, settled, pace);
+    return new SyncProgress(standbys, proposal, unansweredSince, catchUps, settled, pace);
   }
 
   public SyncProgress proposing(Optional<Proposal> change) {
-    return new SyncProgress(waitsFor, change, unansweredSince, settled, pace);
+    return new SyncProgress(waitsFor, change, unansweredSince, catchUps, settled, pace);
   }
 
   public SyncProgress with(Map<Incarnation, Duration> unanswered, boolean isSettled) {
-    return new SyncProgress(waitsFor, proposal, unanswered, isSettled, pace);
+    return new SyncProgress(waitsFor, proposal, unanswered, catchUps, isSettled, pace);
   }
 
   public SyncProgress with(Pace next) {
-    return new SyncProgress(waitsFor, proposal, unansweredSince, settled, next);
+    return new SyncProgress(waitsFor, proposal, unansweredSince, catchUps, settled, next);
+  }
+
+  public SyncProgress catchingUp(Map<NodeId, CatchUp> standbys) {
+    return new SyncProgress(waitsFor, proposal, unansweredSince, standbys, settled, pace);
   }
 }

@@ -1,0 +1,75 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.commit.SyncProgress.CatchUp;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.sync.SyncView;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Tells a slow standby from a failed one. PostgreSQL connects to a new primary only after replaying
+ * the WAL that it holds, and confirms commits only after receiving what it lacks.
+ */
+final class CatchUpRules {
+  /** Covers a few status reports, and the replay of one slow record. */
+  private static final Duration STALLS_AFTER = Duration.ofSeconds(3);
+
+  private CatchUpRules() {}
+
+  /** Notes the progress of each standby that is not healthy, and returns those that make any. */
+  static Set<NodeId> advance(NodeTurn turn, List<SyncView.Standby> standbys) {
+    var node = turn.node();
+    var all = new HashMap<NodeId, CatchUp>();
+    for (var member : node.members().all().values()) {
+      var id = member.node();
+      if (!id.equals(node.self())
+          && standbys.stream().noneMatch(it -> it.node().equals(id) && it.isHealthy())
+          && member.rebuilding().isEmpty()
+          && StandbyRules.tags(node, id).syncPriority() > 0
+          && !node.isLost(id, turn.now)) {
+        progress(node, member, turn.now).ifPresent(it -> all.put(id, it));
+      }
+    }
+    turn.sync = turn.sync.catchingUp(Map.copyOf(all));
+    all.values().removeIf(it -> turn.hasCome(it.stallsAt()));
+    return all.keySet();
+  }
+
+  private static Optional<CatchUp> progress(NodeState node, MemberStatus member, Duration now) {
+    var before = Optional.ofNullable(node.sync().catchUps().get(member.node()));
+    var receives =
+        node.readings().sync().standbys().stream()
+            .anyMatch(it -> it.node().equals(member.node()) && it.suspectedSince().isEmpty());
+    // A starting server replays WAL too, but cannot report its position.
+    var advances = receives || member.state() == PgState.STARTING || replays(node, member, before);
+    return advances && node.election().present().nodes().contains(member.node())
+        ? Optional.of(new CatchUp(member.replayed(), now.plus(stallsAfter(node))))
+        : before;
+  }
+
+  /** The last status of a standby that failed while it was streaming shows no progress. */
+  private static boolean replays(NodeState node, MemberStatus member, Optional<CatchUp> before) {
+    return member.state() == PgState.RUNNING
+        && member.role() == PgRole.REPLICA
+        && !(member.streams() && member.runsOn(node.timeline()))
+        && before
+            .map(it -> member.replayed().isPresent() && !member.replayed().equals(it.replayed()))
+            .orElse(true);
+  }
+
+  /** In etcd, a member may publish its position only once per {@code loop_wait}. */
+  private static Duration stallsAfter(NodeState node) {
+    return node.record().filter(ClusterRecord::isElected).isPresent()
+        ? STALLS_AFTER
+        : STALLS_AFTER.plus(node.dynamic().loopWait());
+  }
+}

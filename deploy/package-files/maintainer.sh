@@ -25,6 +25,10 @@ after_installation() {
     agents
     echo 'When all members are upgraded, run this on one of them; PostgreSQL keeps running: matriarch restart-agent'
   fi
+  # The file belongs to another package, so it is not changed here.
+  if grep -s '^ *auth_query.*pg_catalog.now() THEN NULL ELSE rolpassword END' /etc/pgbouncer/pgbouncer.ini | grep -qv 'secret IS NOT NULL'; then
+    echo 'matriarch: WARNING: PgBouncer on this host admits roles with an expired or no password. Repair it now; clients stay connected: matriarch install'
+  fi
 }
 
 before_removal() {

@@ -137,6 +137,12 @@ public final class Console implements AutoCloseable {
     return rows;
   }
 
+  /** The value in {@code SHOW CONFIG}; an empty string if it has none. */
+  public String setting(String key) throws IOException {
+    var rows = run("SHOW CONFIG", it -> key.equals(it.get("key")));
+    return rows.isEmpty() ? "" : rows.getFirst().getOrDefault("value", "");
+  }
+
   public Reply ask(String command) throws IOException {
     send(command);
     return reply(TIMEOUT)

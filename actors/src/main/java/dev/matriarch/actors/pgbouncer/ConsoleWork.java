@@ -103,6 +103,7 @@ final class ConsoleWork implements AutoCloseable {
     }
     if (isNewLogin && primary.isPresent()) {
       isNewLogin = false;
+      AuthQuery.repair(open);
       PgBouncerAdvice.of(open.run("SHOW CONFIG"))
           .forEach(it -> LOG.warn("PgBouncer: {}. {}", it.finding(), it.hint()));
     }

@@ -37,6 +37,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A real PgBouncer in front of a real server. */
 @Tag("clients")
 class ConsoleWorkTest {
+  /** As 0.4.0 installed it, with a condition of the operator's. */
+  private static final String UNSAFE_QUERY =
+      "auth_query = SELECT rolname, CASE WHEN rolvaliduntil OPERATOR(pg_catalog.<) pg_catalog.now()"
+          + " THEN NULL ELSE rolpassword END FROM pg_catalog.pg_authid WHERE rolname"
+          + " OPERATOR(pg_catalog.=) $1 AND rolcanlogin AND rolname <> 'barred';";
+
+  private static final String LOOKUP = "auth_type = scram-sha-256\nauth_user = postgres\n";
+
   private final List<AutoCloseable> opened = new ArrayList<>();
   private final int port = FreePorts.next();
   private TestInstance server;
@@ -84,6 +92,10 @@ class ConsoleWorkTest {
   }
 
   private void start(String version) throws Exception {
+    start(version, "auth_type = trust");
+  }
+
+  private void start(String version, String authentication) throws Exception {
     var script = Path.of("../deploy/lib/pgbouncer.sh").toAbsolutePath().toString();
     var program = TestInstance.run(Optional.empty(), script, version);
 
@@ -104,7 +116,7 @@ class ConsoleWorkTest {
             listen_port = %d
             listen_backlog = 4096
             unix_socket_dir = %s
-            auth_type = trust
+            %s
             auth_file = %3$s/users
             pool_mode = transaction
             max_client_conn = 20000
@@ -113,7 +125,7 @@ class ConsoleWorkTest {
             ignore_startup_parameters = extra_float_digits
             %%include %s
             """
-                .formatted(server.port, port, host.root(), databases.path()));
+                .formatted(server.port, port, host.root(), authentication, databases.path()));
     var process =
         new ProcessBuilder(PgCommand.asUser(PgFixture.OS_USER, List.of(program, "-q", "" + file)))
             .start();
@@ -166,9 +178,7 @@ class ConsoleWorkTest {
     start(version);
     var client = inTransaction("postgres");
     var unmanaged = inTransaction("unmanaged");
-    var console = "host=%s port=%d user=pgbouncer".formatted(host.root(), port);
-    TestInstance.run(
-        PgFixture.OS_USER, TestInstance.BINARIES.program("psql"), "-Xc", "RECONNECT", console);
+    onConsole("RECONNECT");
 
     Eviction.main(new String[] {socket.toString()});
     assertThat(client.isValid(0)).isTrue();
@@ -177,5 +187,72 @@ class ConsoleWorkTest {
     Eviction.main(new String[] {socket.toString()});
     assertThat(client.isValid(0)).isFalse();
     assertThat(unmanaged.isValid(0)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "1.24"})
+  void theSampleAdmitsNoRoleWithAnExpiredOrNoPassword(String version) throws Exception {
+    var sample = Files.readString(Path.of("../deploy/src/main/dist/conf/pgbouncer.ini"));
+    start(version, LOOKUP + sample.replaceFirst("(?s).*\n(auth_query[^\n]*).*", "$1"));
+    createRoles();
+
+    assertOnlyValidPasswordsAreAccepted();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "1.24"})
+  void anUnsafeQueryIsRepairedAndKeepsItsEdits(String version) throws Exception {
+    start(version, LOOKUP + UNSAFE_QUERY);
+    createRoles();
+    server.execute("CREATE ROLE barred LOGIN PASSWORD 'secret'");
+    var url = "jdbc:postgresql://127.0.0.1:%d/postgres".formatted(port);
+    var connected = closedLater(DriverManager.getConnection(url, "app", "secret"));
+    // An unpatched PgBouncer accepts this, and must not remember it.
+    var _ = admits("expired", "md5");
+    var primary = Optional.of(new Endpoint("127.0.0.1", server.port));
+
+    assertThat(closedLater(work(host, socket)).perform(new PoolerAction.Route(primary)))
+        .isEqualTo(new PoolerResult.Routed(primary));
+
+    assertOnlyValidPasswordsAreAccepted();
+    assertThat(admits("barred", "secret")).isFalse();
+    assertThat(connected.isValid(0)).isTrue();
+    onConsole("RELOAD");
+    assertOnlyValidPasswordsAreAccepted();
+  }
+
+  /** Each leaves a server connection in the pool, so that PgBouncer alone decides on a login. */
+  private void createRoles() throws SQLException {
+    for (var role : List.of("app", "expired", "locked")) {
+      server.execute(
+          "SET password_encryption = 'scram-sha-256'; CREATE ROLE %s LOGIN PASSWORD 'secret'"
+              .formatted(role));
+      assertThat(admits(role, "secret")).isTrue();
+    }
+    server.execute("ALTER ROLE app VALID UNTIL '2999-01-01'");
+    server.execute("ALTER ROLE expired VALID UNTIL '2020-01-01'");
+    server.execute("ALTER ROLE locked PASSWORD NULL");
+  }
+
+  private void assertOnlyValidPasswordsAreAccepted() {
+    assertThat(admits("app", "secret")).isTrue();
+    assertThat(List.of("expired", "locked"))
+        .noneMatch(it -> admits(it, "md5") || admits(it, "secret"));
+  }
+
+  private boolean admits(String role, String password) {
+    var url = "jdbc:postgresql://127.0.0.1:%d/postgres".formatted(port);
+    try (var client = DriverManager.getConnection(url, role, password)) {
+      return client.isValid(0);
+    } catch (SQLException e) {
+      assertThat(e.getMessage()).containsPattern("authentication failed|no such user");
+      return false;
+    }
+  }
+
+  private void onConsole(String command) {
+    var console = "host=%s port=%d user=pgbouncer".formatted(host.root(), port);
+    TestInstance.run(
+        PgFixture.OS_USER, TestInstance.BINARIES.program("psql"), "-Xc", command, console);
   }
 }

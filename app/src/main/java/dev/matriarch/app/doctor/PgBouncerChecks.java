@@ -2,6 +2,7 @@ package dev.matriarch.app.doctor;
 
 import static dev.matriarch.app.doctor.Check.PGBOUNCER;
 
+import dev.matriarch.actors.pgbouncer.AuthQuery;
 import dev.matriarch.actors.pgbouncer.Console;
 import dev.matriarch.actors.pgbouncer.DatabasesFile;
 import dev.matriarch.actors.pgbouncer.PgBouncerAdvice;
@@ -51,7 +52,11 @@ record PgBouncerChecks(AgentSettings settings, List<Member> members) {
     }
     try (var console = new Console(Console.command(tools, socket))) {
       var findings = new ArrayList<Finding>();
-      findings.add(version(name, console.run("SHOW VERSION").toString()));
+      var version = version(name, console.run("SHOW VERSION").toString());
+      var isExposed =
+          version.status() != Finding.Status.OK && !console.setting("auth_user").isEmpty();
+      findings.add(version);
+      authQuery(name, AuthQuery.loaded(console), isExposed).ifPresent(findings::add);
       var target = target(name, DatabasesFile.loadedTarget(console));
       findings.add(target);
       if (target.status() == Finding.Status.OK
@@ -73,6 +78,21 @@ record PgBouncerChecks(AgentSettings settings, List<Member> members) {
                   "Start PgBouncer as PostgreSQL's user, and compare pgbouncer.socket with its"
                       + " unix_socket_dir and listen_port."));
     }
+  }
+
+  static Optional<Finding> authQuery(String name, AuthQuery query, boolean isExposed) {
+    if (query.isUnsafe()) {
+      return Optional.of(
+          PGBOUNCER.error(
+              "the auth_query of %s admits roles with an expired or no password".formatted(name),
+              AuthQuery.HINT));
+    }
+    return Optional.of(
+            PGBOUNCER.warning(
+                "the auth_query of %s may return a null password, which admits anyone as that role"
+                    .formatted(name),
+                "Make it return only rows whose password IS NOT NULL and has not expired."))
+        .filter(_ -> isExposed && !query.testsForNull());
   }
 
   private Finding login(String name, PostgresSettings postgres, Path socket) {
@@ -106,7 +126,7 @@ record PgBouncerChecks(AgentSettings settings, List<Member> members) {
 
   static Finding version(String name, String answer) {
     var found = VERSION.matcher(answer);
-    var hint = "Install PgBouncer 1.18 to 1.24, or 1.26 or later.";
+    var hint = "Install PgBouncer 1.26.2 or later.";
     if (!found.find()) {
       return PGBOUNCER.unknown(name + " did not report its version", hint);
     }
@@ -115,8 +135,14 @@ record PgBouncerChecks(AgentSettings settings, List<Member> members) {
     if (release < 1018) {
       return PGBOUNCER.error(text + ", which is not supported", hint);
     }
-    return release == 1025 && Integer.parseInt(found.group(3)) <= 2
-        ? PGBOUNCER.warning(text + ", in which SCRAM logins can fail after a switchover", hint)
+    var patch = Integer.parseInt(found.group(3));
+    if (release == 1025 && patch <= 2) {
+      return PGBOUNCER.warning(text + ", in which SCRAM logins can fail after a switchover", hint);
+    }
+    return release < 1026 || (release == 1026 && patch < 2)
+        ? PGBOUNCER.warning(
+            text + ", which has published authentication bypasses",
+            "Install PgBouncer 1.26.2 or later, unless your package has its security fixes.")
         : PGBOUNCER.ok(text);
   }
 

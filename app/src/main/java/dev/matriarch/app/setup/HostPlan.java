@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 final class HostPlan {
   private final Path root;
   private final List<String> changes = new ArrayList<>();
+  private final List<String> repairs = new ArrayList<>();
   private final List<String> obstacles = new ArrayList<>();
   private final List<Runnable> steps = new ArrayList<>();
   private final List<List<String>> unitCommands = new ArrayList<>();
@@ -31,6 +32,11 @@ final class HostPlan {
     return changes;
   }
 
+  /** Changes that need no confirmation, because they interrupt nothing; a sentence each. */
+  List<String> repairs() {
+    return repairs;
+  }
+
   /** What is left to the operator, a sentence each. */
   List<String> obstacles() {
     return obstacles;
@@ -38,6 +44,10 @@ final class HostPlan {
 
   void announce(String change) {
     changes.add(change);
+  }
+
+  void reportRepair(String repair) {
+    repairs.add(repair);
   }
 
   void leave(String obstacle) {

@@ -180,6 +180,7 @@ public final class InstallCommand implements Callable<Integer> {
       plan.systemctl("enable", "--now", AGENT_UNIT);
     }
     plan.changeFiles();
+    plan.repairs().forEach(it -> spec.commandLine().getErr().println("warning: " + it));
     plan.changeUnits();
     if (start && plan.obstacles().isEmpty()) {
       say("The agent is running. Watch the cluster with \"matriarch list\".");

@@ -1,5 +1,6 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.actors.pgbouncer.AuthQuery;
 import dev.matriarch.actors.pgbouncer.DatabasesFile;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.dynamic.RoutingKeys;
@@ -14,7 +15,7 @@ import java.util.regex.Pattern;
 
 /**
  * Configures and starts the packaged PgBouncer. In a file that already includes the agent's, only
- * the port is changed.
+ * the port and an unsafe {@link AuthQuery} are changed.
  */
 record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dynamic) {
   private static final String UNIT = "pgbouncer.service";
@@ -25,12 +26,13 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
    * @param prepared the {@code pgbouncer.ini} of the member's folder; empty if it has none
    */
   void prepare(String prepared) {
-    var current = HostPlan.textOf(file(NewPgBouncer.CONFIGURATION));
+    var found = HostPlan.textOf(file(NewPgBouncer.CONFIGURATION));
     var isSetUp =
-        current
+        found
             .lines()
             .anyMatch(
                 it -> it.strip().matches("%include\\s+" + Pattern.quote(included().toString())));
+    var current = isSetUp ? repairAuthQuery(found) : found;
     var sockets = settings.pgBouncer().sockets();
     if (sockets.isEmpty()) {
       if (isSetUp) {
@@ -54,6 +56,20 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
     }
   }
 
+  /** Returns the text that the file has afterward. */
+  private String repairAuthQuery(String found) {
+    var file = file(NewPgBouncer.CONFIGURATION);
+    var repaired = AuthQuery.repairedIn(found);
+    if (!repaired.equals(found)) {
+      write(NewPgBouncer.CONFIGURATION, repaired);
+      plan.systemctl("try-reload-or-restart", UNIT);
+      plan.reportRepair(
+          "repaired auth_query in %s, which admitted roles with an expired or no password."
+              .formatted(file));
+    }
+    return repaired;
+  }
+
   /** Returns the configuration, unless something is missing. */
   private Optional<String> firstSetUp(String prepared) {
     var postgres = settings.postgresql().orElseThrow();
@@ -62,7 +78,7 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
         prepared.isEmpty()
             ? NewPgBouncer.configuration(
                 EffectiveParameters.of(dynamic, postgres, settings.scope()), hba)
-            : prepared;
+            : AuthQuery.repairedIn(prepared);
     var role = postgres.lookup();
     var layout = HostLayout.ofThisHost();
     var otherUser =
@@ -115,7 +131,9 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
       // PgBouncer does not start without it.
       plan.run(HostPlan.asPostgres("touch", included().toString()));
     }
-    replace(NewPgBouncer.CONFIGURATION, wanted);
+    if (!wanted.equals(current)) {
+      replace(NewPgBouncer.CONFIGURATION, wanted);
+    }
     // The socket is missing after a run that failed between the file and the restart.
     if (!wanted.equals(current) || Files.notExists(settings.pgBouncer().sockets().getFirst())) {
       plan.announce(UNIT + " will be restarted, which disconnects its clients.");
@@ -131,6 +149,10 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
     }
     plan.announce(
         "%s will be replaced. The old file is kept with a suffix such as .~1~.".formatted(file));
+    write(name, text);
+  }
+
+  private void write(String name, String text) {
     // Staged in root's own directory; install(1) follows no link at the destination.
     var staged = plan.etc("matriarch/." + name);
     plan.add(() -> new PrivateFiles().put(staged, text).write());
@@ -143,7 +165,7 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
         "-m",
         "600",
         staged.toString(),
-        file.toString());
+        file(name).toString());
     plan.run("rm", staged.toString());
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.matriarch.actors.pgbouncer.AuthQuery;
 import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.doctor.Finding.Status;
 import dev.matriarch.config.SettingsLoader;
@@ -72,7 +73,9 @@ final class PgBouncerChecksTest {
     var settings = ((SettingsResult.Loaded) SettingsLoader.parse(yaml)).settings();
     var findings = new PgBouncerChecks(settings, members).run(settings.postgresql().orElseThrow());
     assertThat(findings).isNotEmpty();
-    return findings.stream().filter(it -> it.status() != Status.OK).toList();
+    return findings.stream()
+        .filter(it -> it.status() != Status.OK && !it.text().contains("has version"))
+        .toList();
   }
 
   private void assertFinds(List<Member> members, Status status, String text) {
@@ -101,6 +104,8 @@ final class PgBouncerChecksTest {
     "postgres, = transaction, = session, WARNING, pool_mode is session",
     "postgres, server_login_retry.*, '', WARNING, server_login_retry is 15",
     "postgres, max_client_conn.*, query_wait_timeout = 5, WARNING, query_wait_timeout is 5",
+    "postgres, rolpassword, CASE WHEN rolvaliduntil < pg_catalog.now() THEN NULL ELSE rolpassword"
+        + " END, ERROR, admits roles",
     "postgres, = 6432, = 6433, ERROR, No such file",
     "nobody, '', '', ERROR, could not use the console"
   })
@@ -109,6 +114,15 @@ final class PgBouncerChecksTest {
     start(user, regex, replacement);
 
     assertFinds(CLUSTER, status, text);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', true, true", "'', false, false", "WHERE passwd is not null, true, false"})
+  void theOperatorsOwnQueryMustExcludeNullPasswords(
+      String condition, boolean isExposed, boolean warns) {
+    var query = new AuthQuery("SELECT * FROM lookup($1) " + condition);
+
+    assertThat(PgBouncerChecks.authQuery("", query, isExposed).isPresent()).isEqualTo(warns);
   }
 
   @Test
@@ -120,11 +134,12 @@ final class PgBouncerChecksTest {
   @CsvSource({
     "1.9.0, ERROR",
     "1.17.0, ERROR",
-    "1.18.0, OK",
-    "1.24.1, OK",
+    "1.18.0, WARNING",
+    "1.24.1, WARNING",
     "1.25.0, WARNING",
     "1.25.2, WARNING",
-    "1.26.1, OK",
+    "1.26.1, WARNING",
+    "1.26.2, OK",
     "2.0.0, OK",
     "unknown, UNKNOWN"
   })

@@ -86,6 +86,26 @@ class HostSetupTest {
   }
 
   @Test
+  void anUnsafeAuthQueryIsRepairedWithoutAConfirmation() {
+    var dynamic = "pgbouncer: {socket: [/a/.s.PGSQL.6432, /b/.s.PGSQL.6432]}";
+    var query =
+        "SELECT rolname, CASE WHEN rolvaliduntil < pg_catalog.now() THEN NULL ELSE rolpassword END"
+            + " FROM pg_authid WHERE rolname = $1";
+    var before =
+        "; edited\nauth_query=%s\n%%include %s/state/pgbouncer.ini\n".formatted(query, root);
+    install("");
+    write(INI, before);
+
+    var plan = install(dynamic);
+
+    assertThat(plan.changes()).isEmpty();
+    assertThat(plan.repairs()).hasSize(1);
+    assertThat(root.resolve(INI)).content().contains("; edited\n", query, "IS NOT NULL\n%include");
+    assertThat(root.resolve(INI + ".~1~")).hasContent(before);
+    assertThat(install(dynamic).repairs()).isEmpty();
+  }
+
+  @Test
   void rootNeverCreatesTheRepository() {
     var backup = "backup: {stanza: a, repository: %s/backup}".formatted(root);
 

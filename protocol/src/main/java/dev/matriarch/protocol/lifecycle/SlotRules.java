@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -12,15 +13,21 @@ import dev.matriarch.protocol.slot.SlotCopies;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.SlotReport;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** What logical replication slots change about a node's settings and its candidacy. */
 final class SlotRules {
   /** A preferred member needs less than this to win an election. */
   private static final Duration HEAD_START = Duration.ofSeconds(2);
+
+  /** A lost slot cannot be repaired, so its holder gets time for a split vote or a slow fence. */
+  private static final Duration AWAITS_HOLDER = Duration.ofSeconds(15);
 
   private SlotRules() {}
 
@@ -42,9 +49,31 @@ final class SlotRules {
             : watch.yieldsUntil().or(() -> Optional.of(endOfHeadStart(turn, node)));
     // During an election the members are fenced, and report no slots for a moment.
     var isCalm = node.leader().isPresent() && !node.election().view().needsPosition();
+    var holders = isCalm ? holders(node, copies) : watch.holders();
+    var awaitsHolderUntil = Optional.<Duration>empty();
+    if (yieldsUntil.filter(turn::hasCome).isPresent()) {
+      // By now a running member has reported its state after the failure. A holder is ruled out for
+      // good, because a status that keeps changing must not restart the wait.
+      holders =
+          holders.stream()
+              .filter(
+                  it -> node.members().of(it).filter(status -> isRuledOut(node, status)).isEmpty())
+              .collect(Collectors.toSet());
+    }
+    if (yieldsUntil.isPresent()
+        && holders.stream().anyMatch(it -> node.members().of(it).isPresent())) {
+      var from = Collections.max(List.of(turn.now, yieldsUntil.get()));
+      awaitsHolderUntil =
+          Optional.of(watch.awaitsHolderUntil().orElse(from.plus(turn.scaled(AWAITS_HOLDER))));
+    }
     turn.slots =
         new SlotWatch(
-            copies, copying, isCalm ? isOutranked(node, copies) : watch.isOutranked(), yieldsUntil);
+            copies,
+            copying,
+            isCalm ? isOutranked(node, copies) : watch.isOutranked(),
+            yieldsUntil,
+            holders,
+            awaitsHolderUntil);
     if (!turn.dynamic.slots().copying().equals(copying)) {
       turn.dynamic = turn.dynamic.with(turn.dynamic.slots().with(copying));
     }
@@ -91,7 +120,7 @@ final class SlotRules {
     var view = node.election().view();
     return node.slots().isOutranked()
         && !node.holdsLease()
-        && node.slots().yieldsUntil().filter(it -> now.compareTo(it) >= 0).isEmpty()
+        && !node.slots().hasWaited(now)
         && view.departure().filter(Departure::released).isEmpty()
         && !view.successorAwaitsWal()
         && !node.isNamedSuccessor();
@@ -106,6 +135,38 @@ final class SlotRules {
       }
     }
     return false;
+  }
+
+  private static Set<NodeId> holders(NodeState node, SlotCopies copies) {
+    var own = ready(node, copies);
+    var holders = new HashSet<NodeId>();
+    for (var other : node.members().all().values()) {
+      if (other.couldKeepMoreSlots(own) && !other.node().equals(node.self())) {
+        holders.add(other.node());
+      }
+    }
+    return holders;
+  }
+
+  /** Whether a holder cannot win, or would save no slot. What it does not report counts for it. */
+  private static boolean isRuledOut(NodeState node, MemberStatus holder) {
+    var own = ready(node, node.slots().copies());
+    return !holder.tags().mayLead()
+        || holder.slots().filter(it -> own.containsAll(it.ready())).isPresent()
+        || node.postgres()
+            .standby()
+            .flatMap(
+                standby -> holder.newest().map(it -> standby.position().lsn().bytes() - it.bytes()))
+            .filter(it -> it > toleratedLag(node))
+            .isPresent();
+  }
+
+  /** Only the built-in election lets a member win with less WAL, or fetch what it is missing. */
+  private static long toleratedLag(NodeState node) {
+    if (node.record().filter(ClusterRecord::isElected).isEmpty()) {
+      return 0;
+    }
+    return node.isSynchronous() ? Long.MAX_VALUE : node.dynamic().maximumLagOnFailoverBytes();
   }
 
   static Optional<SlotReport> report(NodeState node) {

@@ -140,11 +140,6 @@ public final class StoreWorld extends World<StoreHost> {
   }
 
   @Override
-  protected boolean keepsLogicalSlot() {
-    return false;
-  }
-
-  @Override
   protected boolean leavesMembersBehind() {
     return leaves;
   }

@@ -21,6 +21,9 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
   /** Long enough for every member to report its slots, and to be able to vote. */
   private static final long SETTLE_US = 3_000_000;
 
+  /** Longer than a head start, but too short for the member to count as unreachable. */
+  private static final long HOLDER_HANGS_US = 1_000_000;
+
   void awaited() {
     var end = primary().flatMap(it -> it.postgres.wal).map(Wal::end).orElse(0L);
     if (!await(() -> missing(end).isEmpty())) {
@@ -75,15 +78,14 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
     return Optional.empty();
   }
 
-  /** Only {@code holder} has a copy when the primary's host fails. */
+  /**
+   * The primary's host fails while {@code holder} has a copy, and at least one standby has none.
+   * Several holders may split the vote.
+   */
   private void failOver(Host primary, Host holder) {
-    // Cascaded standbys are included: they keep a copy from when they followed the primary.
-    for (var host : slots.servers().keySet()) {
-      if (!host.equals(primary) && !host.equals(holder)) {
-        server(host).synchronizes = false;
-        server(host).logical = ServerSlots.Logical.ABSENT;
-      }
-    }
+    var others = standbys(primary).stream().filter(it -> !it.equals(holder)).toList();
+    slots.dropCopy(dice.of(others));
+    others.stream().filter(_ -> dice.hits(0.5)).forEach(slots::dropCopy);
     world.time.runUntil(world.time.nowUs() + SETTLE_US, () -> {});
     if (!primary().equals(Optional.of(primary)) || !server(holder).hasUsableLogical()) {
       return; // a late fault has changed the leader
@@ -93,12 +95,15 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
     world.time.runUntil(world.time.nowUs() + 2 * LOOK_EVERY_US, () -> {});
     world.marks.reached(SlotMark.FAILED_OVER_WITH_ONE_COPY);
     primary.crash(2 * PATIENCE_US);
+    if (dice.hits(0.3)) {
+      holder.agent().pause(dice.between(1, HOLDER_HANGS_US));
+    }
     await(() -> primary().isPresent());
     primary()
-        .filter(it -> world.keepsLogicalSlot() && !it.equals(holder) && holder.tags().mayLead())
+        .filter(it -> !server(it).hasUsableLogical() && holder.tags().mayLead())
         .ifPresent(it -> {
           throw new LivenessFailure(
-              "%s is promoted, although only %s has the logical slot".formatted(it.id, holder.id));
+              "%s is promoted without the logical slot, which %s has".formatted(it.id, holder.id));
         });
   }
 

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -57,6 +58,13 @@ public final class Slots {
     if (!servers.isEmpty() && !world.injectsFaults) {
       new SlotRecovery(world, this, dice).awaited();
     }
+  }
+
+  /** The standby loses its copy of the logical slot, and gets no new one. */
+  public void dropCopy(Host standby) {
+    var server = Objects.requireNonNull(servers.get(standby));
+    server.synchronizes = false;
+    server.logical = ServerSlots.Logical.ABSENT;
   }
 
   Map<Host, ServerSlots> servers() {

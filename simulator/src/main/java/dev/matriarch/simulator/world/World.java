@@ -81,14 +81,6 @@ public abstract class World<H extends Host> {
     return false;
   }
 
-  /**
-   * Whether the only standby with a logical slot wins. With etcd, a dead host can delay it too
-   * long.
-   */
-  protected boolean keepsLogicalSlot() {
-    return true;
-  }
-
   /** Whether the others may leave etcd without a member, which then waits for its operator. */
   protected boolean leavesMembersBehind() {
     return false;

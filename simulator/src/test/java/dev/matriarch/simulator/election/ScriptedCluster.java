@@ -10,6 +10,7 @@ import dev.matriarch.simulator.stage.Layout;
 import dev.matriarch.simulator.stage.Setup;
 import dev.matriarch.simulator.stage.Stage;
 import dev.matriarch.simulator.stage.Surroundings;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -22,6 +23,10 @@ final class ScriptedCluster {
   final ElectionWorld world;
 
   ScriptedCluster(boolean synchronous) {
+    this(synchronous, Mutation.NONE);
+  }
+
+  ScriptedCluster(boolean synchronous, Mutation mutation) {
     var members = Stream.of("a", "b", "c").map(NodeId::new).toList();
     var dice = new LoadedDice(Map.of(members.getFirst(), 0.25, members.getLast(), 0.75));
     var setup =
@@ -43,9 +48,32 @@ final class ScriptedCluster {
             false);
     var stage =
         new Stage(dice, setup, Surroundings.PLAIN, Layout.flat(), members, Optional.empty());
-    world = new ElectionWorld(stage, Mutation.NONE, Optional.empty());
+    world = new ElectionWorld(stage, mutation, Optional.empty());
     world.injectsFaults = false;
     world.network.calm();
+  }
+
+  /** Starts all hosts, and returns the leader of the healthy cluster. */
+  ElectionHost settle() {
+    if (world.setup.synchronous()) {
+      perform("synchronise 2 of a b c");
+    }
+    world.hosts().forEach(ElectionHost::start);
+    pass(10_000_000);
+    return await(it -> it.postgres.isManagedPrimary());
+  }
+
+  List<ElectionHost> others(ElectionHost... hosts) {
+    return world.hosts().stream().filter(it -> !List.of(hosts).contains(it)).toList();
+  }
+
+  /** Performs a command of the scenario files. */
+  void perform(String command) {
+    new ScenarioVerbs(world).perform(command);
+  }
+
+  void pass(long us) {
+    world.time.runUntil(world.time.nowUs() + us, world.referee::check);
   }
 
   /** Runs the cluster until a host meets the condition, and returns that host. */

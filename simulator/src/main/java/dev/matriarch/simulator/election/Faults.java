@@ -4,7 +4,6 @@ import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
@@ -129,42 +128,8 @@ final class Faults {
       host.saveUs = 0;
       host.commitsHang = false;
       host.stalled = false;
-      host.tag(
-          "nofailover",
-          !host.fileTags.mayLead()
-              && host.id.equals(world.members().first())
-              && othersMayLead(host));
     }
-  }
-
-  /**
-   * Whether this host may keep {@code nofailover}: another node can fetch the WAL that it is
-   * missing or, in asynchronous mode, win without it. A bootstrap never discards WAL, and data that
-   * a restore has replaced cannot win.
-   */
-  private boolean othersMayLead(ElectionHost host) {
-    return world.setup.lagMaxBytes() >= 1_000_000
-        && host.postgres.wal.isPresent()
-        && world.hosts().stream()
-            .filter(it -> it != host && knowsTheCluster(it) && !world.referee.isRemoved(it))
-            .filter(it -> it.postgres.generation == host.postgres.generation)
-            .flatMap(it -> it.postgres.wal.stream())
-            .filter(it -> isIdentified() || host.postgres.wal.get().isPrefixOf(it))
-            .anyMatch(it -> it.isPrefixOf(host.postgres.wal.get()));
-  }
-
-  private boolean isIdentified() {
-    return world.referee.newestChosen().flatMap(ClusterRecord::systemIdentifier).isPresent();
-  }
-
-  /**
-   * Until it knows the system identifier, an agent takes its data for possibly another cluster's.
-   */
-  private boolean knowsTheCluster(ElectionHost host) {
-    return host.disk
-        .record()
-        .filter(it -> !isIdentified() || it.systemIdentifier().isPresent())
-        .isPresent();
+    new NofailoverTags(world).review();
   }
 
   ElectionHost randomHost() {

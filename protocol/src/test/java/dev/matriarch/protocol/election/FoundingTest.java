@@ -18,6 +18,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.WalSource;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.MajorityRecovery;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterState;
@@ -224,5 +225,20 @@ class FoundingTest {
 
   private static Optional<Position> at(int timeline, long lsn) {
     return Optional.of(new Position(timeline, new Lsn(lsn)));
+  }
+
+  @Test
+  void theSurvivorOfAMajorityRecoveryBootstrapsWithoutWaitingForMoreWal() {
+    var first = new Bench(VoterState.fresh(A, Bench.store(A), 1)).reports(EMPTY).stands();
+    first.hears(promise(B, first.ballot(), Optional.empty()));
+    assertThat(first.state.voter().record().orElseThrow().systemIdentifier()).isEmpty();
+    var survivor = new Bench(MajorityRecovery.of(first.state.voter())).reports(standby(100));
+    var round = round(survivor.ticksAfter(2 * Bench.TTL_MS));
+
+    // c has missed the recovery, and so cannot campaign.
+    var ahead = new Candidacy(C, false, Optional.of(true), false, at(3, 101), 1, false);
+    survivor.hears(opinion(C, round, true, ahead)).hears(opinion(B, round, true, Bench.nothing(B)));
+
+    assertThat(survivor.state.role()).isInstanceOf(ElectionRole.Leading.class);
   }
 }

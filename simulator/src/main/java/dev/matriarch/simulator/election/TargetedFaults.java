@@ -51,6 +51,12 @@ final class TargetedFaults {
         && dice.hits(probability / 2)) {
       faults.soon(dice.between(1, 20_000), () -> faults.hangAndCutOff(host));
     }
+    if (was instanceof ElectionRole.Leading
+        && isPaused(before)
+        && !isPaused(step.state())
+        && dice.hits(world.mutation == Mutation.RESUMED_UNGUARDED ? 1 : probability)) {
+      faults.soon(1, () -> faults.hangAndCutOff(host));
+    }
     switch (step.state().role()) {
       case ElectionRole.Leading now
           when was instanceof ElectionRole.Accepting
@@ -98,6 +104,10 @@ final class TargetedFaults {
         faults.soon(1, () -> host.restartAgent(dice.between(500, 5_000)));
       }
     }
+  }
+
+  private static boolean isPaused(ElectionState state) {
+    return state.voter().record().filter(ClusterRecord::isPaused).isPresent();
   }
 
   /** May isolate a primary while its processes use different synchronous settings. */

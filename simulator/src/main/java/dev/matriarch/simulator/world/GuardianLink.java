@@ -12,6 +12,8 @@ import java.util.Optional;
 
 /** What a simulated agent has told its guardian, and believes that the guardian will do. */
 final class GuardianLink {
+  private static final long HANGS_AGAIN_US = 3_000_000;
+
   private final Host host;
   private final World<?> world;
   private Optional<Duration> deadline;
@@ -62,6 +64,9 @@ final class GuardianLink {
             world.mutation == Mutation.GUARDIAN_TOLD_WHAT_REMAINS
                 ? until.plus(host.now().minus(madeAt))
                 : until;
+        if (told.minus(until).compareTo(world.conditions.margin()) > 0) {
+          host.agent().pause(HANGS_AGAIN_US); // only the guardian can stop the primary now
+        }
         if (told.compareTo(host.now()) > 0) {
           deadline = Optional.of(until);
           open = false;

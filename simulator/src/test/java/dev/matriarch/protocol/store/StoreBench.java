@@ -21,6 +21,7 @@ import dev.matriarch.protocol.store.state.StoreInput;
 import dev.matriarch.protocol.store.state.StoreState;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.simulator.etcd.StoreModel;
+import dev.matriarch.simulator.etcd.mutation.Mutant;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,6 +42,9 @@ final class StoreBench {
   final StoreModel store = new StoreModel();
   final Map<NodeId, Node> nodes = new HashMap<>();
   Duration now = Duration.ofHours(1);
+
+  /** The rule that all members disregard, if any. */
+  Mutant mutant = new Mutant(Optional.empty());
 
   /** The synchronous mode of all members. */
   SyncMode mode = SyncMode.OFF;
@@ -140,7 +144,8 @@ final class StoreBench {
 
     private StoreMachine machine(Duration ttl) {
       var timing = new StoreTiming(ttl, Duration.ofSeconds(1), 0.01, mode);
-      return new StoreMachine(id, timing, new BootstrapConfig(ttl.toMillis(), Map.of("n", 0)));
+      return new StoreMachine(
+          id, mutant.timing(timing), new BootstrapConfig(ttl.toMillis(), Map.of("n", 0)));
     }
 
     /** Applies a changed {@code ttl}. */
@@ -190,7 +195,7 @@ final class StoreBench {
     }
 
     void takes(StoreInput input) {
-      var step = machine.step(state, input);
+      var step = mutant.step(machine, state, input);
       state = step.state();
       step.effects().forEach(this::perform);
     }

@@ -217,6 +217,90 @@ class MutationSceneTest {
   }
 
   @Test
+  void aRecordBelowThePromiseIsRefused() {
+    assertThat(storesAnOlderBallot(Mutation.NONE)).isFalse();
+    assertThat(storesAnOlderBallot(Mutation.ACCEPTS_AN_OLDER_BALLOT)).isTrue();
+  }
+
+  private static boolean storesAnOlderBallot(Mutation mutation) {
+    var scene = new Scene(mutation).asks(ballot(6, C)).reports(Optional.of(ballot(6, C)));
+    var late = new VersionedRecord(new Version(ballot(5, B), 2), record().record());
+    return scene
+        .takes(new ElectionMessage.Accept(late))
+        .sends(ElectionMessage.Accepted.class::isInstance);
+  }
+
+  @Test
+  void aPromiseIsSavedInTheStepThatSendsIt() {
+    assertThat(promisesUnsaved(Mutation.NONE)).isFalse();
+    assertThat(promisesUnsaved(Mutation.PROMISE_NOT_SAVED)).isTrue();
+  }
+
+  private static boolean promisesUnsaved(Mutation mutation) {
+    var scene = new Scene(mutation).asks(ballot(6, C)).reports(Optional.of(ballot(6, C)));
+    assertThat(scene.promisesFenced()).isTrue();
+    return scene.last.save().filter(it -> it.promised().equals(ballot(6, C))).isEmpty();
+  }
+
+  @Test
+  void aLateAnswerDoesNotExtendTheLease() {
+    assertThat(outlastsTheGrant(Mutation.NONE)).isFalse();
+    assertThat(outlastsTheGrant(Mutation.LEASE_FROM_THE_ANSWER)).isTrue();
+  }
+
+  private static boolean outlastsTheGrant(Mutation mutation) {
+    var scene = new Scene(mutation, withHistory(List.of()));
+    var version = new Version(scene.stands(), 1);
+    scene.isPromised(version.ballot(), new Incarnation(C, 1));
+    scene.takes(new ElectionMessage.Accepted(C, store(C), version));
+    scene.now = scene.now.plusMillis(100);
+    scene.takes(new ElectionInput.Tick(scene.now, Duration.ZERO));
+    var grantEnds = scene.now.plusMillis(TTL_MS);
+    scene.now = scene.now.plusSeconds(1);
+    scene.takes(new ElectionMessage.Granted(C, store(C), version.ballot(), 1, version, true));
+    return ((ElectionRole.Leading) scene.state.role()).lease().until().compareTo(grantEnds) > 0;
+  }
+
+  @Test
+  void aDeposedPrimaryIsNotReelected() {
+    assertThat(resumesItsTimeline(Mutation.NONE)).isFalse();
+    assertThat(resumesItsTimeline(Mutation.GOES_ON_DESPITE_ANOTHER_ELECTION)).isTrue();
+  }
+
+  private static boolean resumesItsTimeline(Mutation mutation) {
+    var newer = withHistory(List.of());
+    var scene =
+        new Scene(
+            mutation,
+            new VersionedRecord(new Version(ballot(4, A), 1), newer.record().ledBy(4, A, 3)));
+    var primary =
+        new LocalPostgres(
+            true,
+            Optional.of(true),
+            Optional.of(3),
+            Optional.of(HELD),
+            Optional.of("7001"),
+            1,
+            0,
+            scene.state.local().replication());
+    scene.takes(new ElectionMessage.PreVote(C, 1, 5));
+    scene.takes(new ElectionInput.LocalChanged(scene.now, primary)).losesItsLeader();
+    var ballot = ((ElectionRole.Preparing) scene.state.role()).ballot();
+    return scene
+        .takes(
+            new ElectionMessage.Promise(
+                C,
+                store(C),
+                ballot,
+                new Incarnation(C, 1),
+                Optional.of(newer),
+                Optional.of(BEHIND),
+                true,
+                false))
+        .sends(ElectionMessage.Accept.class::isInstance);
+  }
+
+  @Test
   void aTermIsPromisedToOneCandidate() {
     assertThat(isPromisedTwice(Mutation.NONE)).isFalse();
     assertThat(isPromisedTwice(Mutation.TERM_PROMISED_TWICE)).isTrue();
@@ -382,6 +466,7 @@ class MutationSceneTest {
       delimiter = '|',
       textBlock =
           """
+          BETTER_WAL_NOT_FETCHED      | synchronous-holder-may-not-lead             | expected
           FOLLOWS_UNMEASURED          | synchronous-diverged-member-returns         | was acknowledged
           RESTORED_PAST_THE_FORK      | synchronous-old-leader-fills-the-archive    | was acknowledged
           PRIMARY_RUNS_ON_WHEN_FENCED | synchronous-primary-is-fenced               | was acknowledged

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.store.state.Continuity;
 import dev.matriarch.protocol.store.state.PeerAnswer;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -203,7 +204,15 @@ public final class PeerCalls implements MemberCalls {
         fenced.or(() -> position(body)),
         new Tags(tags),
         fenced.isPresent(),
-        Optional.of(body.path("database_system_identifier").asText()).filter(it -> !it.isEmpty()));
+        Optional.of(body.path("database_system_identifier").asText()).filter(it -> !it.isEmpty()),
+        continuity(body.path("matriarch").path("caught_up")));
+  }
+
+  private static Continuity continuity(JsonNode caughtUp) {
+    if (!caughtUp.isBoolean()) {
+      return Continuity.UNKNOWN;
+    }
+    return caughtUp.booleanValue() ? Continuity.CAUGHT_UP : Continuity.RECREATED;
   }
 
   /** The member's final WAL position, measured after it stopped receiving WAL. */

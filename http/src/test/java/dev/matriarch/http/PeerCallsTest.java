@@ -11,6 +11,7 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.store.state.Continuity;
 import dev.matriarch.protocol.store.state.PeerAnswer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -103,6 +104,16 @@ class PeerCallsTest {
 
     assertThat(answer(failed).running()).isFalse();
     assertThat(answer(ours).running()).isTrue();
+  }
+
+  @Test
+  void aMemberReportsWhetherItsDataHasCaughtUp() throws JsonProcessingException {
+    var copy = STANDBY.replace("\"tags\"", "\"matriarch\": {\"caught_up\": false}, \"tags\"");
+
+    assertThat(answer(STANDBY).continuity()).isEqualTo(Continuity.UNKNOWN);
+    assertThat(answer(copy).continuity()).isEqualTo(Continuity.RECREATED);
+    assertThat(answer(copy.replace("false}", "true}")).continuity())
+        .isEqualTo(Continuity.CAUGHT_UP);
   }
 
   @Test

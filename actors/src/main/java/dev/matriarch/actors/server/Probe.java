@@ -151,7 +151,9 @@ public final class Probe {
         running.map(
             it -> new Observation.Postmaster(it.process().pid(), it.process().startTicks())),
         running.filter(it -> it.file().status() == PidFile.Status.STOPPING).isPresent(),
-        host.incarnationFile().read().report(),
+        host.agent().store().isPresent()
+            ? host.incarnationFile().reportWithEtcd()
+            : host.incarnationFile().read().report(),
         generation.orElse(Generation.NONE));
   }
 

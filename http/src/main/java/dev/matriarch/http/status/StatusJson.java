@@ -50,6 +50,14 @@ final class StatusJson {
       own.putAll(said);
     }
     own.put("could_lead", facts.couldLead());
+    switch (facts.continuity()) {
+      case RECREATED -> {
+        own.put("caught_up", false);
+        own.remove("fenced"); // an older agent would count this position
+      }
+      case CAUGHT_UP -> own.put("caught_up", true);
+      case UNKNOWN -> {}
+    }
     if (facts.unbound()) {
       own.put("unbound", true);
     }

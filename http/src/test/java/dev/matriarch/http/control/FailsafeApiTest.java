@@ -10,6 +10,7 @@ import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.status.StatusApi;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.store.state.Continuity;
 import dev.matriarch.protocol.store.state.FailsafeAnswer;
 import dev.matriarch.protocol.store.state.StoreFacts;
 import java.util.Map;
@@ -78,7 +79,9 @@ class FailsafeApiTest {
   void itTellsWhoIsAskedAndWhetherItCouldLead() {
     var self = Views.replica().view().self().node();
     var api = "http://10.0.0.1:8008/patroni";
-    failsafe.show(new StoreFacts(false, false, false, true, true, Optional.of(Map.of(self, api))));
+    failsafe.show(
+        new StoreFacts(
+            false, false, false, true, true, Optional.of(Map.of(self, api)), Continuity.UNKNOWN));
 
     assertThat(get("/failsafe")).isEqualTo("{\"%s\": \"%s\"}".formatted(self, api));
     assertThat(get("/patroni"))
@@ -91,10 +94,17 @@ class FailsafeApiTest {
         .allMatch(it -> it.endsWith(" 1"));
 
     failsafe.show(
-        new StoreFacts(true, true, true, false, false, Optional.of(Map.of(new NodeId("x"), api))));
+        new StoreFacts(
+            true,
+            true,
+            true,
+            false,
+            false,
+            Optional.of(Map.of(new NodeId("x"), api)),
+            Continuity.CAUGHT_UP));
     assertThat(get("/patroni"))
         .doesNotContain("failsafe", "watchdog")
-        .contains("\"matriarch\": {\"could_lead\": true, \"unbound\": true}");
+        .contains("\"matriarch\": {\"could_lead\": true, \"caught_up\": true, \"unbound\": true}");
     assertThat(get("/metrics").lines().filter(it -> it.startsWith("patroni_failsafe")))
         .allMatch(it -> it.endsWith(" 0"));
   }

@@ -98,7 +98,7 @@ public record BaseBackup(
       }
       if (outcome instanceof Outcome.Done) {
         // The copy must not inherit the ID of the source's data directory.
-        IncarnationFile.remove(dataDir);
+        IncarnationFile.markAsCopy(dataDir);
         succeeded = true;
       }
       return switch (outcome) {

@@ -101,7 +101,7 @@ public record ReplicaScript(
             "%s restored a backup from before the cluster's data was replaced; its output was removed. Take a new backup."
                 .formatted(method.name()));
       }
-      IncarnationFile.remove(settings.dataDir());
+      IncarnationFile.markAsCopy(settings.dataDir());
       succeeded = true;
       return new Outcome.Done("%s has populated %s".formatted(method.name(), settings.dataDir()));
     } finally {

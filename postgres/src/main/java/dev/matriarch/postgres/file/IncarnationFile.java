@@ -2,6 +2,7 @@ package dev.matriarch.postgres.file;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.Incarnation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -28,7 +29,7 @@ public record IncarnationFile(Path dataDir, NodeId node) {
   public sealed interface Reading {
     record Found(long number) implements Reading {}
 
-    /** The data has no ID: the file is missing, damaged, or another member's. */
+    /** The data has no ID: the file is missing, empty, damaged, or another member's. */
     record Unknown(String why) implements Reading {}
 
     /** An I/O error; the data may or may not have an ID. */
@@ -66,6 +67,14 @@ public record IncarnationFile(Path dataDir, NodeId node) {
     }
   }
 
+  /**
+   * The ID to report with etcd, where a copy must catch up before it counts. Data without the file
+   * is no copy: it was created here, or taken over from Patroni.
+   */
+  public Optional<Long> reportWithEtcd() {
+    return read().report().map(it -> it == NONE && Files.exists(file()) ? Incarnation.COPY : it);
+  }
+
   /** Writes the ID, which is durable when the call returns. */
   public Outcome write(long number) {
     var text = HexFormat.of().toHexDigits(number) + rest();
@@ -77,7 +86,12 @@ public record IncarnationFile(Path dataDir, NodeId node) {
     }
   }
 
-  /** Removes the ID from data that was just cloned or restored. */
+  /** Empties the file in a new replica, which so has no ID and is recognizable as a copy. */
+  public static void markAsCopy(Path dataDir) throws IOException {
+    OwnedFile.replace(dataDir.resolve(NAME), new byte[0], dataDir);
+  }
+
+  /** Removes the ID from data that is to become the cluster's. */
   public static void remove(Path dataDir) throws IOException {
     DurableFiles.delete(dataDir.resolve(NAME));
   }

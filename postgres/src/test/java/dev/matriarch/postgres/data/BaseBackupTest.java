@@ -63,7 +63,7 @@ class BaseBackupTest {
         backup(node, Map.of("progress", "", "label", "of a member"))
             .from(source(Optional.of("copy")), watch(primary.endpoint())));
     assertThat(primary.query(restartLsn())).isNotEqualTo(before);
-    assertThat(node.dataDir().resolve(IncarnationFile.NAME)).doesNotExist();
+    assertThat(node.dataDir().resolve(IncarnationFile.NAME)).isEmptyFile();
     assertThat(node.dataDir().resolve("backup_label")).content().contains("of a member");
     assertThat(node.mark().isSet()).isTrue();
     assertThat(FileOwner.like(node.dataDir())).isEqualTo(FileOwner.like(primary.dataDir()));

@@ -6,6 +6,7 @@ import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.file.IncarnationFile.Reading;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.Incarnation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,6 +37,19 @@ class IncarnationFileTest {
     assertThat(of("b").read()).isInstanceOf(Reading.Unknown.class);
     assertThat(of("A").read()).isInstanceOf(Reading.Unknown.class);
     assertThat(of("a").read()).isEqualTo(new Reading.Found(7));
+  }
+
+  @Test
+  void withEtcdACopyIsDistinguishedFromDataThatNeverHadAnId() throws IOException {
+    assertThat(of("a").reportWithEtcd()).contains(IncarnationFile.NONE);
+    PgFixture.assertDone(of("a").write(Incarnation.OF_MEMBER));
+    assertThat(of("a").reportWithEtcd()).contains(Incarnation.OF_MEMBER);
+    assertThat(of("b").reportWithEtcd()).contains(Incarnation.COPY);
+
+    IncarnationFile.markAsCopy(dataDir);
+
+    assertThat(of("a").reportWithEtcd()).contains(Incarnation.COPY);
+    assertThat(of("a").read().report()).contains(IncarnationFile.NONE);
   }
 
   @Test

@@ -12,8 +12,6 @@ import java.util.Optional;
  * candidate relies on it for commits that the old incarnation confirmed.
  */
 final class IncarnationRules {
-  /** Reported for a data directory that has no number. */
-  private static final long UNNUMBERED = 0;
 
   private IncarnationRules() {}
 
@@ -32,7 +30,7 @@ final class IncarnationRules {
     if (wasRecreated || wasRolledBack) {
       turn.voter = turn.voter.withIncarnation(new Incarnation(turn.self(), next(turn)));
     }
-    if (wasRecreated && found.get() != UNNUMBERED) {
+    if (wasRecreated && Incarnation.isAssigned(found.get())) {
       turn.voter = turn.voter.withPredecessor(found.get());
     }
   }

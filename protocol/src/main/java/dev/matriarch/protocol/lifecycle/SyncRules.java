@@ -57,7 +57,7 @@ public final class SyncRules {
   private static Optional<Incarnation> me(NodeState node) {
     return node.postgres()
         .incarnation()
-        .filter(it -> it != 0 && node.orders().incarnation().isEmpty())
+        .filter(it -> Incarnation.isAssigned(it) && node.orders().incarnation().isEmpty())
         .map(it -> new Incarnation(node.self(), it));
   }
 

@@ -2,10 +2,12 @@ package dev.matriarch.protocol.store;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.store.key.SyncKey;
+import dev.matriarch.protocol.store.state.Continuity;
 import dev.matriarch.protocol.store.state.PeerAnswer;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Decides whether this member has every acknowledged commit, in synchronous mode.
@@ -52,7 +54,21 @@ record Acknowledged(RaceView view, SyncKey sync) {
 
   /** Whether the answers prove that this member has every acknowledged commit. */
   boolean hasAllCommits(Map<NodeId, PeerAnswer> answers) {
-    return wasLastPrimary() || votes(answers) > sync.quorum();
+    return isProven(answers, it -> it != Continuity.RECREATED);
+  }
+
+  /**
+   * Whether the proof holds even if one member's data was restored by hand: it needs only data that
+   * was seen to catch up, or has a vote to spare.
+   */
+  boolean toleratesRestore(Map<NodeId, PeerAnswer> answers) {
+    return isProven(answers, it -> it == Continuity.CAUGHT_UP)
+        || votes(answers, it -> it != Continuity.RECREATED) > sync.quorum() + 1;
+  }
+
+  private boolean isProven(Map<NodeId, PeerAnswer> answers, Predicate<Continuity> trusted) {
+    return (wasLastPrimary() && trusted.test(view.continuity()))
+        || votes(answers, trusted) > sync.quorum();
   }
 
   /** Whether enough members have answered for a proof, although some may not be fenced yet. */
@@ -72,11 +88,12 @@ record Acknowledged(RaceView view, SyncKey sync) {
             .isPresent();
   }
 
-  private long votes(Map<NodeId, PeerAnswer> answers) {
-    return ownVote()
+  private long votes(Map<NodeId, PeerAnswer> answers, Predicate<Continuity> trusted) {
+    return (trusted.test(view.continuity()) ? ownVote() : 0)
         + answers.entrySet().stream()
             .filter(it -> !it.getKey().equals(view.self()) && isMember(it.getKey()))
-            .filter(it -> counts(it.getKey(), it.getValue()))
+            .filter(it ->
+                trusted.test(it.getValue().continuity()) && counts(it.getKey(), it.getValue()))
             .count();
   }
 

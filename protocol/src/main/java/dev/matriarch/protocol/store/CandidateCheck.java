@@ -10,6 +10,7 @@ import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.HistoryRow;
 import dev.matriarch.protocol.store.key.StatusKey;
 import dev.matriarch.protocol.store.key.StoreKeys;
+import dev.matriarch.protocol.store.state.Continuity;
 import dev.matriarch.protocol.store.state.PeerAnswer;
 import dev.matriarch.protocol.store.state.RaceVerdict;
 import dev.matriarch.protocol.store.state.StoreMemory;
@@ -32,6 +33,7 @@ final class CandidateCheck {
   private static final Duration SITE_PREFERENCE_TIMEOUT = Duration.ofSeconds(5);
   private static final Position NOTHING = new Position(0, Lsn.ZERO);
 
+  private static final String LAGS = "the replication lag exceeds maximum_lag_on_failover";
   private static final String TOO_FEW =
       "too few synchronous standbys are reachable to confirm that this member has all commits";
 
@@ -114,13 +116,15 @@ final class CandidateCheck {
       return new RaceVerdict.Campaign(reason());
     }
     if (!isRequested(view.self()) && lag() > view.local().lagMaxBytes()) {
-      return new RaceVerdict.Defer(
-          "the replication lag exceeds maximum_lag_on_failover", hasDiverged());
+      return new RaceVerdict.Defer(LAGS, hasDiverged());
     }
     return view.answers().map(this::compare).orElseGet(RaceVerdict.Ask::new);
   }
 
-  /** The lag limit does not apply here: missing WAL is harmless if none of it was acknowledged. */
+  /**
+   * Missing WAL is harmless if none of it was acknowledged, so the lag limit only guards against
+   * data that was restored by hand.
+   */
   private RaceVerdict synchronous(Acknowledged rules) {
     var obstacle = rules.obstacle();
     if (obstacle.isPresent()) {
@@ -129,7 +133,9 @@ final class CandidateCheck {
     return view.answers()
         .map(answers -> {
           if (rules.hasAllCommits(answers)) {
-            return compare(answers);
+            return lag() <= view.local().lagMaxBytes() || rules.toleratesRestore(answers)
+                ? compare(answers)
+                : new RaceVerdict.Defer(LAGS, hasDiverged());
           }
           return rules.enoughAnswered(answers)
               ? new RaceVerdict.Wait(view.now().plus(RECHECK_INTERVAL), TOO_FEW)
@@ -179,6 +185,12 @@ final class CandidateCheck {
     }
     if (view.local().hasData().isEmpty() || (!view.local().promotable() && !runsAsPrimary())) {
       return Optional.of("this member cannot be promoted at the moment");
+    }
+    if (identifier.isPresent()
+        && acknowledged.isPresent()
+        && view.continuity() == Continuity.RECREATED) {
+      return Optional.of(
+          "this member's data was cloned or restored, and has not caught up with a leader");
     }
     return Leaderships.isOutdated(view.local(), view.memory())
             || (runsAsPrimary() && !SyncKeys.isLedBy(view.self(), keys.sync()))

@@ -50,7 +50,13 @@ final class LeaderRaceRules {
 
   static RaceView view(StoreTurn turn, Optional<Map<NodeId, PeerAnswer>> answers) {
     return new RaceView(
-        turn.self(), turn.memory.orElseThrow(), turn.local, turn.timing(), turn.now, answers);
+        turn.self(),
+        turn.memory.orElseThrow(),
+        turn.local,
+        CatchUpRules.continuity(turn.local, turn.catchUp),
+        turn.timing(),
+        turn.now,
+        answers);
   }
 
   private static Map<NodeId, String> others(StoreTurn turn) {

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.store.key.LeaderKey;
 import dev.matriarch.protocol.store.key.StoreKeys;
+import dev.matriarch.protocol.store.state.Continuity;
 import dev.matriarch.protocol.store.state.StoreMemory;
 import dev.matriarch.protocol.store.state.StoreState;
 import dev.matriarch.protocol.sync.SyncMode;
@@ -36,13 +37,18 @@ final class OrderRules {
         : ElectionOrders.NONE;
   }
 
-  /** The sync key has only names, so every data directory of a member gets the same incarnation. */
+  /**
+   * The sync key has only names, so every data directory of a member gets the same incarnation. A
+   * copy gets it once it has caught up.
+   */
   private static Optional<Long> incarnation(StoreState state) {
+    var hasCaughtUp =
+        CatchUpRules.continuity(state.local(), state.catchUp()) == Continuity.CAUGHT_UP;
     return state
         .local()
         .replication()
         .incarnation()
-        .filter(it -> it != Incarnation.OF_MEMBER)
+        .filter(it -> it != Incarnation.OF_MEMBER && (it != Incarnation.COPY || hasCaughtUp))
         .map(_ -> Incarnation.OF_MEMBER);
   }
 

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.store;
 
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.store.state.Continuity;
 import dev.matriarch.protocol.store.state.PeerAnswer;
 import dev.matriarch.protocol.store.state.StoreMemory;
 import java.time.Duration;
@@ -18,6 +19,7 @@ record RaceView(
     NodeId self,
     StoreMemory memory,
     LocalPostgres local,
+    Continuity continuity,
     StoreTiming timing,
     Duration now,
     Optional<Map<NodeId, PeerAnswer>> answers) {

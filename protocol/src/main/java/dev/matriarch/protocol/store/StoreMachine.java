@@ -10,6 +10,7 @@ import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.LeaderKey;
 import dev.matriarch.protocol.store.key.StoreKeys;
 import dev.matriarch.protocol.store.key.StoreWrite;
+import dev.matriarch.protocol.store.state.Continuity;
 import dev.matriarch.protocol.store.state.FailsafeAnswer;
 import dev.matriarch.protocol.store.state.StoreCall;
 import dev.matriarch.protocol.store.state.StoreEffect;
@@ -84,6 +85,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig boot
       case StoreInput.Resign _ -> LeaderKeyRules.resign(turn);
       case StoreInput.Force _ -> LeaderRaceRules.force(turn);
     }
+    CatchUpRules.advance(turn, state);
     startDueCalls(turn);
     PauseRules.count(turn, state);
     return turn.end();
@@ -205,7 +207,9 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig boot
         && !LeaderKeyRules.isBackingOff(state, now)
         && state
             .memory()
-            .map(it -> new RaceView(self, it, state.local(), timing, now, Optional.empty()))
+            .map(it ->
+                new RaceView(
+                    self, it, state.local(), continuity(state), timing, now, Optional.empty()))
             .filter(it -> CandidateCheck.obstacle(it).isEmpty())
             .isPresent();
   }
@@ -213,12 +217,21 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig boot
   /**
    * Whether Patroni members should consider this member in a leader race. They defer to the highest
    * LSN even if that WAL has diverged. This member defers to them in that case, so neither would be
-   * promoted.
+   * promoted. They would also count recreated data toward their quorum.
    */
   public boolean isRival(StoreState state) {
+    if (continuity(state) == Continuity.RECREATED
+        && state.memory().flatMap(it -> SyncKeys.set(it.keys().sync())).isPresent()) {
+      return false;
+    }
     return state.local().primaryOn().isPresent()
         || !state.role().equals(new StoreRole.Following(true))
         || state.memory().flatMap(it -> it.keys().leader()).isPresent();
+  }
+
+  /** Whether candidates may rely on this member's WAL position. */
+  public Continuity continuity(StoreState state) {
+    return CatchUpRules.continuity(state.local(), state.catchUp());
   }
 
   /** The response to another member's failsafe request. */
@@ -235,7 +248,8 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig boot
         PauseRules.mayRunUnbound(self, state.memory(), state.pause()),
         keys.filter(FailsafeRules::isOn).isPresent(),
         FailsafeRules.isActive(state, timing, now),
-        keys.flatMap(it -> it.failsafe().value()));
+        keys.flatMap(it -> it.failsafe().value()),
+        continuity(state));
   }
 
   /**

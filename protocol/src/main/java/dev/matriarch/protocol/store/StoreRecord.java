@@ -151,8 +151,8 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
 
   /**
    * The first status of a new leader. It keeps the old leader's WAL position, so that the lag limit
-   * still holds if the promotion fails. A requested candidate or a bootstrap replaces that position
-   * with its own.
+   * still holds if the promotion fails. A requested candidate, a synchronous one or a bootstrap
+   * replaces that position with its own.
    */
   static StatusKey firstReport(StoreTurn turn, StoreRole.Tenure tenure) {
     var before = turn.keys().flatMap(it -> it.status().value()).orElse(StatusKey.NOTHING);
@@ -162,8 +162,13 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
             .flatMap(FailoverKey::member)
             .equals(Optional.of(turn.self()));
     var own = turn.local.position().map(Position::lsn).orElse(Lsn.ZERO);
+    var hasAllCommits =
+        turn.local.position().isPresent()
+            && turn.keys().flatMap(it -> SyncKeys.set(it.sync())).isPresent();
     return report(
-        turn, tenure, Optional.of(isRequested || turn.local.hasNoData() ? own : before.end()));
+        turn,
+        tenure,
+        Optional.of(isRequested || hasAllCommits || turn.local.hasNoData() ? own : before.end()));
   }
 
   /** The status of a leader that steps down. A lease of zero tells the others not to wait. */

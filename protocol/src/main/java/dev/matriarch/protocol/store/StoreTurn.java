@@ -8,6 +8,7 @@ import dev.matriarch.protocol.store.key.LeaderKey;
 import dev.matriarch.protocol.store.key.StoreKeys;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.state.Announced;
+import dev.matriarch.protocol.store.state.CatchUp;
 import dev.matriarch.protocol.store.state.FailsafeState;
 import dev.matriarch.protocol.store.state.HeldLease;
 import dev.matriarch.protocol.store.state.PauseState;
@@ -52,6 +53,7 @@ final class StoreTurn {
   long endedRequest;
   FailsafeState failsafe;
   PauseState pause;
+  CatchUp catchUp;
 
   private final List<StoreEffect> effects = new ArrayList<>();
 
@@ -74,6 +76,7 @@ final class StoreTurn {
     endedRequest = before.endedRequest();
     failsafe = before.failsafe();
     pause = before.pause();
+    catchUp = before.catchUp();
   }
 
   NodeId self() {
@@ -193,7 +196,8 @@ final class StoreTurn {
             etcdUnreachable,
             failsafe,
             pause,
-            endedRequest),
+            endedRequest,
+            catchUp),
         effects);
   }
 }

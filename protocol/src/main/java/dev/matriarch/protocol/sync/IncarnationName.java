@@ -53,7 +53,7 @@ public final class IncarnationName {
 
   /** The name under which a standby connects: that of its member if its data has no ID. */
   public static String ofStandby(NodeId node, SyncMode mode, Optional<Long> id) {
-    return id.filter(it -> it != 0 && mode != SyncMode.OFF && canName(node))
+    return id.filter(it -> Incarnation.isAssigned(it) && mode != SyncMode.OFF && canName(node))
         .map(it -> format(new Incarnation(node, it)))
         .orElse(node.value());
   }

@@ -23,6 +23,7 @@ public final class StatusBuilder {
   private Optional<Endpoint> postgres = Optional.empty();
   private Optional<Rebuilding> rebuilding = Optional.empty();
   private Optional<String> replication = Optional.empty();
+  private Optional<Lsn> leaderEnd = Optional.empty();
   private Tags tags = Tags.NONE;
   private boolean paused;
   private boolean ready;
@@ -61,6 +62,11 @@ public final class StatusBuilder {
 
   public StatusBuilder replayed(long bytes) {
     replayed = Optional.of(new Lsn(bytes));
+    return this;
+  }
+
+  public StatusBuilder leaderEnd(long bytes) {
+    leaderEnd = Optional.of(new Lsn(bytes));
     return this;
   }
 
@@ -158,7 +164,7 @@ public final class StatusBuilder {
         Optional.empty(),
         upstream,
         earlyFollowers,
-        Optional.empty(),
+        leaderEnd,
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),

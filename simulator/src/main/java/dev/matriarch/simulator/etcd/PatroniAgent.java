@@ -12,6 +12,7 @@ import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreKey;
 import dev.matriarch.protocol.store.key.StoreKeys;
 import dev.matriarch.protocol.store.key.StoreWrite;
+import dev.matriarch.protocol.store.state.Continuity;
 import dev.matriarch.protocol.store.state.PeerAnswer;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.timeline.RestoreLimit;
@@ -69,7 +70,8 @@ final class PatroniAgent extends StoreMember {
         position(),
         Tags.NONE,
         false,
-        postgres.wal.map(Wal::systemIdentifier));
+        postgres.wal.map(Wal::systemIdentifier),
+        Continuity.UNKNOWN);
   }
 
   @Override

@@ -129,7 +129,8 @@ final class StoreAgent extends StoreMember implements Leadership {
         local.position(),
         Tags.NONE,
         local.replication().fencedFor().isPresent(),
-        local.systemIdentifier());
+        local.systemIdentifier(),
+        machine.continuity(state));
   }
 
   @Override

@@ -29,14 +29,14 @@ final class StoreRecovery {
   void awaited() {
     passes(CHANGE_WITHIN_US); // hosts that are off come back, and a pause ends
     var bound = world.time.nowUs() + HEALTHY_WITHIN_US;
-    var hasRepeated = false;
+    var hasForced = false;
     var missing = missing();
     while (missing.isPresent()) {
       if (world.time.nowUs() > bound) {
-        if (hasRepeated || !repeatsForcedFailover()) {
+        if (hasForced || !forcesFailover()) {
           throw new LivenessFailure("not healthy after the faults ended: " + missing.get());
         }
-        hasRepeated = true;
+        hasForced = true;
         bound = world.time.nowUs() + HEALTHY_WITHIN_US;
       }
       passes(LOOK_EVERY_US);
@@ -55,10 +55,11 @@ final class StoreRecovery {
   }
 
   /**
-   * Repeats a forced failover whose candidate failed before its promotion. That candidate's WAL
-   * position is now the reference, and all others may exceed the lag limit.
+   * Forces a failover after an excessive loss of data, or repeats one whose candidate failed before
+   * its promotion. That candidate's WAL position is now the reference, and all others may exceed
+   * the lag limit.
    */
-  private boolean repeatsForcedFailover() {
+  private boolean forcesFailover() {
     var keys = world.service.model.keys();
     var begun =
         keys.history().value().orElse(List.of()).stream()
@@ -67,12 +68,19 @@ final class StoreRecovery {
             .orElse(1);
     var wasPromoted =
         keys.status().value().flatMap(StatusKey::timeline).filter(it -> it > begun).isEmpty();
-    var able = world.hosts().stream().filter(it -> it.agent.answer().running()).findFirst();
-    if (keys.leader().isPresent() || wasPromoted || able.isEmpty()) {
+    var able =
+        world
+            .losses
+            .lastResort()
+            .or(() ->
+                world.hosts().stream()
+                    .filter(it -> !wasPromoted && it.agent.answer().running())
+                    .findFirst());
+    if (keys.leader().isPresent() || able.isEmpty()) {
       return false;
     }
     var order = new FailoverKey(Optional.empty(), able.map(it -> it.id), Optional.empty());
-    world.trace.note(able.get().id, () -> "an operator chooses again");
+    world.trace.note(able.get().id, () -> "an operator forces a failover");
     var _ =
         world.service.model.write(
             new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(order))));

@@ -40,6 +40,7 @@ public final class StoreWorld extends World<StoreHost> {
   final StoreService service = new StoreService(this);
   final StoreReferee referee = new StoreReferee(this);
   final StoreMarkReader markReader = new StoreMarkReader(this);
+  final StoreLosses losses = new StoreLosses(this);
   final Cascades cascades;
   private final Layout layout;
   private final boolean failsafe;
@@ -74,7 +75,8 @@ public final class StoreWorld extends World<StoreHost> {
         switch ((int) Math.floorMod(seed, 4L)) {
           case 1 -> SyncMode.QUORUM;
           case 3 -> SyncMode.PRIORITY;
-          default -> SyncMode.OFF;
+          default ->
+              off.filter(StoreRule::needsLostData).isPresent() ? SyncMode.QUORUM : SyncMode.OFF;
         };
     return new StoreWorld(
         seed, off, dice, StoreSetup.drawn(dice, off.isPresent(), mode, raceBackoff));
@@ -88,6 +90,7 @@ public final class StoreWorld extends World<StoreHost> {
     }
     var faults = new StoreFaults(this);
     faults.begin();
+    losses.begin();
     cascades.begin();
     time.runUntil(time.nowUs() + HOSTILE_US, referee::check);
     injectsFaults = false;

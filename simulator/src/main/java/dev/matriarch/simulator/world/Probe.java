@@ -145,7 +145,10 @@ final class Probe {
                     "streaming",
                     position.timeline(),
                     end,
-                    end,
+                    replication
+                        .upstream
+                        .flatMap(from -> from.postgres.wal)
+                        .map(wal -> wal.position().lsn()),
                     source,
                     Optional.empty(),
                     Optional.of(it)));

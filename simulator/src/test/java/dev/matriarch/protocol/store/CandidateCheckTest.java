@@ -13,6 +13,7 @@ import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.store.key.HistoryRow;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
+import dev.matriarch.protocol.store.state.Continuity;
 import dev.matriarch.protocol.store.state.PeerAnswer;
 import dev.matriarch.protocol.store.state.RaceVerdict;
 import dev.matriarch.protocol.store.state.StoreMemory;
@@ -57,12 +58,19 @@ class CandidateCheckTest {
                     new StoreChange.PutHistory(List.of(fork)))));
     var further =
         new PeerAnswer(
-            false, running, Optional.of(other), Tags.NONE, false, Optional.of(systemIdentifier));
+            false,
+            running,
+            Optional.of(other),
+            Tags.NONE,
+            false,
+            Optional.of(systemIdentifier),
+            Continuity.UNKNOWN);
     return CandidateCheck.judge(
         new RaceView(
             new NodeId("a"),
             StoreMemory.first(store.keys(), NOW.minus(TTL)),
             local,
+            Continuity.UNKNOWN,
             new StoreTiming(TTL, Duration.ofSeconds(1), 0.01, SyncMode.OFF, backoff),
             now,
             Optional.of(Map.of(new NodeId("b"), further))));
@@ -129,7 +137,14 @@ class CandidateCheckTest {
   private static RaceVerdict judgedAlone(StoreMemory memory) {
     var timing = new StoreTiming(TTL, Duration.ofSeconds(1), 0.01, SyncMode.OFF, Duration.ZERO);
     return CandidateCheck.judge(
-        new RaceView(new NodeId("a"), memory, standby(1, 100), timing, NOW, Optional.of(Map.of())));
+        new RaceView(
+            new NodeId("a"),
+            memory,
+            standby(1, 100),
+            Continuity.UNKNOWN,
+            timing,
+            NOW,
+            Optional.of(Map.of())));
   }
 
   @Test

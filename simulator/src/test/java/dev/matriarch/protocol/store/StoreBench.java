@@ -283,7 +283,8 @@ final class StoreBench {
                   its.position(),
                   Tags.NONE,
                   node.isFenced(),
-                  Optional.empty()));
+                  Optional.empty(),
+                  node.machine.continuity(node.state)));
         }
       }
       return answers;

@@ -13,10 +13,12 @@ import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
@@ -268,15 +270,116 @@ class SynchronousLeadershipTest {
     settled(SyncMode.QUORUM, 2, "a", "b", "c");
     var b = node("b");
 
-    b.reports(numbered(0x1234));
+    b.reports(numbered(0x1234, 100));
     assertThat(orders(b).incarnation()).contains(Incarnation.OF_MEMBER);
 
-    b.reports(numbered(Incarnation.OF_MEMBER));
+    b.reports(numbered(Incarnation.OF_MEMBER, 100));
     assertThat(orders(b).incarnation()).isEmpty();
   }
 
-  private static LocalPostgres numbered(long number) {
-    var it = standby(2, 100);
+  @Test
+  void aCopyIsPromotedOnlyByAnOperator() {
+    settled(SyncMode.PRIORITY, 2, "a", "b");
+    dies("a");
+    var b = bench.starts("b", numbered(Incarnation.COPY, 90));
+
+    bench.passes(LONG);
+
+    assertThat(b.state.because()).contains("has not caught up with a leader");
+    assertThat(orders(b).incarnation()).isEmpty();
+    assertThat(b.machine.isRival(b.state)).isFalse();
+    b.takes(new StoreInput.Force(bench.now));
+    bench.untilLeads(b);
+    assertThat(orders(b).incarnation()).contains(Incarnation.OF_MEMBER);
+  }
+
+  @Test
+  void aCopyDoesNotResumeTheLeadershipOfItsMember() {
+    settled(SyncMode.QUORUM, 2, "a", "b", "c");
+    dies("b");
+    var a = bench.starts("a", numbered(Incarnation.COPY, 90));
+
+    bench.passes(LONG);
+
+    assertThat(a.leads()).isFalse();
+    assertThat(node("c").state.because()).contains("too few synchronous standbys");
+  }
+
+  @Test
+  void aCopyCountsOnceItHasWhatTheLeaderHadWhenItConnected() {
+    settled(SyncMode.PRIORITY, 2, "a", "b");
+    var b = node("b");
+    leaderHas(200);
+    streams(b, Incarnation.OF_MEMBER, 100, 100);
+
+    streams(b, Incarnation.COPY, 150, 200);
+    streams(b, Incarnation.COPY, 199, 300);
+    assertThat(orders(b).incarnation()).isEmpty();
+    streams(b, Incarnation.COPY, 200, 400);
+
+    assertThat(orders(b).incarnation()).contains(Incarnation.OF_MEMBER);
+    dies("a");
+    bench.untilLeads(b);
+  }
+
+  @Test
+  void theLagLimitDoesNotApplyToAStandbyThatWasSeenToCatchUp() {
+    var b = laggingStandbyOfADeadLeader();
+
+    bench.untilLeads(b);
+
+    assertThat(bench.store.keys().status().value().orElseThrow().end().bytes()).isEqualTo(100);
+  }
+
+  @Test
+  void theLagLimitAppliesToDataThatHasGoneBack() {
+    var b = laggingStandbyOfADeadLeader();
+    b.reports(numbered(Incarnation.OF_MEMBER, 90));
+
+    bench.passes(LONG);
+
+    assertThat(b.state.because()).contains("exceeds maximum_lag_on_failover");
+  }
+
+  @Test
+  void afterARestartTheLagLimitAppliesUntilThereIsAVoteToSpare() {
+    var b = bench.starts("b", laggingStandbyOfADeadLeader().local);
+
+    bench.passes(LONG);
+
+    assertThat(b.state.because()).contains("exceeds maximum_lag_on_failover");
+    bench.starts("a", standby(2, 90));
+    bench.untilLeads(b);
+  }
+
+  private StoreBench.Node laggingStandbyOfADeadLeader() {
+    settled(SyncMode.PRIORITY, 2, "a", "b");
+    leaderHas(100);
+    streams(node("b"), Incarnation.OF_MEMBER, 100, 100);
+    leaderHas(5000);
+    dies("a");
+    return node("b");
+  }
+
+  private void leaderHas(long end) {
+    var a = node("a");
+    a.reports(primary(2, end));
+    a.takes(
+        new StoreInput.Announce(
+            bench.now, new StatusBuilder(a.id).running(PgRole.PRIMARY, 2).build()));
+    bench.passes(TTL);
+  }
+
+  private void streams(StoreBench.Node node, long number, long end, long leaderEnd) {
+    node.reports(numbered(number, end));
+    var status = StatusBuilder.standby(node.id, end).running(PgRole.REPLICA, 2).streaming();
+    node.takes(
+        new StoreInput.Announce(
+            bench.now, status.incarnation(number).leaderEnd(leaderEnd).build()));
+  }
+
+  private static LocalPostgres numbered(long number, long end) {
+    var it = standby(2, end);
     return new LocalPostgres(
         it.promotable(),
         it.hasData(),

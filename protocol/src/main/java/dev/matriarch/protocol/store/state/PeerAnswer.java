@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param position the end of its WAL, if known
  * @param fenced whether it receives no WAL until there is a new leader; never true for Patroni
  * @param systemIdentifier of its data, if reported
+ * @param continuity unknown for Patroni and for older agents
  */
 public record PeerAnswer(
     boolean primary,
@@ -19,7 +20,8 @@ public record PeerAnswer(
     Optional<Position> position,
     Tags tags,
     boolean fenced,
-    Optional<String> systemIdentifier) {
+    Optional<String> systemIdentifier,
+    Continuity continuity) {
 
   /**
    * Disregards the WAL of a member whose data belongs to another cluster.
@@ -30,12 +32,13 @@ public record PeerAnswer(
     var isForeign =
         cluster.isPresent() && systemIdentifier.isPresent() && !cluster.equals(systemIdentifier);
     return isForeign
-        ? new PeerAnswer(primary, false, Optional.empty(), tags, false, systemIdentifier)
+        ? new PeerAnswer(
+            primary, false, Optional.empty(), tags, false, systemIdentifier, continuity)
         : this;
   }
 
   /** The same response from a member that cannot become the leader. */
   public PeerAnswer unable() {
-    return new PeerAnswer(primary, false, position, tags, fenced, systemIdentifier);
+    return new PeerAnswer(primary, false, position, tags, fenced, systemIdentifier, continuity);
   }
 }

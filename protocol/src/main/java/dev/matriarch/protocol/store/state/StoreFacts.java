@@ -20,4 +20,5 @@ public record StoreFacts(
     boolean unbound,
     boolean failsafe,
     boolean failsafeActive,
-    Optional<Map<NodeId, String>> failsafeMembers) {}
+    Optional<Map<NodeId, String>> failsafeMembers,
+    Continuity continuity) {}

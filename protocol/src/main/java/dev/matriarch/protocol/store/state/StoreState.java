@@ -41,7 +41,8 @@ public record StoreState(
     boolean etcdUnreachable,
     FailsafeState failsafe,
     PauseState pause,
-    long endedRequest) {
+    long endedRequest,
+    CatchUp catchUp) {
   public StoreState {
     calls = OrderedCopy.set(calls);
     due = OrderedCopy.map(due);
@@ -66,6 +67,7 @@ public record StoreState(
         true,
         FailsafeState.NONE,
         PauseState.NONE,
-        0);
+        0,
+        CatchUp.NOT_STARTED);
   }
 }

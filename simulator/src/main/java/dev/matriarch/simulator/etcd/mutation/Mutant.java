@@ -18,6 +18,7 @@ import dev.matriarch.protocol.store.leaving.LeavingMachine;
 import dev.matriarch.protocol.store.leaving.LeavingNote;
 import dev.matriarch.protocol.store.leaving.LeavingState;
 import dev.matriarch.protocol.store.leaving.LeavingStep;
+import dev.matriarch.protocol.store.state.Continuity;
 import dev.matriarch.protocol.store.state.PeerAnswer;
 import dev.matriarch.protocol.store.state.StoreCall;
 import dev.matriarch.protocol.store.state.StoreEffect;
@@ -154,6 +155,12 @@ public record Mutant(Optional<StoreRule> off) {
       agreeing.replaceAll((_, it) -> agreeing(it));
       return new StoreInput.Answered(at, agreeing);
     }
+    if (is(StoreRule.COPY_HAS_NO_VOTE)
+        && input instanceof StoreInput.Answered(var at, var answers)) {
+      var trusted = new HashMap<>(answers);
+      trusted.replaceAll((_, it) -> notRecreated(it));
+      return new StoreInput.Answered(at, trusted);
+    }
     return is(StoreRule.FROM_SENDING) && input instanceof StoreInput.Renewed(var now, _, var lease)
         ? new StoreInput.Renewed(now, now, lease)
         : input;
@@ -175,7 +182,19 @@ public record Mutant(Optional<StoreRule> off) {
         Optional.of(new Position(0, Lsn.ZERO)),
         it.tags(),
         !it.primary(),
-        it.systemIdentifier());
+        it.systemIdentifier(),
+        it.continuity());
+  }
+
+  private static PeerAnswer notRecreated(PeerAnswer it) {
+    return new PeerAnswer(
+        it.primary(),
+        it.running(),
+        it.position(),
+        it.tags(),
+        it.fenced(),
+        it.systemIdentifier(),
+        Continuity.CAUGHT_UP);
   }
 
   private StoreState state(StoreState before, StoreInput input, StoreState after) {
@@ -234,7 +253,8 @@ public record Mutant(Optional<StoreRule> off) {
         it.etcdUnreachable(),
         it.failsafe(),
         it.pause(),
-        it.endedRequest());
+        it.endedRequest(),
+        it.catchUp());
   }
 
   private StoreEffect effect(StoreEffect effect, StoreMachine machine) {

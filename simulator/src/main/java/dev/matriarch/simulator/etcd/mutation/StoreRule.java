@@ -38,6 +38,12 @@ public enum StoreRule {
   VOTES(
       "synchronous-votes",
       "in quorum mode, a leader has all WAL of enough synchronous set members"),
+  COPY_CATCHES_UP(
+      "copy-catches-up",
+      "cloned or restored data is promoted only after it has caught up with a leader"),
+  COPY_HAS_NO_VOTE(
+      "copy-has-no-vote",
+      "cloned or restored data confirms no candidate's WAL until it has caught up"),
   SET_OF_HEIR("synchronous-set", "a new leader joins the synchronous set before it is promoted");
 
   private final String text;
@@ -54,6 +60,10 @@ public enum StoreRule {
       case TOLD_LEASE, FROM_SENDING, EARLIER_OF_BOTH, TOLD_UNBOUND, OWN_ATTEMPT -> true;
       default -> false;
     };
+  }
+
+  public boolean needsLostData() {
+    return this == COPY_CATCHES_UP || this == COPY_HAS_NO_VOTE;
   }
 
   public boolean needsFailsafeMode() {

@@ -112,7 +112,8 @@ class LeavingMachineTest {
                 false,
                 started.failsafe(),
                 started.pause(),
-                0)));
+                0,
+                started.catchUp())));
   }
 
   private void takes(LeavingInput input) {

@@ -22,6 +22,7 @@ import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.wal.WalRepair;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -191,7 +192,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
       Optional<Upstream> upstream,
       String applicationName,
       Consumer<Guardian> watching) {
-    if (resources.numbers().clear() instanceof Outcome.Failed failed) {
+    if (repairWal(upstream) instanceof Outcome.Failed failed) {
       return failed;
     }
     var role = new UpstreamConnection(this).role(dynamic, upstream, applicationName);
@@ -202,9 +203,20 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   public Outcome standbyOfArchive(
       Tools tools, DynamicSettings dynamic, RestoreLimit limit, Consumer<Guardian> watching) {
     var role = new PgConf.ServerRole.StandbyOf(Optional.empty(), Optional.empty(), limit);
-    return resources.numbers().clear() instanceof Outcome.Failed failed
+    return repairWal(Optional.empty()) instanceof Outcome.Failed failed
         ? failed
         : start(tools, dynamic, role, false, () -> 0, watching);
+  }
+
+  private Outcome repairWal(Optional<Upstream> upstream) {
+    if (resources.numbers().clear() instanceof Outcome.Failed failed) {
+      return failed;
+    }
+    var repair = new WalRepair(dataDir());
+    return upstream
+        .filter(Upstream::streams)
+        .map(it -> repair.beforeStreaming(it.record()))
+        .orElseGet(repair::beforeStart);
   }
 
   Outcome start(

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.util.Optional;
 
@@ -13,15 +14,17 @@ import java.util.Optional;
  * @param limit restricts what the standby may restore from the archive
  * @param streams false for a standby that replays only the archive
  * @param source present if this is not a member, but the source of a standby cluster
+ * @param record describes the history of a member
  */
 public record Upstream(
     NodeId node,
     Endpoint postgres,
     RestoreLimit limit,
     boolean streams,
-    Optional<StandbyCluster> source) {
+    Optional<StandbyCluster> source,
+    Optional<ClusterRecord> record) {
   public Upstream(NodeId node, Endpoint postgres, RestoreLimit limit, boolean streams) {
-    this(node, postgres, limit, streams, Optional.empty());
+    this(node, postgres, limit, streams, Optional.empty(), Optional.empty());
   }
 
   /**
@@ -30,7 +33,12 @@ public record Upstream(
    */
   public static Upstream of(StandbyCluster source, Endpoint server) {
     return new Upstream(
-        source.id(), server, RestoreLimit.NONE, !source.hosts().isEmpty(), Optional.of(source));
+        source.id(),
+        server,
+        RestoreLimit.NONE,
+        !source.hosts().isEmpty(),
+        Optional.of(source),
+        Optional.empty());
   }
 
   /** Empty if the member has not reported its address. */
@@ -42,6 +50,8 @@ public record Upstream(
                 member,
                 it,
                 RestoreLimit.behind(node.record()),
-                !node.readings().tags().noStream()));
+                !node.readings().tags().noStream(),
+                Optional.empty(),
+                node.record()));
   }
 }

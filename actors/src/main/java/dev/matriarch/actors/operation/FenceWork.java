@@ -4,6 +4,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Upstream;
 import dev.matriarch.postgres.UpstreamConnection;
 import dev.matriarch.postgres.fence.FetchWal;
+import dev.matriarch.postgres.fence.FollowRepair;
 import dev.matriarch.postgres.fence.StandbyFence;
 import dev.matriarch.postgres.file.PgPass;
 import dev.matriarch.postgres.guardian.Guardian;
@@ -11,12 +12,16 @@ import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.postgres.process.PgStart;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.wal.WalFiles;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.timeline.Rejoin;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Optional;
@@ -103,6 +108,66 @@ final class FenceWork {
     } finally {
       inUse.unlock();
     }
+  }
+
+  /** Runs {@code follow} once the standby would stream from exactly its position. */
+  OperationResult following(NodeState node, Supplier<OperationResult> follow) {
+    return repairToFollow(node) instanceof Outcome.Failed(var reason)
+        ? failed(Operation.FOLLOW, reason)
+        : follow.get();
+  }
+
+  /**
+   * Repairs a standby that does not stream although it has not diverged. Its upstream may have
+   * changed timelines after it was followed. The repair removes the upstream, which the next
+   * decision sets again.
+   */
+  OperationResult afterComparison(NodeState node, OperationResult compared) {
+    return compared.learned() instanceof Learned.WalCompared found
+            && found.rejoin() == Rejoin.FOLLOW
+            && node.postgres().standby().filter(it -> !it.upstream().isEmpty()).isPresent()
+            && FollowRepair.needed(host.dataDir(), replayed(node), node.record()).isPresent()
+        ? OperationResult.of(Operation.JUDGE, repairToFollow(node))
+        : compared;
+  }
+
+  private Outcome repairToFollow(NodeState node) {
+    if (node.readings().tags().noStream()) {
+      return new Outcome.Done("the standby does not stream");
+    }
+    inUse.lock();
+    try {
+      return switch (of(node.dynamic())) {
+        case Made.Missing(var reason) -> new Outcome.Failed(reason);
+        case Made.Ready(var ready) ->
+            ready.prepareToFollow(StandbyFence.Limits.DEFAULT, replayed(node), node.record());
+      };
+    } finally {
+      inUse.unlock();
+    }
+  }
+
+  private static Optional<Position> replayed(NodeState node) {
+    return node.postgres()
+        .standby()
+        .flatMap(it -> it.replayed().map(lsn -> new Position(it.timeline(), lsn)));
+  }
+
+  /**
+   * Runs {@code promote} once the standby has left any timeline of which it has no record. Only a
+   * standby that the election has not fenced can have one.
+   */
+  OperationResult promoting(DynamicSettings dynamic, int from, Supplier<OperationResult> promote) {
+    if (!new WalFiles(host.dataDir()).hasTimelineAfter(from)) {
+      return promote.get();
+    }
+    var before = RunningPostmaster.find(host.dataDir());
+    var fenced = fence(dynamic);
+    if (fenced.outcome() instanceof Outcome.Failed(var reason)) {
+      return failed(Operation.PROMOTE, reason);
+    }
+    // After a restart the promotion is decided again, once the new guardian knows the lease.
+    return before.filter(it -> it.process().alive()).isPresent() ? promote.get() : fenced;
   }
 
   /**

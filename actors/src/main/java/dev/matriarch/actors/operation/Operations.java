@@ -110,6 +110,21 @@ public final class Operations {
       Optional<ArchiveBacklog> backlog,
       Consumer<Integer> unarchived) {
     copied.set(Rebuilding.Amount.UNKNOWN);
+    var work = inCluster(decision, node, backlog, unarchived);
+    return switch (decision) {
+      case Decision.Follow _ -> () -> fence.following(node, work);
+      case Decision.CompareWal _ -> () -> fence.afterComparison(node, work.get());
+      case Decision.Promote it -> () -> fence.promoting(node.dynamic(), it.from(), work);
+      default -> work;
+    };
+  }
+
+  /** The work for this kind of cluster: a standby leader follows the source. */
+  private Supplier<OperationResult> inCluster(
+      Decision decision,
+      NodeState node,
+      Optional<ArchiveBacklog> backlog,
+      Consumer<Integer> unarchived) {
     if (node.ownSource().isEmpty()) {
       return work(decision, node, backlog);
     }

@@ -6,8 +6,9 @@ import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.os.StallDetector;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
+import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.model.Lsn;
-import dev.matriarch.protocol.model.Position;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -31,7 +32,7 @@ import java.util.concurrent.locks.LockSupport;
  *
  * @param running the postmaster of the standby
  */
-record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
+record FenceInPlace(RunningPostmaster running, FenceSessions sessions, WalFiles files) {
   /** Faster polling would take CPU time from the processes that it waits for. */
   private static final Duration POLL = Duration.ofMillis(2);
 
@@ -43,24 +44,12 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
   /** Replay is making progress if it has advanced within this time. */
   private static final Duration MOVES_WITHIN = Duration.ofMillis(100);
 
-  /**
-   * The end of the WAL of a fenced server.
-   *
-   * @param position the end of the last complete record
-   * @param atRecordBoundary whether no partial record was received after it
-   */
-  record End(Position position, boolean atRecordBoundary) {}
-
   /** How an attempt ended. */
   sealed interface Attempt {
-    record Fenced(End end) implements Attempt {}
+    record Fenced(Measurement end) implements Attempt {}
 
-    /**
-     * The server has to be stopped.
-     *
-     * @param walEnd the end of its WAL; empty if unknown, or if more may have arrived since
-     */
-    record NeedsStop(String why, Optional<Position> walEnd) implements Attempt {}
+    /** The server has to be stopped. */
+    record NeedsStop(String why) implements Attempt {}
   }
 
   /**
@@ -107,10 +96,10 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
       pause();
     }
     var replayUntil = Math.max(untilNanos, System.nanoTime() + REPLAY_MIN.toNanos());
-    return awaitFenced(before, replayUntil, Math.max(replayUntil, proofUntil));
+    return awaitFenced(replayUntil, Math.max(replayUntil, proofUntil));
   }
 
-  private Attempt awaitFenced(State before, long replayUntil, long slowUntil) throws SQLException {
+  private Attempt awaitFenced(long replayUntil, long slowUntil) throws SQLException {
     var ended = new HashSet<ProcessId>();
     var woken = Optional.<ProcessId>empty();
     var replay = new StallDetector<Optional<Lsn>>(MOVES_WITHIN);
@@ -124,9 +113,15 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
       if (receivers == 0 && state.startupIsIdle()) {
         // A partial record is never replayed. But a startup process that was woken and is asleep
         // again has replayed all that it can.
-        if (state.allReplayed()
-            || (asleep.isPresent() && asleep.equals(woken.flatMap(ProcessId::sleep)))) {
-          return new Attempt.Fenced(end(sessions, state));
+        var isFinal = asleep.isPresent() && asleep.equals(woken.flatMap(ProcessId::sleep));
+        if (state.allReplayed() || isFinal) {
+          var end = Measurement.whenIdle(sessions, state, files);
+          if (end.isReplayed()) {
+            return fenced(end);
+          }
+          if (isFinal) {
+            return needsStop("WAL replay does not continue to " + end.wal().position());
+          }
         }
         if (woken.isEmpty()) {
           woken = state.startup().filter(it -> it.signal(PosixCalls.SIGHUP));
@@ -141,17 +136,17 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
           && isLate
           && !state.replayIsHeld()
           && replay.isAdvancing(System.nanoTime())) {
-        var end = receivedEnd(before);
-        if (end.isPresent()) {
-          return new Attempt.Fenced(new End(end.get(), false));
+        try {
+          return fenced(Measurement.duringReplay(sessions, files));
+        } catch (IOException e) {
+          return needsStop("could not read the WAL: " + e.getMessage());
         }
       }
       // Give up at once on paused replay; a delay or a conflict may end soon. Replay that only
       // lacks CPU or disk time gets longer, because a restart needs much more of both.
       var givesUp = state.replayIsBlocked() ? isLate : System.nanoTime() >= slowUntil;
       if (receivers == 0 && (state.replayIsPaused() || givesUp)) {
-        var why = "WAL replay did not finish; it is waiting for " + waiting(state);
-        return new Attempt.NeedsStop(why, receivedEnd(before));
+        return needsStop("WAL replay did not finish; it is waiting for " + waiting(state));
       }
       pause();
     }
@@ -181,50 +176,14 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
     return receivers.size();
   }
 
-  /**
-   * Whether {@code end} covers all received WAL. IDENTIFY_SYSTEM includes received WAL only on the
-   * timeline being replayed, so anything beyond it is on a later timeline.
-   */
-  private static boolean coversReceived(Position end, State state) {
-    return state.received().filter(it -> it.compareTo(end.lsn()) > 0).isEmpty();
-  }
-
-  /**
-   * The end of the received WAL once no receiver is left, possibly within a record. It is empty if
-   * the server has not streamed since it started, because any amount of unreplayed WAL may then be
-   * on disk. A server starts streaming only after it has replayed that WAL.
-   */
-  private Optional<Position> receivedEnd(State before) throws SQLException {
-    // Query again: the receiver may have written more before it exited.
-    var now = sessions.state();
-    if (now.received().isEmpty()) {
-      return Optional.empty();
-    }
-    var end = sessions.identify();
-    if (coversReceived(end, now)) {
-      return Optional.of(end);
-    }
-    // A receiver changes its timeline only when the startup process tells it to.
-    var received = now.received().get();
-    return before.receivedTimeline().map(timeline -> new Position(timeline, received));
-  }
-
-  /** The end of the WAL of a server without a WAL source; empty until replay has finished. */
-  static Optional<End> replayed(FenceSessions sessions) throws SQLException {
-    var state = sessions.state();
-    return state.inRecovery() && state.startupIsIdle() && state.receiver().isEmpty()
-        ? Optional.of(end(sessions, state))
-        : Optional.empty();
-  }
-
-  /**
-   * The end of the last complete record. A partial record after it contains no acknowledged commit,
-   * and a restart would discard it too.
-   */
-  private static End end(FenceSessions sessions, State state) throws SQLException {
-    var identified = sessions.identify();
-    var end = state.replayed().orElse(identified.lsn());
-    return new End(new Position(identified.timeline(), end), identified.lsn().compareTo(end) <= 0);
+  /** A running server never gives up its target timeline. */
+  private static Attempt fenced(Measurement end) {
+    var unentered = end.wal().unentered();
+    return unentered.isEmpty()
+        ? new Attempt.Fenced(end)
+        : needsStop(
+            "it has the history of timeline %d, but no WAL record of it"
+                .formatted(unentered.getLast()));
   }
 
   static String waiting(State state) {
@@ -236,6 +195,6 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
   }
 
   private static Attempt needsStop(String why) {
-    return new Attempt.NeedsStop(why, Optional.empty());
+    return new Attempt.NeedsStop(why);
   }
 }

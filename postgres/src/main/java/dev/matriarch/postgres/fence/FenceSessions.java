@@ -42,14 +42,11 @@ final class FenceSessions implements AutoCloseable {
              current_setting('primary_conninfo') = '' AND current_setting('restore_command') = '',
              a.startup, a.startup_wait, a.receiver,
              pg_last_wal_receive_lsn()::text,
-             pg_last_wal_replay_lsn()::text,
-             CASE WHEN r.pid IS NOT NULL THEN r.received_tli END,
-             CASE WHEN r.status = 'streaming' THEN r.flushed_lsn::text END
+             pg_last_wal_replay_lsn()::text
         FROM (SELECT max(pid) FILTER (WHERE backend_type = 'startup') AS startup,
                      max(wait_event) FILTER (WHERE backend_type = 'startup') AS startup_wait,
                      max(pid) FILTER (WHERE backend_type = 'walreceiver') AS receiver
-                FROM pg_stat_get_activity(NULL)) a
-        LEFT JOIN pg_stat_get_wal_receiver() r ON true\
+                FROM pg_stat_get_activity(NULL)) a\
       """;
 
   private final KeptConnection local;
@@ -64,8 +61,6 @@ final class FenceSessions implements AutoCloseable {
    * @param startupWait its wait event
    * @param receiver the PID of a registered WAL receiver
    * @param received the end of the WAL streamed since the server started
-   * @param receivedTimeline the timeline of the running receiver
-   * @param streamed the flush position of a receiver that is streaming
    */
   record State(
       boolean inRecovery,
@@ -74,9 +69,7 @@ final class FenceSessions implements AutoCloseable {
       Optional<String> startupWait,
       Optional<Integer> receiver,
       Optional<Lsn> received,
-      Optional<Lsn> replayed,
-      Optional<Integer> receivedTimeline,
-      Optional<Lsn> streamed) {
+      Optional<Lsn> replayed) {
     private static final String IDLE = "RecoveryRetrieveRetryInterval";
     private static final String PAUSED = "RecoveryPause";
     private static final Set<String> HELD = Set.of("RecoveryApplyDelay", PAUSED);
@@ -188,9 +181,7 @@ final class FenceSessions implements AutoCloseable {
           Optional.ofNullable(row.getString(4)),
           number(row, 5),
           Sql.lsn(row, 6),
-          Sql.lsn(row, 7),
-          number(row, 8),
-          Sql.lsn(row, 9));
+          Sql.lsn(row, 7));
     }
   }
 

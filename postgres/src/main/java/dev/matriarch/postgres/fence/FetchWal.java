@@ -4,19 +4,21 @@ import dev.matriarch.postgres.conf.Conninfo;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.os.StallDetector;
 import dev.matriarch.postgres.process.PgReload;
+import dev.matriarch.postgres.wal.WalFiles;
+import dev.matriarch.postgres.wal.WalRepair;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Outcome;
-import java.sql.SQLException;
+import java.io.IOException;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
  * Lets a fenced candidate stream missing WAL from another fenced standby, then fences it again.
  *
  * <p>The source is fenced too, so its WAL does not grow. The {@code primary_conninfo} stays on disk
- * only until the receiver is streaming, so a server that restarts after that starts fenced.
+ * only until WAL arrives, so a server that restarts after that starts fenced.
  *
  * @param fence of the local server
  * @param limits for the fences before and after
@@ -25,7 +27,7 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
 
   /** The outcome of a fetch. */
   public sealed interface Result {
-    /** The server has at least the requested WAL, and is fenced. */
+    /** The server has every record up to the requested position, and is fenced. */
     record Fetched(StandbyFence.Result.Fenced fenced) implements Result {}
 
     /**
@@ -40,7 +42,8 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
    * Fetches the WAL. An interrupt ends the streaming, but not the fence that follows.
    *
    * @param source the other standby
-   * @param until the end of its WAL
+   * @param until the end of its WAL. An agent of version 0.4.0 may report one inside a record, so
+   *     the position after the fetch can be lower
    * @param allowed polled continuously; false cancels the fetch
    * @param stallTimeout the fetch fails after this long without progress
    */
@@ -50,20 +53,42 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
     if (!(before instanceof StandbyFence.Result.Fenced fenced)) {
       return new Result.NotFetched("PostgreSQL was not fenced", before);
     }
-    if (fenced.position().compareTo(until) >= 0) {
+    if (covers(fenced.position(), until)) {
       return new Result.Fetched(fenced);
     }
-    var why = stream(source, until, allowed, stallTimeout);
+    if (until.timeline() > fenced.position().timeline()
+        && new WalRepair(fence.target().dataDir())
+                .abandonIncompleteRecord(Optional.of(fenced.position()))
+            instanceof Outcome.Failed(var reason)) {
+      return new Result.NotFetched(reason, fenced);
+    }
+    var why = stream(source, fenced.position(), until, allowed, stallTimeout);
     var after = fence.fenceAnyway(limits);
     return after instanceof StandbyFence.Result.Fenced refenced
-            && refenced.position().compareTo(until) >= 0
+            && covers(refenced.position(), until)
         ? new Result.Fetched(refenced)
         : new Result.NotFetched(why.orElse("the source has less WAL than expected"), after);
   }
 
+  private boolean covers(Position own, Position until) {
+    try {
+      return own.compareTo(until) >= 0 || files().end(Optional.of(own)).covers(until);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private WalFiles files() {
+    return new WalFiles(fence.target().dataDir());
+  }
+
   /** Streams up to {@code until}; returns the reason if that fails. */
   private Optional<String> stream(
-      Conninfo source, Position until, BooleanSupplier allowed, Duration stallTimeout) {
+      Conninfo source,
+      Position from,
+      Position until,
+      BooleanSupplier allowed,
+      Duration stallTimeout) {
     if (!allowed.getAsBoolean()) {
       return Optional.of("canceled");
     }
@@ -75,34 +100,29 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
     if (new PgReload(fence.target().dataDir()).run() instanceof Outcome.Failed(var reason)) {
       return Optional.of(reason);
     }
+    var held = from;
     while (allowed.getAsBoolean() && !Thread.currentThread().isInterrupted()) {
+      var began = System.nanoTime();
       try {
-        fence.sessions().open(stallTimeout);
-        var state = fence.sessions().state();
-        if (onDisk && state.streamed().isPresent()) {
-          onDisk = fence.redirect("") instanceof PgConf.Result.NotWritten;
-        }
-        var end = fence.sessions().identify();
-        var received =
-            state
-                .receivedTimeline()
-                .flatMap(it -> state.streamed().map(at -> new Position(it, at)));
-        var held = received.filter(it -> it.compareTo(end) > 0).orElse(end);
-        if (held.compareTo(until) >= 0) {
+        var end = files().end(Optional.of(held));
+        if (end.covers(until)) {
           return Optional.empty();
         }
-        progress.observe(held, System.nanoTime());
-      } catch (SQLException e) {
-        fence.sessions().close();
-        if (progress.isStalled(System.nanoTime())) {
-          return Optional.of(Objects.requireNonNullElse(e.getMessage(), e.toString()));
+        held = end.position();
+        if (onDisk && held.compareTo(from) > 0) {
+          onDisk = fence.redirect("") instanceof PgConf.Result.NotWritten;
         }
+        progress.observe(new Position(held.timeline(), end.arrived()), System.nanoTime());
+      } catch (IOException e) {
+        return Optional.of("could not read the WAL: " + e.getMessage());
       }
       if (progress.isStalled(System.nanoTime())) {
         return Optional.of(
             "WAL up to %s has not arrived, and nothing was received for %s"
                 .formatted(until, stallTimeout));
       }
+      // A large record is read again until it is complete.
+      LockSupport.parkNanos(System.nanoTime() - began);
       FenceInPlace.pause();
     }
     return Optional.of("canceled");

@@ -1,26 +1,26 @@
 package dev.matriarch.postgres.fence;
 
 import dev.matriarch.postgres.conf.PgConf;
-import dev.matriarch.postgres.connection.KeptConnection;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.fence.FenceInPlace.Attempt;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.file.TimelineNumbers;
 import dev.matriarch.postgres.guardian.Guardian;
 import dev.matriarch.postgres.os.BlockingWork;
-import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.process.PgStart;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.wal.WalFiles;
+import dev.matriarch.postgres.wal.WalRepair;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.ClusterRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +28,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +42,8 @@ import org.slf4j.LoggerFactory;
  *   <li>Write empty {@code primary_conninfo} and {@code restore_command}. This comes first, so that
  *       a server that restarts for any reason starts fenced.
  *   <li>Try {@link FenceInPlace}.
- *   <li>If that fails, as it does on a primary, stop the server and start it as a standby.
+ *   <li>If that fails, as it does on a primary, stop the server, run {@link WalRepair}, and start
+ *       it as a standby.
  * </ol>
  *
  * <p>A fence is never left half done: it runs on a thread of its own. An interrupt of the caller
@@ -53,16 +53,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class StandbyFence implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StandbyFence.class);
-  private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(500);
-
-  /** A server that has just started serves no writes, so waiting is better than reconnecting. */
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
-
-  /** A refused login or query may need corrected settings, which wait for the fence to end. */
-  private static final Duration REFUSED_FOR = Duration.ofSeconds(2);
-
-  private static final Duration READY_SLICE = Duration.ofMillis(50);
-  private static final String CANCELLED = "canceled during WAL replay";
+  static final Duration CONNECT_TIMEOUT = Duration.ofMillis(500);
+  private static final String UNREPAIRED = "it has a timeline without any WAL record";
 
   /**
    * The files and logins of the local PostgreSQL.
@@ -83,7 +75,7 @@ public final class StandbyFence implements AutoCloseable {
    *
    * @param inPlace for fencing the running server, which is then stopped
    * @param stop for the shutdown; remaining processes are then killed
-   * @param replay for replay after a start; the result then has no position
+   * @param replay for replay after a start; the position then comes from the files
    */
   public record Limits(Duration inPlace, Duration stop, Duration replay) {
     public static final Limits DEFAULT =
@@ -105,17 +97,19 @@ public final class StandbyFence implements AutoCloseable {
     /**
      * The server receives no more WAL.
      *
-     * @param position the end of its WAL; it has confirmed no later commit
+     * @param position the end of the last complete record that a restart would reach; it has
+     *     confirmed no later commit
      * @param atRecordBoundary whether no partial record was received after that position
-     * @param detail for the log: why it was not fenced in place, or where the position comes from
+     * @param detail for the log: why it was not fenced in place
      */
     record Fenced(
         Position position, boolean atRecordBoundary, How how, String detail, Duration took)
         implements Result {}
 
     /**
-     * The server receives no more WAL, but its position is unknown: it is still replaying, does not
-     * start, or has incomplete data. Fencing again only repeats the attempt to read the position.
+     * The server receives no more WAL, but its position is unknown: the wait was canceled, or it
+     * does not start, or has incomplete data. Fencing again only repeats the attempt to read the
+     * position.
      */
     record WithoutPosition(String why, Duration took) implements Result {}
 
@@ -127,17 +121,16 @@ public final class StandbyFence implements AutoCloseable {
    * A server that has had no WAL source since it started.
    *
    * @param configuration the identity of its configuration file, which changes with every write
-   * @param walEnd the end of its WAL, if known from before the start
    * @param why why it had to be started
    */
-  private record Isolated(
-      ProcessId postmaster, Object configuration, How how, Optional<Position> walEnd, String why) {}
+  private record Isolated(Guardian guardian, Object configuration, How how, String why) {}
 
   private final Target target;
   private final Supplier<PgStart> start;
   private final Consumer<Guardian> onGuardian;
   private final PgConf conf;
   private final FenceSessions sessions;
+  private final WalFiles files;
   private @Nullable Isolated isolated;
   private boolean warmedUp;
 
@@ -152,6 +145,7 @@ public final class StandbyFence implements AutoCloseable {
     this.start = start;
     this.onGuardian = onGuardian;
     this.conf = target.conf;
+    this.files = new WalFiles(target.dataDir);
     this.sessions = new FenceSessions(target.superuser, target.replication);
   }
 
@@ -183,10 +177,14 @@ public final class StandbyFence implements AutoCloseable {
   }
 
   /** Warms up the code once. Its first run would otherwise double the duration of a fence. */
-  private void warmUp() {
+  private void warmUp() throws SQLException {
     if (!warmedUp) {
       warmedUp = true;
       RunningPostmaster.find(target.dataDir).ifPresent(it -> FenceInPlace.warmUp(it));
+      var state = sessions.state();
+      if (state.inRecovery() && state.received().isPresent() && state.allReplayed()) {
+        var _ = Measurement.whenIdle(sessions, state, files);
+      }
     }
   }
 
@@ -214,6 +212,14 @@ public final class StandbyFence implements AutoCloseable {
     return Thread.currentThread().isInterrupted()
         ? new Result.NotFenced("canceled before anything was changed")
         : fenceAnyway(limits);
+  }
+
+  /** Runs the {@link FollowRepair} that the running standby needs, if any. */
+  public Outcome prepareToFollow(
+      Limits limits, Optional<Position> replayed, Optional<ClusterRecord> record) {
+    return FollowRepair.needed(target.dataDir, replayed, record)
+        .map(it -> it.run(this, limits))
+        .orElseGet(() -> new Outcome.Done("no repair required"));
   }
 
   /** Like {@link #fence}, but a pending interrupt does not cancel it. */
@@ -262,30 +268,32 @@ public final class StandbyFence implements AutoCloseable {
     var known = isolated;
     if (!rebuilding
         && known != null
-        && known.postmaster.alive()
+        && known.guardian.postmaster().alive()
         && known.configuration.equals(configuration())) {
       return awaitPosition(known, limits, began, cancelled);
     }
     if (running.isEmpty()) {
       var why = "PostgreSQL was not running";
-      return started(How.BY_START, Optional.empty(), why, limits, began, cancelled);
+      return started(How.BY_START, why, limits, began, cancelled);
     }
-    var attempt = new FenceInPlace(running.get(), sessions).run(limits.inPlace);
+    var attempt = new FenceInPlace(running.get(), sessions, files).run(limits.inPlace);
     return switch (attempt) {
       case Attempt.Fenced(var end) ->
           rebuilding ? noData(began) : fenced(end, How.IN_PLACE, "", began);
-      case Attempt.NeedsStop(var why, var walEnd) -> {
-        LOG.warn("stopping PostgreSQL, because it could not be fenced while running: {}", why);
-        sessions.close();
-        var stop = new PgStop(target.dataDir, PgStop.Mode.IMMEDIATE, limits.stop).run();
-        if (stop instanceof Outcome.Failed(var reason)) {
-          yield new Result.NotFenced("%s; could not stop PostgreSQL: %s".formatted(why, reason));
-        }
-        yield rebuilding
-            ? noData(began)
-            : started(How.BY_STOP, walEnd, why, limits, began, cancelled);
-      }
+      case Attempt.NeedsStop(var why) -> restarted(why, limits, began, cancelled);
     };
+  }
+
+  private Result restarted(String why, Limits limits, long began, AtomicBoolean cancelled) {
+    LOG.warn("stopping PostgreSQL, because it could not be fenced while running: {}", why);
+    sessions.close();
+    var stop = new PgStop(target.dataDir, PgStop.Mode.IMMEDIATE, limits.stop).run();
+    if (stop instanceof Outcome.Failed(var reason)) {
+      return new Result.NotFenced("%s; could not stop PostgreSQL: %s".formatted(why, reason));
+    }
+    return target.mark.isSet()
+        ? noData(began)
+        : started(How.BY_STOP, why, limits, began, cancelled);
   }
 
   /**
@@ -296,107 +304,48 @@ public final class StandbyFence implements AutoCloseable {
     return withoutPosition("no data: " + target.mark.describe(), began);
   }
 
-  private Result started(
-      How how,
-      Optional<Position> walEnd,
-      String why,
-      Limits limits,
-      long began,
-      AtomicBoolean cancelled) {
+  private Result started(How how, String why, Limits limits, long began, AtomicBoolean cancelled) {
     if (target.numbers.clear() instanceof Outcome.Failed(var reason)) {
       return withoutPosition(reason, began);
     }
-    var starting = start.get();
-    return switch (starting.asStandby()) {
-      case Guardian.Start.NotStarted(var reason) ->
-          RunningPostmaster.find(target.dataDir).isPresent()
-              ? new Result.NotFenced("PostgreSQL was started outside the agent: " + reason)
-              : withoutPosition(reason, began);
+    if (new WalRepair(target.dataDir).beforeStart() instanceof Outcome.Failed(var reason)) {
+      return notStarted(reason, began);
+    }
+    return switch (start.get().asStandby()) {
+      case Guardian.Start.NotStarted(var reason) -> notStarted(reason, began);
       case Guardian.Start.Watching(var guardian) -> {
         onGuardian.accept(guardian);
-        var started = new Isolated(guardian.postmaster(), configuration(), how, walEnd, why);
+        var started = new Isolated(guardian, configuration(), how, why);
         isolated = started;
-        var until = System.nanoTime() + limits.replay.toNanos();
-        var ready = starting.awaitReady(guardian, READY_SLICE);
-        while (ready instanceof PgStart.Readiness.NotYet(var reason)) {
-          if (cancelled.get() || System.nanoTime() >= until) {
-            yield withoutPosition(cancelled.get() ? CANCELLED : reason, began);
-          }
-          ready = starting.awaitReady(guardian, READY_SLICE);
-        }
-        yield ready instanceof PgStart.Readiness.Ended(var reason)
-            ? withoutPosition(reason, began)
-            : awaitPosition(started, limits, began, cancelled);
+        yield awaitPosition(started, limits, began, cancelled);
       }
     };
   }
 
+  private Result notStarted(String reason, long began) {
+    return RunningPostmaster.find(target.dataDir).isPresent()
+        ? new Result.NotFenced("PostgreSQL was started outside the agent: " + reason)
+        : withoutPosition(reason, began);
+  }
+
   private Result awaitPosition(
       Isolated server, Limits limits, long began, AtomicBoolean cancelled) {
-    var until = System.nanoTime() + limits.replay.toNanos();
-    var why = "WAL replay is in progress";
-    while (true) {
-      try {
-        sessions.open(CONNECT_TIMEOUT, ANSWER_TIMEOUT);
-        var end = FenceInPlace.replayed(sessions);
-        if (end.isPresent()) {
-          return fenced(end.get(), server.how, server.why, began);
-        }
-        var state = sessions.state();
-        why = "WAL replay is waiting for " + FenceInPlace.waiting(state);
-        if (state.replayIsHeld()) {
-          return withEarlierPosition(server, why, began);
-        }
-      } catch (KeptConnection.StillOpening e) {
-        why = "the host is overloaded: " + e.getMessage();
-      } catch (SQLException e) {
-        sessions.close();
-        why = Objects.requireNonNullElse(e.getMessage(), e.toString());
-        if (isRefusal(e)) {
-          until = Math.min(until, System.nanoTime() + REFUSED_FOR.toNanos());
-        }
-      }
-      if (cancelled.get() || System.nanoTime() >= until) {
-        return cancelled.get()
-            ? withoutPosition(CANCELLED, began)
-            : withEarlierPosition(server, why, began);
-      }
-      if (!server.postmaster.alive()) {
-        return withoutPosition("PostgreSQL exited during WAL replay", began);
-      }
-      FenceInPlace.pause();
-    }
-  }
-
-  /** The server has answered, and is not merely starting, stopping or slow. */
-  private static boolean isRefusal(SQLException failure) {
-    return !Objects.requireNonNullElse(failure.getSQLState(), "08").matches("(08|57).*");
-  }
-
-  /**
-   * Falls back on the position from before the restart, since replay may be delayed indefinitely.
-   */
-  private Result withEarlierPosition(Isolated server, String why, long began) {
-    if (server.walEnd.isEmpty()) {
-      return withoutPosition("%s; %s".formatted(server.why, why), began);
-    }
-    Stream<Position> ends;
+    Measurement end;
     try {
-      ends = Stream.of(server.walEnd.get(), sessions.identify());
-    } catch (SQLException e) {
-      sessions.close();
-      ends = server.walEnd.stream();
+      end =
+          new FencedStart(server.guardian, sessions, files).measure(limits.replay, cancelled::get);
+    } catch (IOException e) {
+      return withoutPosition(Objects.requireNonNullElse(e.getMessage(), e.toString()), began);
     }
-    return new Result.Fenced(
-        ends.max(Comparator.naturalOrder()).orElseThrow(),
-        false,
-        server.how,
-        "%s; using the position recorded earlier; %s".formatted(server.why, why),
-        since(began));
+    // A base backup can be repaired only once it is consistent.
+    return end.wal().unentered().isEmpty() || server.why.equals(UNREPAIRED)
+        ? fenced(end, server.how, server.why, began)
+        : restarted(UNREPAIRED, limits, began, cancelled);
   }
 
-  private static Result fenced(FenceInPlace.End end, How how, String detail, long began) {
-    return new Result.Fenced(end.position(), end.atRecordBoundary(), how, detail, since(began));
+  private static Result fenced(Measurement end, How how, String detail, long began) {
+    return new Result.Fenced(
+        end.wal().position(), end.atRecordBoundary(), how, detail, since(began));
   }
 
   private static Result withoutPosition(String why, long began) {
@@ -414,10 +363,6 @@ public final class StandbyFence implements AutoCloseable {
       // Equal to nothing else, so the file is treated as changed.
       return new Object();
     }
-  }
-
-  FenceSessions sessions() {
-    return sessions;
   }
 
   Target target() {

@@ -41,6 +41,7 @@ public final class ControlFile {
           1905, new Layout(8, 240, 268, 308));
 
   private static final int VERSION_AT = 8;
+  private static final int BACKUP_START_AT = 152;
 
   /** PostgreSQL guarantees that the content fits into one sector. */
   private static final int SIZE_MAX = 512;
@@ -60,6 +61,18 @@ public final class ControlFile {
 
   /** Empty if the file is missing, is being written, or has an unknown layout. */
   public static Optional<ControlData> read(Path dataDir) {
+    return open(dataDir).flatMap(ControlFile::data);
+  }
+
+  /** Whether the data is a base backup, or was rewound, and has not become consistent since. */
+  public static boolean awaitsBackupEnd(Path dataDir) {
+    return Files.exists(dataDir.resolve("backup_label"))
+        || open(dataDir)
+            .filter(it -> it.lsn(BACKUP_START_AT + it.layout.shift).bytes() != 0)
+            .isPresent();
+  }
+
+  private static Optional<ControlFile> open(Path dataDir) {
     byte[] content;
     try (var file = Files.newInputStream(dataDir.resolve("global/pg_control"))) {
       content = file.readNBytes(SIZE_MAX);
@@ -76,7 +89,7 @@ public final class ControlFile {
           checksum.update(content, 0, layout.checksumAt);
           return bytes.getInt(layout.checksumAt) == (int) checksum.getValue();
         })
-        .flatMap(layout -> new ControlFile(bytes, layout).data());
+        .map(layout -> new ControlFile(bytes, layout));
   }
 
   private Optional<ControlData> data() {

@@ -14,6 +14,7 @@ import dev.matriarch.protocol.postgres.InstanceStatus.Standby;
 import dev.matriarch.protocol.postgres.InstanceStatus.UpstreamSetting;
 import dev.matriarch.protocol.postgres.InstanceStatus.WalReceiver;
 import dev.matriarch.protocol.postgres.PendingParameter;
+import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -60,7 +61,7 @@ public final class StatusQuery implements AutoCloseable {
              CASE WHEN NOT r.standby THEN pg_current_wal_lsn()::text END,
              CASE WHEN NOT r.standby THEN pg_current_wal_flush_lsn()::text END,
              CASE WHEN r.standby THEN (
-               SELECT greatest(w.received_tli, c.min_recovery_end_timeline, p.timeline_id)
+               SELECT greatest(c.min_recovery_end_timeline, p.timeline_id)
                  FROM pg_control_recovery() c, pg_control_checkpoint() p) END,
              CASE WHEN r.standby THEN pg_last_wal_receive_lsn()::text END,
              CASE WHEN r.standby THEN pg_last_wal_replay_lsn()::text END,
@@ -122,11 +123,11 @@ public final class StatusQuery implements AutoCloseable {
   }
 
   /**
-   * The newest timeline that a standby has streamed.
+   * The newest timeline that a standby has requested.
    *
    * @param server the start time of its postmaster
    */
-  private record Streamed(Instant server, int timeline) {}
+  private record Requested(Instant server, int timeline, TimelineHistory history) {}
 
   /**
    * A cache that is valid until the next reload. Scanning all settings takes longer than the rest
@@ -137,7 +138,7 @@ public final class StatusQuery implements AutoCloseable {
   private final Supplier<PgConnection> target;
   private final Duration timeout;
   private @Nullable Connection connection;
-  private Optional<Streamed> streamed = Optional.empty();
+  private Optional<Requested> requested = Optional.empty();
   private Optional<Configuration> configuration = Optional.empty();
 
   /**
@@ -198,26 +199,48 @@ public final class StatusQuery implements AutoCloseable {
       open = target.get().open(PgConnection.HEARTBEAT, timeout);
       connection = open;
     }
-    return remembering(ask(open));
+    return withTimeline(open, ask(open));
   }
 
   /**
-   * Keeps a standby's timeline from going back. Once its WAL receiver has exited, only the control
-   * file shows the timeline, and it lags after a failover. A position that went back would count as
-   * different data.
+   * Finds the timeline of a standby's last replayed record. The control file lags after a failover,
+   * and the WAL receiver shows a timeline from the moment it is requested. The request is
+   * remembered after the receiver has exited: a position that went back would count as different
+   * data.
    */
-  private InstanceStatus remembering(InstanceStatus status) {
+  private InstanceStatus withTimeline(Connection connection, InstanceStatus status)
+      throws SQLException {
     if (!(status.role() instanceof Standby standby) || standby.received().isEmpty()) {
-      streamed = Optional.empty();
+      requested = Optional.empty();
       return status;
     }
-    var newest =
-        streamed
-            .filter(it -> it.server().equals(status.startedAt()))
-            .map(it -> Math.max(it.timeline(), standby.timeline()))
-            .orElse(standby.timeline());
-    streamed = Optional.of(new Streamed(status.startedAt(), newest));
-    return status.as(standby.on(newest));
+    requested =
+        requested.filter(
+            it -> it.server().equals(status.startedAt()) && it.timeline() > standby.timeline());
+    int shown = standby.walReceiver().map(WalReceiver::timeline).orElse(0);
+    if (shown > requested.map(Requested::timeline).orElse(standby.timeline())) {
+      requested = Optional.of(new Requested(status.startedAt(), shown, history(connection, shown)));
+    }
+    if (requested.isEmpty() || standby.replayed().isEmpty()) {
+      return status;
+    }
+    var replayed = standby.replayed().get();
+    var parent = requested.get().history().ancestorAt(new Lsn(replayed.bytes() - 1));
+    // A timeline is requested only when replay has reached the end of its parent.
+    return parent.isPresent()
+        ? status.as(standby.on(parent.get())).received(replayed)
+        : status.as(standby.on(requested.get().timeline()));
+  }
+
+  private static TimelineHistory history(Connection connection, int timeline) throws SQLException {
+    // The names of restore points in this file may be in any encoding.
+    var read =
+        """
+        SELECT encode(pg_read_binary_file(f, 0, (pg_stat_file(f, true)).size, true), 'escape')
+          FROM concat('pg_wal/%08X.history') f\
+        """
+            .formatted(timeline);
+    return Sql.value(connection, read).map(TimelineHistory::parse).orElse(TimelineHistory.EMPTY);
   }
 
   private InstanceStatus ask(Connection connection) throws SQLException {

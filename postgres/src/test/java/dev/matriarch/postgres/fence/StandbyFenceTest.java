@@ -240,11 +240,10 @@ class StandbyFenceTest {
           .extracting(Fenced::position, Fenced::how)
           .containsExactly(fenced.position(), How.BY_STOP);
 
-      // A restarted agent does not know the received position, and must not report the replayed one
-      // instead.
+      // A restarted agent finds the same position.
       try (var later = b.newFence()) {
-        assertThat(later.fence(FencedNode.IMPATIENT))
-            .isInstanceOf(StandbyFence.Result.WithoutPosition.class);
+        assertThat(FencedNode.fenced(later.fence(FencedNode.IMPATIENT)).position())
+            .isEqualTo(fenced.position());
       }
       b.node.configure("recovery_min_apply_delay = 0");
       b.node.execute("SELECT pg_reload_conf()");

@@ -48,8 +48,8 @@ public record InstanceStatus(
   /**
    * In recovery.
    *
-   * @param timeline the newest timeline known to be received or replayed. It may be outdated; only
-   *     {@code IDENTIFY_SYSTEM} is exact
+   * @param timeline that of the last replayed record, never one that was only requested. It may be
+   *     outdated; only {@code IDENTIFY_SYSTEM} is exact
    * @param received the end of the WAL that was streamed and flushed since the start, if any
    * @param replayed the end of the replayed WAL, if any
    * @param replayedAt commit time of the last replayed transaction

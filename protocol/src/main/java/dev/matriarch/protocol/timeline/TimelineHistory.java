@@ -55,6 +55,18 @@ public record TimelineHistory(List<Ancestor> ancestors) {
         .findFirst();
   }
 
+  /** The ancestor on which the byte at {@code lsn} was written; empty after the last fork. */
+  public Optional<Integer> ancestorAt(Lsn lsn) {
+    var found = Optional.<Integer>empty();
+    for (var ancestor : ancestors.reversed()) {
+      if (lsn.compareTo(ancestor.forkLsn()) >= 0) {
+        break;
+      }
+      found = Optional.of(ancestor.timeline());
+    }
+    return found;
+  }
+
   private static Ancestor parseLine(String line) {
     var fields = line.split("\\s+", 3);
     try {

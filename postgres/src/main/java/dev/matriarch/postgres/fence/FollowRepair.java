@@ -1,0 +1,58 @@
+package dev.matriarch.postgres.fence;
+
+import dev.matriarch.postgres.fence.StandbyFence.Result;
+import dev.matriarch.postgres.wal.WalEnd;
+import dev.matriarch.postgres.wal.WalFiles;
+import dev.matriarch.postgres.wal.WalRepair;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.ClusterRecord;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * What a running standby needs before it can stream a later timeline from its position.
+ *
+ * @param abandonsRecord see {@link WalRepair#abandonIncompleteRecord}
+ */
+public record FollowRepair(boolean abandonsRecord) {
+  /**
+   * Empty if nothing is needed, as in most failovers.
+   *
+   * @param replayed saves reading the WAL before it
+   * @param record describes the upstream's history, if that is known
+   */
+  public static Optional<FollowRepair> needed(
+      Path dataDir, Optional<Position> replayed, Optional<ClusterRecord> record) {
+    var files = new WalFiles(dataDir);
+    if (replayed.isPresent()
+        && record.isPresent()
+        && replayed.get().timeline() == record.get().timeline()
+        && !files.hasTimelineAfter(record.get().timeline())) {
+      return Optional.empty();
+    }
+    WalEnd end;
+    try {
+      end = files.end(replayed);
+    } catch (IOException e) {
+      return Optional.empty(); // data that is not consistent needs the rest of its last record
+    }
+    return end.maySkipSegment(record) || end.mayTargetAbandonedTimeline(record)
+        ? Optional.of(new FollowRepair(end.maySkipSegment(record)))
+        : Optional.empty();
+  }
+
+  /** Fences the standby, which leaves unentered timelines, and then repairs it. */
+  public Outcome run(StandbyFence fence, StandbyFence.Limits limits) {
+    return switch (fence.fence(limits)) {
+      case Result.NotFenced(var why) -> new Outcome.Failed(why);
+      case Result.WithoutPosition(var why, _) -> new Outcome.Failed(why);
+      case Result.Fenced fenced ->
+          abandonsRecord
+              ? new WalRepair(fence.target().dataDir())
+                  .abandonIncompleteRecord(Optional.of(fenced.position()))
+              : new Outcome.Done("repaired");
+    };
+  }
+}

@@ -1,0 +1,286 @@
+package dev.matriarch.postgres.wal;
+
+import dev.matriarch.postgres.file.DurableFiles;
+import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.ControlFile;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.wal.WalFiles.Scan;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.ClusterRecord;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes recovery reach the last complete record in {@code pg_wal}, and continue from exactly there.
+ * A repair that was interrupted can be repeated. What it takes away stays in {@code pg_wal} with
+ * the suffix {@link #SET_ASIDE}, until a later repair takes something away.
+ */
+public record WalRepair(Path dataDir) {
+  public static final String SET_ASIDE = ".set-aside";
+
+  private static final Logger LOG = LoggerFactory.getLogger(WalRepair.class);
+  private static final Pattern OF_TIMELINE =
+      Pattern.compile("[0-7][0-9A-F]{7}([0-9A-F]{16}|\\.history)");
+
+  /** Repairs a stopped server that is about to start as a standby, and will not stream. */
+  public Outcome beforeStart() {
+    return repair(_ -> false);
+  }
+
+  /**
+   * Repairs a stopped server that is about to start with an upstream.
+   *
+   * @param record describes the upstream's history, if that is known
+   */
+  public Outcome beforeStreaming(Optional<ClusterRecord> record) {
+    return repair(end -> end.maySkipSegment(record));
+  }
+
+  /**
+   * Keeps replay from waiting inside an incomplete record: the first missing page gets a header
+   * that continues no record. Replay then returns to the record's start, and streams from there.
+   * That needs no restart, and changes no WAL. The server must have no source of WAL.
+   *
+   * @param from see {@link WalFiles#end}
+   */
+  public Outcome abandonIncompleteRecord(Optional<Position> from) {
+    try {
+      abandon(new WalFiles(dataDir).scan(from));
+      return new Outcome.Done("repaired");
+    } catch (IOException e) {
+      return failed(e);
+    }
+  }
+
+  private Outcome repair(Predicate<WalEnd> abandons) {
+    var running = RunningPostmaster.beforeStart(dataDir);
+    if (running.isPresent()) {
+      return new Outcome.Failed(running.get());
+    }
+    var files = new WalFiles(dataDir);
+    Scan scan;
+    try {
+      scan = files.scan(Optional.empty());
+    } catch (IOException e) {
+      // PostgreSQL gets the missing WAL from its sources, or reports why it cannot start.
+      if (!ControlFile.awaitsBackupEnd(dataDir)) {
+        LOG.warn("could not check the end of the WAL: {}", e.getMessage());
+      }
+      return new Outcome.Done("not repaired: " + e.getMessage());
+    }
+    try {
+      var found = scan.end();
+      var from = Optional.of(found.position());
+      var leaves = !found.unentered().isEmpty();
+      if (leaves) {
+        deleteSetAside();
+        leaveUnenteredTimelines(scan);
+        scan = files.scan(from);
+      }
+      if (files.control().state() != ControlData.State.SHUT_DOWN && hasWalAfterGap(scan)) {
+        if (!leaves) {
+          deleteSetAside();
+        }
+        clearAfterGap(scan);
+        scan = files.scan(from);
+      }
+      if (abandons.test(found) || abandons.test(scan.end())) {
+        abandon(scan);
+      }
+      return new Outcome.Done("the WAL ends at " + found.position());
+    } catch (IOException e) {
+      return failed(e);
+    }
+  }
+
+  /**
+   * Recovery prefers a timeline's unfinished first segment to its parent's complete one. The
+   * history file alone would make that timeline the parent of the next promotion.
+   */
+  private void leaveUnenteredTimelines(Scan scan) throws IOException {
+    var position = scan.end().position();
+    var lastByte = position.lsn().bytes() - 1;
+    var longest = scan.lineage().fileOf(lastByte);
+    var parents = scan.lineage().fileOf(position.timeline(), lastByte);
+    if (!longest.equals(parents)) {
+      if (Files.exists(parents)) {
+        setAside(parents);
+      }
+      Files.move(longest, parents, StandardCopyOption.ATOMIC_MOVE);
+    }
+    // In descending order, the history file that makes a repair find the others goes last.
+    var later =
+        list(name ->
+            OF_TIMELINE.matcher(name).matches()
+                && Integer.parseInt(name, 0, 8, 16) > position.timeline());
+    for (var file : later) {
+      setAside(file);
+    }
+    DurableFiles.syncDirectory(wal());
+    LOG.info(
+        "the WAL ends at {}, and has no record of a later timeline; renamed {} to *{}",
+        position,
+        later.stream().map(Path::getFileName).toList(),
+        SET_ASIDE);
+  }
+
+  /**
+   * A power failure can lose a page and keep later ones. Once streaming has filled the gap, replay
+   * would continue into them, although the upstream's history may have forked before.
+   */
+  private static boolean hasWalAfterGap(Scan scan) throws IOException {
+    var format = scan.format();
+    var gap = scan.end().arrived().bytes();
+    var segment = format.segmentOf(gap);
+    var path = scan.lineage().fileOf(gap);
+    if (Files.notExists(path) || Files.size(path) != format.segmentBytes()) {
+      return false;
+    }
+    try (var file = new RandomAccessFile(path.toFile(), "r")) {
+      var first = format.pageOf(gap);
+      var bytes = read(file, first - segment, format.pageBytes());
+      // A later record in the same page links to a position that no recycled record can have.
+      var from = (int) Math.max(gap - first, format.headerBytes(first));
+      for (var at = from; at < format.pageBytes(); at += RecordReader.ALIGNMENT) {
+        var link = bytes.getLong(at);
+        if (link >= scan.end().position().lsn().bytes() && link < first + at) {
+          return true;
+        }
+      }
+      var next = segment + format.segmentBytes();
+      for (var page = first + format.pageBytes(); page < next; page += format.pageBytes()) {
+        if (format.isHeader(read(file, page - segment, WalFormat.SEGMENT_HEADER), 0, page)) {
+          return true;
+        }
+      }
+      return isBegun(scan, next);
+    }
+  }
+
+  private void clearAfterGap(Scan scan) throws IOException {
+    var size = scan.format().segmentBytes();
+    var gap = scan.end().arrived().bytes();
+    var segment = scan.format().segmentOf(gap);
+    var last = segment;
+    while (isBegun(scan, last + size)) {
+      last += size;
+    }
+    for (; last > segment; last -= size) {
+      setAside(scan.lineage().fileOf(last));
+    }
+    var path = scan.lineage().fileOf(gap);
+    var copy = OwnedFile.unfinished(path);
+    Files.copy(
+        path,
+        copy,
+        StandardCopyOption.REPLACE_EXISTING,
+        StandardCopyOption.COPY_ATTRIBUTES,
+        LinkOption.NOFOLLOW_LINKS);
+    Files.move(copy, asideOf(path), StandardCopyOption.ATOMIC_MOVE);
+    var zeros = new byte[WalFormat.PAGE_BYTES_MAX];
+    for (var at = gap - segment; at < size; at += zeros.length) {
+      write(path, at, Arrays.copyOf(zeros, (int) Math.min(zeros.length, size - at)));
+    }
+    LOG.warn(
+        "the WAL is unreadable after {}, as after a power failure; moved the rest to {}",
+        scan.end().position(),
+        asideOf(path));
+  }
+
+  private static boolean isBegun(Scan scan, long segment) throws IOException {
+    var path = scan.lineage().fileOf(segment);
+    if (Files.notExists(path) || Files.size(path) < WalFormat.SEGMENT_HEADER) {
+      return false;
+    }
+    try (var file = new RandomAccessFile(path.toFile(), "r")) {
+      return scan.format().isHeader(read(file, 0, WalFormat.SEGMENT_HEADER), 0, segment);
+    }
+  }
+
+  private void abandon(Scan scan) throws IOException {
+    if (!scan.end().awaitsSegment()) {
+      return;
+    }
+    var format = scan.format();
+    var position = scan.end().position();
+    var page = scan.end().arrived().bytes();
+    var path = scan.lineage().fileOf(position.timeline(), page);
+    if (Files.notExists(path)) {
+      OwnedFile.replace(path, new byte[0], dataDir);
+    }
+    if (Files.size(path) < format.segmentBytes()) {
+      write(path, format.segmentBytes() - 1, new byte[1]);
+    }
+    write(path, page - format.segmentOf(page), format.emptyHeader(position.timeline(), page));
+    LOG.info("the WAL record after {} is incomplete; streaming resumes at its start", position);
+  }
+
+  private static ByteBuffer read(RandomAccessFile file, long at, int length) throws IOException {
+    var bytes = new byte[length];
+    file.seek(at);
+    file.readFully(bytes);
+    return WalFormat.view(bytes);
+  }
+
+  /** Needs no sync, because every start repairs again. The agent may be root, so no link counts. */
+  private static void write(Path path, long at, byte[] bytes) throws IOException {
+    try (var file =
+        Files.newByteChannel(path, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
+      file.position(at);
+      var rest = ByteBuffer.wrap(bytes);
+      while (rest.hasRemaining()) {
+        file.write(rest);
+      }
+    }
+  }
+
+  private static void setAside(Path file) throws IOException {
+    Files.move(file, asideOf(file), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private static Path asideOf(Path file) {
+    return file.resolveSibling(file.getFileName() + SET_ASIDE);
+  }
+
+  private void deleteSetAside() throws IOException {
+    for (var file : list(name -> name.endsWith(SET_ASIDE))) {
+      LOG.info("removing {}, which an earlier repair has kept", file);
+      Files.delete(file);
+    }
+  }
+
+  /** In descending order. */
+  private List<Path> list(Predicate<String> name) throws IOException {
+    try (var files = Files.list(wal())) {
+      return files
+          .filter(it -> name.test(String.valueOf(it.getFileName())))
+          .sorted(Comparator.reverseOrder())
+          .toList();
+    }
+  }
+
+  private Path wal() {
+    return dataDir.resolve("pg_wal");
+  }
+
+  private Outcome failed(IOException cause) {
+    return new Outcome.Failed(
+        "could not repair the end of the WAL in %s: %s".formatted(wal(), cause));
+  }
+}

@@ -80,11 +80,10 @@ final class BackupJob {
 
   /** Returns the label. */
   private String backUp() throws IOException, SQLException, InterruptedException {
-    var primary = repository.lineage();
     var stanza = readOrCreateStanza();
-    var mismatch = BackupRules.mismatch(stanza, primary);
+    var mismatch = repository.mismatch(stanza);
     var obstacle =
-        BackupRules.unavailable(stanza).or(() -> mismatch.filter(_ -> !request.upgradesStanza()));
+        BackupRules.unavailable(stanza).or(() -> mismatch.flatMap(it -> it.refusal(request)));
     if (obstacle.isPresent()) {
       throw new PgBackRest.Failure(obstacle.get());
     }

@@ -3,6 +3,7 @@ package dev.matriarch.actors.backup;
 import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.backup.BackupText;
+import dev.matriarch.protocol.backup.StanzaMismatch;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.BackupRequest;
@@ -119,6 +120,7 @@ public final class Backups {
             settings.stanza(),
             settings.repository().flatMap(_ -> file.repository()),
             status.systemIdentifier(),
+            node.record().flatMap(StanzaMismatch::formerIdentifiers),
             status.serverVersion() / 10_000,
             primary.timeline());
     var current = watches.filter(it -> it.repository().subject().equals(subject));

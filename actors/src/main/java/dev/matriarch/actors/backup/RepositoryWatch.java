@@ -7,6 +7,7 @@ import dev.matriarch.postgres.sql.Archiver;
 import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
+import dev.matriarch.protocol.backup.StanzaMismatch;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.settings.BackupSettings;
@@ -32,6 +33,7 @@ final class RepositoryWatch {
       String stanza,
       Optional<BackupSettings.Repository> configured,
       String systemIdentifier,
+      Optional<List<String>> formerIdentifiers,
       int major,
       int timeline) {}
 
@@ -129,8 +131,12 @@ final class RepositoryWatch {
             ? Optional.of(
                 "stanza %s does not exist. Check that the repository is available, and create the stanza with: matriarch backup"
                     .formatted(stanza.name()))
-            : BackupRules.problem(stanza, primary),
+            : BackupRules.problem(stanza, mismatch(stanza)),
         last.map(it -> BackupRules.others(stanza, primary, it, hole)));
+  }
+
+  Optional<StanzaMismatch> mismatch(Stanza stanza) throws SQLException {
+    return StanzaMismatch.of(stanza, lineage(), subject.formerIdentifiers());
   }
 
   /** Whether the next backup creates the stanza. In the operator's own repository it never does. */

@@ -37,6 +37,7 @@ final class StanzaJson {
   static Stanza read(String name, Path output) throws IOException {
     var stanza = JSON.createObjectNode();
     var entries = new ArrayList<Entry>();
+    var labels = new ArrayList<String>();
     try (var parser = JSON.createParser(output.toFile())) {
       var found =
           parser.nextToken() == JsonToken.START_ARRAY
@@ -45,7 +46,9 @@ final class StanzaJson {
         var field = parser.currentName();
         if (parser.nextToken() == JsonToken.START_ARRAY && field.equals("backup")) {
           while (parser.nextToken() == JsonToken.START_OBJECT) {
-            entry(JSON.readTree(parser)).ifPresent(entries::add);
+            JsonNode backup = JSON.readTree(parser);
+            labels.add(backup.path("label").asText());
+            entry(backup).ifPresent(entries::add);
           }
         } else {
           stanza.set(field, JSON.readTree(parser));
@@ -54,10 +57,11 @@ final class StanzaJson {
     } catch (JsonProcessingException e) {
       throw new PgBackRest.Failure("the output of pgbackrest info is not valid JSON");
     }
-    return stanza(name, stanza, entries);
+    return stanza(name, stanza, entries, labels);
   }
 
-  private static Stanza stanza(String name, JsonNode stanza, List<Entry> entries) {
+  private static Stanza stanza(
+      String name, JsonNode stanza, List<Entry> entries, List<String> labels) {
     if (!stanza.path("repo").isArray()) {
       throw new PgBackRest.Failure(
           "pgbackrest info lists no repository. Version 2.33 or later is required");
@@ -89,7 +93,7 @@ final class StanzaJson {
                 .forEach(it -> backups.add(it.backup().apply(database)));
           });
     }
-    return new Stanza(name, databases, backups, errors);
+    return new Stanza(name, databases, backups, errors, labels);
   }
 
   private static Stanza.Database database(JsonNode stanza, JsonNode current) {

@@ -10,6 +10,7 @@ import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
+import dev.matriarch.protocol.backup.StanzaMismatch;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.restore.RestorePlan;
@@ -78,8 +79,8 @@ record RestorePlanner(PostgresHost host, NodeView view) {
         .findFirst()
         .orElseThrow(() ->
             new StepFailure(
-                "stanza %s is for other data than this cluster's. Check backup.stanza."
-                    .formatted(stanza.name())));
+                "stanza %s is for other data than this cluster's. Check backup.stanza. %s"
+                    .formatted(stanza.name(), StanzaMismatch.HOW_TO_RECOVER)));
   }
 
   /** The newest of the timelines that the archive has; a skipped number has an empty history. */

@@ -52,12 +52,25 @@ public final class BackupCommand extends ChangeCommand {
               + " take a full backup.")
   private boolean stanzaUpgrade;
 
+  @Option(
+      names = "--abandon-backups",
+      paramLabel = "LABEL",
+      description =
+          "With --stanza-upgrade: let the backups of unrelated data expire. LABEL is the newest of"
+              + " them.")
+  private Optional<String> abandoned = Optional.empty();
+
   @Override
   public Integer call() throws InterruptedException, JsonProcessingException {
     var body = new HashMap<String, Object>();
     if (type.filter(it -> !BackupRequest.TYPES.contains(it)).isPresent()) {
       throw new ParameterException(spec.commandLine(), "--type must be full, diff or incr");
     }
+    if (abandoned.isPresent() && !stanzaUpgrade) {
+      throw new ParameterException(
+          spec.commandLine(), "--abandon-backups requires --stanza-upgrade");
+    }
+    abandoned.ifPresent(it -> body.put("abandon_backups", it));
     type.ifPresent(it -> body.put("type", it));
     repository.ifPresent(it -> body.put("repo", it));
     body.put("if_leader", ifLeader);

@@ -17,6 +17,7 @@ import java.util.function.Function;
 final class BackupApi {
   private static final String IF_LEADER = "if_leader";
   private static final String STANZA_UPGRADE = "stanza_upgrade";
+  private static final String ABANDON = "abandon_backups";
 
   private BackupApi() {}
 
@@ -39,6 +40,12 @@ final class BackupApi {
         .isPresent()) {
       return now(400, "repo must be a number from 1 to " + BackupRequest.REPOSITORY_MAX);
     }
+    var abandoned = Optional.of(body.path(ABANDON)).filter(_ -> body.hasNonNull(ABANDON));
+    if (abandoned
+        .filter(it -> !it.isTextual() || !body.path(STANZA_UPGRADE).asBoolean())
+        .isPresent()) {
+      return now(400, ABANDON + " must be the label of a backup, and requires " + STANZA_UPGRADE);
+    }
     var repository = repo.map(JsonNode::asInt);
     var member = agent.identity().name().value();
     var isElsewhere =
@@ -52,7 +59,10 @@ final class BackupApi {
     }
     return ask.apply(
         new BackupRequest(
-            type.map(JsonNode::asText), body.path(STANZA_UPGRADE).asBoolean(), repository),
+            type.map(JsonNode::asText),
+            body.path(STANZA_UPGRADE).asBoolean(),
+            repository,
+            abandoned.map(JsonNode::asText)),
         it ->
             it.result() == OperatorAnswer.Result.DONE
                 ? accepted(member, Long.parseLong(it.text()), repository)

@@ -26,6 +26,8 @@ class BackupApiTest {
         "{\"type\": \"full --config=x\"}",
         "{\"type\": [\"full\"]}",
         "{\"stanza_upgrade\": \"true\"}",
+        "{\"abandon_backups\": \"1F\"}",
+        "{\"abandon_backups\": true, \"stanza_upgrade\": true}",
         "{\"repo\": 0}",
         "{\"repo\": \"2\"}",
         "{\"if_leader\": 1}"

@@ -96,7 +96,7 @@ public final class BackupRules {
     return needed.stream().filter(it -> !files.contains(it)).findFirst();
   }
 
-  /** Why no backup can be taken, other than a {@link #mismatch}. */
+  /** Why no backup can be taken, other than a {@link StanzaMismatch}. */
   public static Optional<String> unavailable(Stanza stanza) {
     return stanza.databases().isEmpty()
         ? error(stanza)
@@ -107,30 +107,11 @@ public final class BackupRules {
         : Optional.empty();
   }
 
-  /**
-   * Why the stanza refuses the primary's data. A major upgrade and another cluster's stanza look
-   * the same, so only the operator can allow {@code stanza-upgrade}.
-   */
-  public static Optional<String> mismatch(Stanza stanza, Lineage primary) {
-    return stanza.databases().stream()
-        .filter(it -> !primary.matches(it))
-        .findFirst()
-        .map(it ->
-            ("stanza %s is for PostgreSQL %s with system identifier %s, but this cluster is"
-                    + " PostgreSQL %d with %s. If the stanza belongs to another cluster, correct"
-                    + " backup.stanza. If it is this cluster's, as after a major upgrade, run:"
-                    + " matriarch backup --stanza-upgrade")
-                .formatted(
-                    stanza.name(),
-                    it.major(),
-                    it.systemIdentifier(),
-                    primary.major(),
-                    primary.systemIdentifier()));
-  }
-
   /** Anything about the stanza that needs an operator's attention. */
-  public static Optional<String> problem(Stanza stanza, Lineage primary) {
-    return unavailable(stanza).or(() -> mismatch(stanza, primary)).or(() -> error(stanza));
+  public static Optional<String> problem(Stanza stanza, Optional<StanzaMismatch> mismatch) {
+    return unavailable(stanza)
+        .or(() -> mismatch.map(StanzaMismatch::advice))
+        .or(() -> error(stanza));
   }
 
   /**

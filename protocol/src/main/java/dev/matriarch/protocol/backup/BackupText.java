@@ -69,7 +69,7 @@ public final class BackupText {
         .job()
         .filter(job -> last.filter(it -> it.startedAt() * 1000 > job.id()).isEmpty())
         .flatMap(BackupReport.Job::result)
-        .filter(it -> !it.succeeded() && !repository.error().equals(Optional.of(it.text())))
+        .filter(it -> !it.succeeded() && repository.error().filter(it.text()::startsWith).isEmpty())
         .ifPresent(it -> problems.add("could not take a backup: " + it.text()));
     return problems;
   }

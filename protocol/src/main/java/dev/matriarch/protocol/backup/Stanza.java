@@ -9,14 +9,30 @@ import java.util.List;
  * @param databases for each repository that has the stanza, the data that it currently accepts
  * @param backups of those databases, not of the ones before a {@code stanza-upgrade}
  * @param errors of the repositories that could not be read
+ * @param labels of all backups, whatever data they are of, oldest first
  */
 public record Stanza(
-    String name, List<Database> databases, List<Backup> backups, List<String> errors) {
+    String name,
+    List<Database> databases,
+    List<Backup> backups,
+    List<String> errors,
+    List<String> labels) {
 
   public Stanza {
     databases = List.copyOf(databases);
     backups = List.copyOf(backups);
     errors = List.copyOf(errors);
+    labels = List.copyOf(labels);
+  }
+
+  /** Without further backups. */
+  public Stanza(String name, List<Database> databases, List<Backup> backups, List<String> errors) {
+    this(
+        name,
+        databases,
+        backups,
+        errors,
+        backups.stream().map(it -> it.summary().label()).toList());
   }
 
   /**

@@ -146,7 +146,8 @@ class BackupRulesTest {
   }
 
   private static Optional<String> problem(List<Stanza.Database> databases, String... errors) {
-    return BackupRules.problem(new Stanza("main", databases, List.of(), List.of(errors)), PRIMARY);
+    var stanza = new Stanza("main", databases, List.of(), List.of(errors));
+    return BackupRules.problem(stanza, StanzaMismatch.of(stanza, PRIMARY, Optional.empty()));
   }
 
   private static Optional<Stanza.Backup> lastGood(Stanza.Backup... backups) {

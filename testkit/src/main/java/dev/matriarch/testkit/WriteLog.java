@@ -76,6 +76,13 @@ public final class WriteLog {
     return link.connection().prepareStatement(insert);
   }
 
+  /** Writes one row on the caller's thread. */
+  public void write(Target.Link link, String writer) throws SQLException {
+    try (var insert = prepareInsert(link)) {
+      write(insert, writer, link.node(), newSession());
+    }
+  }
+
   /** Writes one row. After a failure it is unknown whether the row is stored. */
   void write(PreparedStatement insert, String writer, String node, long session)
       throws SQLException {

@@ -5,6 +5,7 @@ import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.life.LifeRun;
 import dev.matriarch.multijvm.life.LifeStep;
 import dev.matriarch.multijvm.os.Choice;
+import dev.matriarch.multijvm.sweep.Sweep;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,6 +42,9 @@ import picocli.CommandLine.Spec;
 final class Chaos extends ClusterProgram {
   private static final Set<String> LIFE_OPTIONS =
       Set.of("--life", "--minutes", "--seed", "--rounds", "--print", "--steps");
+
+  private static final Set<String> SWEEP_OPTIONS =
+      Set.of("--sweep", "--minutes", "--seed", "--part", "--case", "--list", "--again");
 
   private static final class Steps implements Iterable<String> {
     @Override
@@ -118,6 +122,39 @@ final class Chaos extends ClusterProgram {
           "with --life: exactly these steps, however long they take: ${COMPLETION-CANDIDATES}")
   private List<String> steps = List.of();
 
+  @Option(
+      names = "--sweep",
+      description =
+          "cut the power of each role at each step of a failover, a switchover, a rejoin"
+              + " and a clone, and leave the host dead. Takes about two hours, and resumes from"
+              + " the results in multi-jvm-tests/target/sweep; goes with --seed (default: 1),"
+              + " --minutes (default: no limit), --part, --case, --list and --again")
+  private boolean sweep;
+
+  @Option(
+      names = "--part",
+      split = ",",
+      paramLabel = "N",
+      description = "with --sweep: only these parts, 1 to " + Sweep.PARTS + ", of 15 minutes each")
+  private List<Integer> parts = List.of();
+
+  @Option(
+      names = "--case",
+      split = ",",
+      paramLabel = "NAME",
+      description =
+          "with --sweep: only these cases, even if they have passed:"
+              + " PROCEDURE[/STEP[/ROLE]] or aimed[/NAME]")
+  private List<String> cases = List.of();
+
+  @Option(
+      names = "--list",
+      description = "with --sweep: print the cases and their latest results, and run nothing")
+  private boolean list;
+
+  @Option(names = "--again", description = "with --sweep: also run the cases that have passed")
+  private boolean again;
+
   @Spec private CommandSpec command = CommandSpec.create();
 
   private Chaos() {}
@@ -129,6 +166,14 @@ final class Chaos extends ClusterProgram {
   @Override
   public Integer call() throws IOException {
     var settings = settings();
+    if (sweep) {
+      return sweep();
+    }
+    for (var option : List.of("--part", "--case", "--list", "--again")) {
+      if (isGiven(option)) {
+        throw wrong(option + " requires --sweep");
+      }
+    }
     if (life) {
       return life();
     }
@@ -152,12 +197,44 @@ final class Chaos extends ClusterProgram {
     return result.isClean() ? 0 : 1;
   }
 
-  private int life() {
+  private boolean isGiven(String option) {
+    return command.commandLine().getParseResult().hasMatchedOption(option);
+  }
+
+  private void allowOnly(Set<String> options, String with) {
     for (var option : command.commandLine().getParseResult().matchedOptions()) {
-      if (!LIFE_OPTIONS.contains(option.longestName())) {
-        throw wrong(option.longestName() + " cannot be used with --life");
+      if (!options.contains(option.longestName())) {
+        throw wrong(option.longestName() + " cannot be used with " + with);
       }
     }
+  }
+
+  private int sweep() throws IOException {
+    allowOnly(SWEEP_OPTIONS, "--sweep");
+    var selection = selection();
+    if (list) {
+      selection.list().forEach(this::say);
+    } else {
+      var time = isGiven("--minutes") ? Duration.ofMinutes(minutes) : Duration.ofDays(365);
+      selection.run(again || !cases.isEmpty(), time, this::sayNow);
+    }
+    say("");
+    selection.report().forEach(this::say);
+    return !list && selection.hasFailures() ? 1 : 0;
+  }
+
+  private Sweep selection() {
+    parts.forEach(it -> require("--part", it, 1, Sweep.PARTS));
+    var folder = Path.of(System.getProperty("basedir", ""), "target/sweep");
+    try {
+      return new Sweep(isGiven("--seed") ? seed : 1, parts, cases, folder);
+    } catch (IllegalArgumentException e) {
+      throw wrong("--case: %s. Use --sweep --list to see the cases.".formatted(e.getMessage()));
+    }
+  }
+
+  private int life() {
+    allowOnly(LIFE_OPTIONS, "--life");
     var schedule =
         steps.isEmpty() ? LifeStep.schedule(seed, Math.min(rounds, 100_000)) : namedSteps();
     if (print > 0) {

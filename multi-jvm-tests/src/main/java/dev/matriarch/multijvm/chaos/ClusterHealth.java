@@ -5,6 +5,7 @@ import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import java.util.LinkedHashMap;
 import java.util.Optional;
+import java.util.Set;
 
 /** Checks whether a cluster has fully recovered. */
 public final class ClusterHealth {
@@ -19,6 +20,20 @@ public final class ClusterHealth {
   /** Whether commits can continue after the loss of any one database member. */
   boolean canMissOne() {
     return Members.of(cluster).canMissOne(mode);
+  }
+
+  Mode mode() {
+    return mode;
+  }
+
+  /**
+   * Whether a voter has recorded that this member commits alone, so that no other can succeed it.
+   */
+  boolean dependsOn(String node) {
+    return cluster.nodes().stream()
+        .filter(it -> !it.name().equals(node))
+        .flatMap(it -> VoterFile.of(it).stream())
+        .anyMatch(it -> it.synchronous().equals(Set.of(node)));
   }
 
   /** The first health condition that is not met; empty if the cluster has fully recovered. */
@@ -56,6 +71,9 @@ public final class ClusterHealth {
   }
 
   private Optional<String> missingVote() {
+    if (cluster.usesEtcd()) {
+      return Optional.empty();
+    }
     var files = new LinkedHashMap<JvmNode, VoterFile>();
     for (var node : cluster.nodes()) {
       var file = VoterFile.of(node);

@@ -6,6 +6,7 @@ import dev.matriarch.multijvm.cluster.JvmNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The contents of a node's voter state file.
@@ -13,12 +14,13 @@ import java.util.Optional;
  * @param store the ID of this file
  * @param voters the voters in its cluster record
  * @param fenced whether the node has promised not to receive WAL
+ * @param synchronous the members of the synchronous set in its record, including the leader
  */
-record VoterFile(String store, JsonNode voters, boolean fenced) {
+public record VoterFile(String store, JsonNode voters, boolean fenced, Set<String> synchronous) {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** Empty if there is none, or no record in it yet. */
-  static Optional<VoterFile> of(JvmNode node) {
+  public static Optional<VoterFile> of(JvmNode node) {
     try {
       var state =
           JSON.readTree(Files.readString(node.stateDir().resolve("voter.json"))).path("state");
@@ -26,7 +28,10 @@ record VoterFile(String store, JsonNode voters, boolean fenced) {
       return voters.isObject()
           ? Optional.of(
               new VoterFile(
-                  state.path("store").asText(), voters, state.required("fenced").asBoolean()))
+                  state.path("store").asText(),
+                  voters,
+                  state.required("fenced").asBoolean(),
+                  Set.copyOf(state.at("/accepted/record/sync/members").findValuesAsText("node"))))
           : Optional.empty();
     } catch (IOException absent) {
       return Optional.empty();

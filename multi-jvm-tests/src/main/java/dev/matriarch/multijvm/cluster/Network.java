@@ -4,6 +4,7 @@ import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Sockets;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -185,21 +186,55 @@ public final class Network implements AutoCloseable {
    * one could double a short interruption.
    */
   public Runnable interrupt(List<Integer> nodes) {
+    var cables = cables();
+    cables.pull(nodes);
+    return () -> {
+      nodes.forEach(it -> send(cables.ip, "link set %s master br0".formatted(port(it))));
+      cables.close();
+    };
+  }
+
+  /** Starts a process that can disconnect nodes without delay. */
+  public Cables cables() {
     try {
-      var ip =
+      return new Cables(
           new ProcessBuilder("ip", "-n", prefix + "sw", "-batch", "-")
               .redirectErrorStream(true)
-              .start();
-      nodes.forEach(it -> send(ip, "link set %s nomaster".formatted(port(it))));
-      // Its answer shows that the commands before it have run.
-      send(ip, "link show lo");
-      ip.inputReader(StandardCharsets.UTF_8).readLine();
-      return () -> {
-        nodes.forEach(it -> send(ip, "link set %s master br0".formatted(port(it))));
-        finish(ip);
-      };
+              .start());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The ports of the switch, as they are now: a node that is renewed gets another one. */
+  public static final class Cables implements AutoCloseable {
+    private final Process ip;
+
+    private Cables(Process ip) {
+      this.ip = ip;
+      OsProcess.prioritize(ip.pid());
+    }
+
+    /** Returns when all frames from and to these nodes are dropped. */
+    public void pull(List<Integer> nodes) {
+      nodes.forEach(it -> send(ip, "link set %s nomaster".formatted(port(it))));
+      // Its answer, of two lines, shows that the commands before it have run.
+      send(ip, "link show lo");
+      try {
+        var output = ip.inputReader(StandardCharsets.UTF_8);
+        var answer = output.readLine();
+        if (answer == null || !answer.contains("LOOPBACK")) {
+          throw new IllegalStateException("could not disconnect %s: %s".formatted(nodes, answer));
+        }
+        output.readLine();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    public void close() {
+      finish(ip);
     }
   }
 
@@ -279,8 +314,13 @@ public final class Network implements AutoCloseable {
    * @throws IllegalStateException if the kernel has no traffic shaping
    */
   public void throttle(int node) {
-    var command = List.of("tc", "-n", prefix + "sw", "qdisc", "add", "dev", port(node), "root");
-    var shape = List.of("tbf", "rate", "32mbit", "burst", "64kb", "latency", "100ms");
+    throttle(node, 32);
+  }
+
+  /** As {@link #throttle(int)}, to a number of megabits per second. */
+  public void throttle(int node, int megabits) {
+    var command = List.of("tc", "-n", prefix + "sw", "qdisc", "replace", "dev", port(node), "root");
+    var shape = List.of("tbf", "rate", megabits + "mbit", "burst", "64kb", "latency", "100ms");
     OsProcess.require(Stream.of(command, shape).flatMap(List::stream).toList());
   }
 
@@ -337,6 +377,25 @@ public final class Network implements AutoCloseable {
   /** All processes of a node, whoever started them. */
   public long[] processes(int node) {
     return processesIn(namespace(node));
+  }
+
+  /** Sends SIGKILL to a node's processes without the delay of starting a program. */
+  public void killProcesses(int node) {
+    var own = Path.of("/run/netns", namespace(node));
+    var found =
+        UncheckedFiles.list(Path.of("/proc")).stream()
+            .filter(it -> Character.isDigit(it.getFileName().toString().charAt(0)) && isIn(it, own))
+            .flatMap(it -> ProcessHandle.of(Long.parseLong(it.getFileName().toString())).stream())
+            .toList();
+    found.forEach(ProcessHandle::destroyForcibly);
+  }
+
+  private static boolean isIn(Path process, Path namespace) {
+    try {
+      return Files.isSameFile(process.resolve("ns/net"), namespace);
+    } catch (IOException ended) {
+      return false;
+    }
   }
 
   /** All processes on the clients' host. */

@@ -215,6 +215,10 @@ public final class TestCluster implements AutoCloseable {
     }
   }
 
+  public boolean usesEtcd() {
+    return byEtcd;
+  }
+
   private static String byEtcd(String hosts) {
     return "\netcd3:\n  hosts: '%s'".formatted(hosts);
   }

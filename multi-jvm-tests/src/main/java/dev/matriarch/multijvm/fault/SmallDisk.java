@@ -171,6 +171,15 @@ public final class SmallDisk {
     broken = false;
   }
 
+  /** Loses the writes that were not synced. For an {@link #onlyVolume} that no process is using. */
+  synchronized void dropUnsynced() {
+    // The unmount cannot write anything back to a partition without sectors.
+    require("resizepart", device, "1", NOTHING);
+    Await.until("the end of the use of " + mount, UNMOUNTING, () -> unmounted(mount.toString()));
+    require("resizepart", device, "1", sectors);
+    require("mount", partition(), mount.toString());
+  }
+
   private static boolean unmounted(String folder) {
     return OsProcess.run(List.of("umount", folder)).isEmpty();
   }

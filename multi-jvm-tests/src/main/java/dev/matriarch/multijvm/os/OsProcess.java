@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm.os;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,21 @@ public final class OsProcess {
           Stream.concat(
                   Stream.of("kill", "-" + signal), LongStream.of(pids).mapToObj(Long::toString))
               .toList());
+    }
+  }
+
+  /** Lets a process or thread run as soon as it wakes, if the host allows real-time scheduling. */
+  public static void prioritize(long id) {
+    run(List.of("chrt", "--fifo", "--reset-on-fork", "--pid", "1", Long.toString(id)));
+  }
+
+  /** The kernel's ID of the calling platform thread. */
+  public static long threadId() {
+    try {
+      return Long.parseLong(
+          Files.readSymbolicLink(Path.of("/proc/thread-self")).getFileName().toString());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

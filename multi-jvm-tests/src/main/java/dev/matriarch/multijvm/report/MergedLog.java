@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Merges the logs of several programs and hosts by time. */
-final class MergedLog {
+public final class MergedLog {
   private static final DateTimeFormatter FORM = DateTimeFormatter.ofPattern("HH:mm:ss.SSS");
 
   /** A log line with its corrected time. */
-  record Line(Instant at, String source, String text) {}
+  public record Line(Instant at, String source, String text) {}
 
   private final ZoneId here;
   private final Instant from;
@@ -26,13 +26,18 @@ final class MergedLog {
    * @param here the zone of the output, and of timestamps without one
    * @param from earlier lines are omitted
    */
-  MergedLog(ZoneId here, Instant from) {
+  public MergedLog(ZoneId here, Instant from) {
     this.here = here;
     this.from = from;
   }
 
-  void add(Line line) {
+  public void add(Line line) {
     lines.add(line);
+  }
+
+  /** Adds the log of a host whose clock is right. */
+  public void add(String source, List<String> log) {
+    add(source, log, JumpingClock.right());
   }
 
   /**
@@ -51,7 +56,7 @@ final class MergedLog {
   }
 
   /** The merged lines. Those with equal times keep the order in which they were added. */
-  Stream<String> lines() {
+  public Stream<String> lines() {
     var width = lines.stream().mapToInt(it -> it.source().length()).max().orElse(0);
     return lines.stream()
         .filter(it -> !it.at().isBefore(from))

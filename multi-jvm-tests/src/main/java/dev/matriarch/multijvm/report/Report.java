@@ -98,7 +98,7 @@ public final class Report {
   }
 
   /** Dumps the node's REST responses, voter state, network state and threads. */
-  private void state(JvmNode node) throws IOException {
+  public void state(JvmNode node) throws IOException {
     var text = new StringBuilder();
     for (var path : List.of("/patroni", "/cluster", "/config", "/failovers", "/explain")) {
       text.append("GET %s%n%s%n%n".formatted(path, node.rest().get(path).body()));

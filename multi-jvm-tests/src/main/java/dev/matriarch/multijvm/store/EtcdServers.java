@@ -1,11 +1,17 @@
 package dev.matriarch.multijvm.store;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.cluster.Rest;
 import dev.matriarch.multijvm.os.Await;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -132,6 +138,21 @@ public final class EtcdServers {
     var answer = new Rest(server(host).place()).post("/v3/maintenance/alarm", alarm, PATIENCE);
     if (answer.status() != 200) {
       throw new IllegalStateException("etcd refuses %s: %s".formatted(alarm, answer.body()));
+    }
+  }
+
+  /** The value of a key; empty if it does not exist, or the first server does not respond. */
+  public Optional<JsonNode> json(String key) {
+    var request =
+        "{\"key\": \"%s\"}"
+            .formatted(Base64.getEncoder().encodeToString(key.getBytes(StandardCharsets.UTF_8)));
+    var answer = new Rest(places().getFirst()).post("/v3/kv/range", request, PATIENCE);
+    try {
+      var json = new ObjectMapper();
+      var value = json.readTree(answer.body()).at("/kvs/0/value");
+      return value.isTextual() ? Optional.of(json.readTree(value.binaryValue())) : Optional.empty();
+    } catch (IOException e) {
+      throw new UncheckedIOException("could not read %s from etcd".formatted(key), e);
     }
   }
 

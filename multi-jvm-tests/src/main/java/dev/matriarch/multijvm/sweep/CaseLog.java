@@ -1,0 +1,67 @@
+package dev.matriarch.multijvm.sweep;
+
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.report.MergedLog;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** The logs of all members during one case, with the actions of the sweep. Thread-safe. */
+final class CaseLog {
+  private record Source(JvmNode node, String program, LogTail tail, List<String> lines) {}
+
+  /** A line of a member's agent or server. */
+  record Line(JvmNode node, String text) {}
+
+  private final List<Source> sources = new ArrayList<>();
+  private final List<MergedLog.Line> actions = new ArrayList<>();
+
+  CaseLog(TestCluster cluster) {
+    for (var node : cluster.nodes()) {
+      follow(node, "agent", cluster.logs().resolve(node + ".log"));
+      follow(node, "postgresql", node.stateDir().resolve("control/postgresql.log"));
+    }
+  }
+
+  private void follow(JvmNode node, String program, Path file) {
+    sources.add(new Source(node, program, new LogTail(file), new ArrayList<>()));
+  }
+
+  /** Collects and returns the new lines. */
+  synchronized List<Line> read() {
+    var added = new ArrayList<Line>();
+    for (var source : sources) {
+      for (var text : source.tail().read()) {
+        source.lines().add(text);
+        added.add(new Line(source.node(), text));
+      }
+    }
+    return added;
+  }
+
+  /** A server panics if its WAL is damaged, even when a restart hides the damage. */
+  synchronized Optional<Line> panic() {
+    read();
+    return sources.stream()
+        .flatMap(it -> it.lines().stream().map(text -> new Line(it.node(), text)))
+        .filter(it -> it.text().contains("PANIC: "))
+        .findFirst();
+  }
+
+  synchronized void note(String action) {
+    actions.add(new MergedLog.Line(Instant.now(), "sweep", action));
+  }
+
+  synchronized String merged() {
+    read();
+    var merged = new MergedLog(ZoneId.systemDefault(), Instant.EPOCH);
+    actions.forEach(merged::add);
+    sources.forEach(it -> merged.add(it.node() + " " + it.program(), it.lines()));
+    return merged.lines().collect(Collectors.joining("\n"));
+  }
+}

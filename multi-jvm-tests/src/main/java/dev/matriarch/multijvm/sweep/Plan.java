@@ -1,0 +1,132 @@
+package dev.matriarch.multijvm.sweep;
+
+import dev.matriarch.multijvm.cluster.Mode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+
+/** The cases of a sweep. All seeds have the same names and parts, under other circumstances. */
+record Plan(long seed) {
+  /** Odd, so that each part gets all four roles. */
+  static final int PARTS = 9;
+
+  private static final List<Load> LOADS = List.of(Load.values());
+  private static final List<Mode> MODES = List.of(Mode.QUORUM, Mode.QUORUM, Mode.STRICT, Mode.ON);
+
+  /** Cases that once lost commits or left no primary. No seed changes them. */
+  private static final List<Case> AIMED =
+      List.of(
+          new Case(
+              "aimed/unfinished-segment",
+              Procedure.SWITCHOVER,
+              Step.FIRST_BYTES,
+              Role.NEW_PRIMARY,
+              Mode.QUORUM,
+              Load.IDLE,
+              12,
+              Set.of(Condition.SLOW_LINK, Condition.CHECKPOINT)),
+          new Case(
+              "aimed/replay-backlog",
+              Procedure.FAILOVER,
+              Step.PRIMARY_FAILED,
+              Role.OLD_PRIMARY,
+              Mode.QUORUM,
+              Load.BULK,
+              14,
+              Set.of(Condition.SLOW_REPLAY, Condition.NOFAILOVER)),
+          new Case(
+              "aimed/split-record",
+              Procedure.FAILOVER,
+              Step.FIRST_COMMIT,
+              Role.NEW_PRIMARY,
+              Mode.STRICT,
+              Load.SPLIT_RECORD,
+              12,
+              Set.of(Condition.SLOW_LINK, Condition.CHECKPOINT)),
+          new Case(
+              "aimed/overflowed-snapshot",
+              Procedure.FAILOVER,
+              Step.PRIMARY_FAILED,
+              Role.ALL,
+              Mode.QUORUM,
+              Load.SUBTRANSACTIONS,
+              1,
+              Set.of()));
+
+  List<Case> all() {
+    return IntStream.rangeClosed(1, PARTS).mapToObj(this::part).flatMap(List::stream).toList();
+  }
+
+  /** A cross-section of the procedures, counted from 1. The first also has the aimed cases. */
+  List<Case> part(int number) {
+    var part = new ArrayList<Case>(number == 1 ? AIMED : List.of());
+    var index = 0;
+    for (var procedure : Procedure.values()) {
+      for (var step : procedure.steps()) {
+        for (var victim : procedure.roles()) {
+          if (index++ % PARTS == PARTS - number) {
+            part.add(draw(procedure, step, victim));
+          }
+        }
+      }
+    }
+    return part;
+  }
+
+  /** The case with this name, or those whose name begins with it and a slash. */
+  List<Case> named(String name) {
+    return all().stream().filter(it -> (it.name() + "/").startsWith(name + "/")).toList();
+  }
+
+  private Case draw(Procedure procedure, Step step, Role victim) {
+    var name = String.join("/", procedure.option(), step.option(), victim.option());
+    // By name, so that a new step does not change the other cases.
+    var random = new SplittableRandom((seed << 32) + name.hashCode());
+    while (true) {
+      var mode = MODES.get(random.nextInt(MODES.size()));
+      var load = LOADS.get(random.nextInt(LOADS.size()));
+      var drawn =
+          new Case(
+              name,
+              procedure,
+              step,
+              victim,
+              mode,
+              load,
+              random.nextInt(1, 15),
+              Condition.draw(random));
+      if (fitsProcedure(drawn) && reachesStep(drawn)) {
+        return drawn;
+      }
+    }
+  }
+
+  private static boolean fitsProcedure(Case drawn) {
+    if (drawn.procedure() != Procedure.FAILOVER) {
+      return drawn.load() != Load.SPLIT_RECORD && !drawn.has(Condition.POSTMASTER_KILLED);
+    }
+    // A host cannot lose its power twice.
+    var hasVictim = drawn.victim() != Role.OLD_PRIMARY || drawn.has(Condition.POSTMASTER_KILLED);
+    return hasVictim && (drawn.load() != Load.SPLIT_RECORD || drawn.fillMb() >= 9);
+  }
+
+  private static boolean reachesStep(Case drawn) {
+    // Otherwise a crashed primary may be restarted in place.
+    if (drawn.has(Condition.POSTMASTER_KILLED) && drawn.mode() == Mode.ON) {
+      return false;
+    }
+    return switch (drawn.step()) {
+      case FENCED -> !drawn.has(Condition.ETCD);
+      case WAL_TRANSFER ->
+          !drawn.has(Condition.ETCD)
+              && drawn.has(Condition.NOFAILOVER)
+              && drawn.mode() != Mode.ON
+              && drawn.load() == Load.BULK;
+      case FIRST_COMMIT -> drawn.load() != Load.IDLE;
+      case SYNCHRONOUS -> drawn.mode() != Mode.ON;
+      default -> true;
+    };
+  }
+}

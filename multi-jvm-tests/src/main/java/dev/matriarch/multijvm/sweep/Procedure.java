@@ -1,0 +1,46 @@
+package dev.matriarch.multijvm.sweep;
+
+import dev.matriarch.multijvm.os.Choice;
+import java.util.EnumSet;
+import java.util.List;
+
+/** What the cluster is doing when the power is cut. */
+enum Procedure implements Choice {
+  FAILOVER,
+  SWITCHOVER,
+  /** A former primary returns with WAL that its successor does not have. */
+  REJOIN,
+  /** A standby returns without its data directory. */
+  CLONE;
+
+  boolean changesPrimary() {
+    return this == FAILOVER || this == SWITCHOVER;
+  }
+
+  List<Role> roles() {
+    return changesPrimary()
+        ? List.of(Role.OLD_PRIMARY, Role.NEW_PRIMARY, Role.STANDBY, Role.ALL)
+        : List.of(Role.PRIMARY, Role.JOINER, Role.STANDBY, Role.ALL);
+  }
+
+  List<Step> steps() {
+    var steps =
+        switch (this) {
+          case FAILOVER ->
+              EnumSet.of(Step.PRIMARY_FAILED, Step.LEADER_LOST, Step.FENCED, Step.WAL_TRANSFER);
+          case SWITCHOVER ->
+              EnumSet.of(
+                  Step.SHUTDOWN_REQUESTED,
+                  Step.SHUTDOWN_CHECKPOINT,
+                  Step.LEASE_RELEASED,
+                  Step.OLD_PRIMARY_FOLLOWS);
+          case REJOIN -> EnumSet.range(Step.CRASH_RECOVERY, Step.REWIND_ENDING);
+          case CLONE -> EnumSet.range(Step.CLONE_STARTED, Step.CONTROL_FILE_COPIED);
+        };
+    steps.addAll(
+        changesPrimary()
+            ? EnumSet.range(Step.ELECTED, Step.FIRST_COMMIT)
+            : EnumSet.range(Step.RECOVERY_STARTED, Step.SYNCHRONOUS));
+    return List.copyOf(steps);
+  }
+}

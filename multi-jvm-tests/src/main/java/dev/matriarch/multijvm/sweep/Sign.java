@@ -1,0 +1,30 @@
+package dev.matriarch.multijvm.sweep;
+
+import java.util.regex.Pattern;
+
+/** How a step shows on a member. */
+sealed interface Sign {
+  /** A new line in the log of the agent or of PostgreSQL. */
+  record Logged(Pattern line) implements Sign {}
+
+  /** A path in the data directory. */
+  record Created(String path) implements Sign {}
+
+  /** The signs without a parameter. */
+  enum State implements Sign {
+    /** The procedure has been set off. */
+    BEGUN,
+    /** The voter state contains a promise not to receive WAL. */
+    FENCED,
+    /** {@code pg_wal} has the history file of a new timeline. */
+    HISTORY_FILE,
+    /** A segment of a new timeline has its first bytes. */
+    SEGMENT_BEGUN,
+    /** The member has acknowledged a row. */
+    COMMITTED
+  }
+
+  static Sign logged(String regex) {
+    return new Logged(Pattern.compile(regex));
+  }
+}

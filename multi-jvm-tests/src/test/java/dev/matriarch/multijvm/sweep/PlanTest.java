@@ -1,0 +1,55 @@
+package dev.matriarch.multijvm.sweep;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PlanTest {
+  private final Plan plan = new Plan(1);
+
+  @Test
+  void thePartsStrikeEachRoleOnceAtEachStep() {
+    assertThat(plan.all()).extracting(Case::name).doesNotHaveDuplicates();
+    assertThat(plan.all()).extracting(Case::step).contains(Step.values());
+    for (var procedure : Procedure.values()) {
+      for (var step : procedure.steps()) {
+        assertThat(plan.named(procedure.option() + "/" + step.option()))
+            .extracting(Case::victim)
+            .containsExactlyInAnyOrderElementsOf(procedure.roles());
+      }
+    }
+  }
+
+  @Test
+  void thePartOfTheSuiteHasEveryProcedureRoleLoadAndCondition() {
+    var part = plan.part(1);
+    assertThat(part).containsAll(plan.named("aimed"));
+    assertThat(part).extracting(Case::procedure).contains(Procedure.values());
+    assertThat(part).extracting(Case::victim).contains(Role.values());
+    assertThat(part).extracting(Case::load).contains(Load.values());
+    assertThat(part).flatExtracting(Case::conditions).contains(Condition.values());
+  }
+
+  @Test
+  void aSeedChangesOnlyTheCircumstances() {
+    var other = new Plan(2);
+    assertThat(plan.all()).isEqualTo(new Plan(1).all()).isNotEqualTo(other.all());
+    assertThat(other.named("aimed")).isEqualTo(plan.named("aimed"));
+    assertThat(other.part(3))
+        .extracting(Case::name)
+        .isEqualTo(plan.part(3).stream().map(Case::name).toList());
+  }
+
+  @Test
+  void anUnknownNameOrAnEmptySelectionIsRefused(@TempDir Path folder) {
+    assertThatThrownBy(() -> new Sweep(1, List.of(), List.of("clone", "fail"), folder))
+        .hasMessage("'fail' does not exist");
+    assertThatThrownBy(() -> new Sweep(1, List.of(2), List.of("aimed"), folder))
+        .hasMessage("none of these cases is in the selected parts");
+    assertThat(folder).isEmptyDirectory();
+  }
+}

@@ -21,7 +21,9 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.timeline.Divergence;
 import dev.matriarch.protocol.timeline.Rejoin;
+import java.io.IOException;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Optional;
@@ -110,6 +112,28 @@ final class FenceWork {
     }
   }
 
+  /**
+   * Recovers a crashed primary. If its WAL ends before the fork, as in an old snapshot, it is
+   * started as a standby: {@code asPrimary} would write a checkpoint where the leader has other
+   * WAL.
+   */
+  OperationResult recovering(NodeState node, Supplier<OperationResult> asPrimary) {
+    if (!endsBeforeFork(node)) {
+      return asPrimary.get();
+    }
+    var started = start(node.dynamic());
+    return new OperationResult(Operation.CRASH_RECOVERY, started.outcome(), started.learned());
+  }
+
+  private boolean endsBeforeFork(NodeState node) {
+    try {
+      var end = new WalFiles(host.dataDir()).end(Optional.empty()).position();
+      return node.record().filter(it -> Divergence.isBeforeFork(end, it)).isPresent();
+    } catch (IOException e) {
+      return false; // crash recovery reports the damage
+    }
+  }
+
   /** Runs {@code follow} once the standby would stream from exactly its position. */
   OperationResult following(NodeState node, Supplier<OperationResult> follow) {
     return repairToFollow(node) instanceof Outcome.Failed(var reason)
@@ -126,7 +150,7 @@ final class FenceWork {
     return compared.learned() instanceof Learned.WalCompared found
             && found.rejoin() == Rejoin.FOLLOW
             && node.postgres().standby().filter(it -> !it.upstream().isEmpty()).isPresent()
-            && FollowRepair.needed(host.dataDir(), replayed(node), node.record()).isPresent()
+            && FollowRepair.needed(host.dataDir(), reached(node), node.record()).isPresent()
         ? OperationResult.of(Operation.JUDGE, repairToFollow(node))
         : compared;
   }
@@ -140,17 +164,20 @@ final class FenceWork {
       return switch (of(node.dynamic())) {
         case Made.Missing(var reason) -> new Outcome.Failed(reason);
         case Made.Ready(var ready) ->
-            ready.prepareToFollow(StandbyFence.Limits.DEFAULT, replayed(node), node.record());
+            ready.prepareToFollow(StandbyFence.Limits.DEFAULT, reached(node), node.record());
       };
     } finally {
       inUse.unlock();
     }
   }
 
-  private static Optional<Position> replayed(NodeState node) {
-    return node.postgres()
-        .standby()
-        .flatMap(it -> it.replayed().map(lsn -> new Position(it.timeline(), lsn)));
+  private static Optional<Position> reached(NodeState node) {
+    return node.data()
+        .measured()
+        .or(() ->
+            node.postgres()
+                .standby()
+                .flatMap(it -> it.replayed().map(lsn -> new Position(it.timeline(), lsn))));
   }
 
   /**

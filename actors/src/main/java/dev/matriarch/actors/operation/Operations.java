@@ -115,6 +115,7 @@ public final class Operations {
       case Decision.Follow _ -> () -> fence.following(node, work);
       case Decision.CompareWal _ -> () -> fence.afterComparison(node, work.get());
       case Decision.Promote it -> () -> fence.promoting(node.dynamic(), it.from(), work);
+      case Decision.RecoverCrash _ -> () -> fence.recovering(node, work);
       default -> work;
     };
   }

@@ -20,21 +20,21 @@ public record FollowRepair(boolean abandonsRecord) {
   /**
    * Empty if nothing is needed, as in most failovers.
    *
-   * @param replayed saves reading the WAL before it
+   * @param replayed saves reading the WAL before it; its timeline may be outdated
    * @param record describes the upstream's history, if that is known
    */
   public static Optional<FollowRepair> needed(
       Path dataDir, Optional<Position> replayed, Optional<ClusterRecord> record) {
     var files = new WalFiles(dataDir);
-    if (replayed.isPresent()
+    var from = replayed.filter(it -> !files.hasTimelineAfter(it.timeline()));
+    if (from.isPresent()
         && record.isPresent()
-        && replayed.get().timeline() == record.get().timeline()
-        && !files.hasTimelineAfter(record.get().timeline())) {
+        && from.get().timeline() == record.get().timeline()) {
       return Optional.empty();
     }
     WalEnd end;
     try {
-      end = files.end(replayed);
+      end = files.end(from);
     } catch (IOException e) {
       return Optional.empty(); // data that is not consistent needs the rest of its last record
     }

@@ -26,7 +26,7 @@ record Measurement(WalEnd wal, boolean isReplayed, boolean atRecordBoundary) {
       wal = files.end(Optional.of(replayed));
     } catch (IOException e) {
       // As with an unknown format. PostgreSQL has read the files to their end itself.
-      wal = new WalEnd(replayed, replayed.lsn(), false, List.of());
+      wal = new WalEnd(replayed, replayed.lsn(), Optional.empty(), List.of());
     }
     return new Measurement(wal, wal.position().equals(replayed), sends.equals(wal.position()));
   }

@@ -1,10 +1,12 @@
 package dev.matriarch.postgres.wal;
 
+import dev.matriarch.protocol.model.Lsn;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +47,7 @@ final class RecordReader implements AutoCloseable {
   private long end;
   private long stop;
   private boolean lacksPage;
+  private int missing;
 
   /** Begins at the start of a record, or at the end of the one before it. */
   RecordReader(Lineage lineage, WalFormat format, long from) {
@@ -68,9 +71,15 @@ final class RecordReader implements AutoCloseable {
     return stop;
   }
 
-  /** Whether {@link #next} has failed for lack of the page at {@link #stop}. */
-  boolean lacksPage() {
-    return lacksPage;
+  /**
+   * Where the record would end at the latest, if {@link #next} has failed for lack of a page in a
+   * later segment.
+   */
+  Optional<Lsn> awaited() {
+    var pages = Math.ceilDiv(missing, format.pageBytes() - WalFormat.SEGMENT_HEADER);
+    return lacksPage && format.segmentOf(stop) > end
+        ? Optional.of(new Lsn(stop + missing + (long) pages * WalFormat.SEGMENT_HEADER))
+        : Optional.empty();
   }
 
   /** Reads one record; false if it is incomplete or invalid. */
@@ -83,6 +92,7 @@ final class RecordReader implements AutoCloseable {
       var page = format.pageOf(stop);
       lacksPage = !load(page);
       if (lacksPage) {
+        missing = length - read;
         return false;
       }
       var at = stop;

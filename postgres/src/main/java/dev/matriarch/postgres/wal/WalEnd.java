@@ -13,11 +13,11 @@ import java.util.Optional;
  *
  * @param position the end of the last complete record that a start after {@link WalRepair} reaches
  * @param arrived how far an incomplete record after it is present; no record ends in between
- * @param awaitsSegment whether replay will wait for the rest of that record in a later segment
+ * @param awaited where that record would end, if replay will wait for its rest in a later segment
  * @param unentered the later timelines that have a history file, but no complete record
  */
 public record WalEnd(
-    Position position, Lsn arrived, boolean awaitsSegment, List<Integer> unentered) {
+    Position position, Lsn arrived, Optional<Lsn> awaited, List<Integer> unentered) {
 
   /** Whether every record that ends at or before {@code other} is present. */
   public boolean covers(Position other) {
@@ -29,10 +29,10 @@ public record WalEnd(
    * the new timeline from a later segment, and confirm WAL beyond one that it has never received.
    */
   public boolean maySkipSegment(Optional<ClusterRecord> record) {
-    var rest = new Position(position.timeline(), arrived.next());
-    return awaitsSegment
+    return awaited.isPresent()
         && record
-            .filter(it -> Divergence.isRuledOut(rest, it))
+            .filter(
+                it -> Divergence.isRuledOut(new Position(position.timeline(), awaited.get()), it))
             .filter(it -> it.timeline() > position.timeline() || unentered.isEmpty())
             .isEmpty();
   }

@@ -117,7 +117,7 @@ public record WalFiles(Path dataDir) {
     var start = from.orElse(control.checkpointRedo()).bytes();
     var end = start;
     var arrived = start;
-    var lacksPage = false;
+    var awaited = Optional.<Lsn>empty();
     try (var reader = new RecordReader(lineage, format, start)) {
       var more = reader.next();
       // A page that was received in part still has the valid records of the recycled file.
@@ -127,7 +127,7 @@ public record WalFiles(Path dataDir) {
         }
         end = reader.end();
         arrived = reader.stop();
-        lacksPage = reader.lacksPage();
+        awaited = reader.awaited();
       }
     }
     var timeline = Math.max(oldest, lineage.timelineOf(end - 1));
@@ -135,7 +135,7 @@ public record WalFiles(Path dataDir) {
         new WalEnd(
             new Position(timeline, new Lsn(end)),
             new Lsn(arrived),
-            lacksPage && format.segmentOf(arrived) > end,
+            awaited,
             timelinesAfter(timeline));
     return Optional.of(new Scan(walEnd, lineage, format));
   }

@@ -214,7 +214,7 @@ public record WalRepair(Path dataDir) {
   }
 
   private void abandon(Scan scan) throws IOException {
-    if (!scan.end().awaitsSegment()) {
+    if (scan.end().awaited().isEmpty()) {
       return;
     }
     var format = scan.format();

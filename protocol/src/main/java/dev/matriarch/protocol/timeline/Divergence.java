@@ -16,10 +16,10 @@ public sealed interface Divergence {
   record Diverged(String why) implements Divergence {}
 
   /**
-   * A cleanly stopped primary's WAL ends before the fork. Either its last record is unreadable, or
-   * another primary has written that timeline too.
+   * A cleanly stopped primary's WAL ends before the fork, as in an old copy of its data. The leader
+   * may have other WAL in place of its last records, which pg_rewind does not detect.
    */
-  record RewindDecides(String why) implements Divergence {}
+  record StoppedBeforeFork(String why) implements Divergence {}
 
   /** The comparison is not possible yet; {@code why} says what is missing. */
   record Unknown(String why) implements Divergence {}
@@ -52,6 +52,17 @@ public sealed interface Divergence {
     return end.timeline() == record.timeline()
         || WalLoss.fork(end.timeline(), record.timeline(), record.history())
             .filter(it -> end.lsn().compareTo(it) <= 0)
+            .isPresent();
+  }
+
+  /**
+   * Whether the leader's history continues this timeline after {@code end}, and leaves it later.
+   * Only an election ensures that no other primary has written that timeline too.
+   */
+  static boolean isBeforeFork(Position end, ClusterRecord record) {
+    return record.isElected()
+        && WalLoss.fork(end.timeline(), record.timeline(), record.history())
+            .filter(it -> end.lsn().compareTo(it) < 0)
             .isPresent();
   }
 
@@ -110,7 +121,7 @@ public sealed interface Divergence {
       return new Diverged(where);
     }
     return order < 0 && local.origin() == Origin.STOPPED_PRIMARY
-        ? new RewindDecides(where)
+        ? new StoppedBeforeFork(where)
         : new Behind();
   }
 }

@@ -40,9 +40,10 @@ public final class RejoinRules {
           new Verdict.Fit("the local WAL has not diverged from the leader's");
       case Divergence.Diverged(var why) ->
           new Verdict.Unfit(back, "the local WAL has diverged from the leader's: " + why);
-      case Divergence.RewindDecides(var why) ->
+      case Divergence.StoppedBeforeFork(var why) ->
           new Verdict.Unfit(
-              back, "only pg_rewind can determine whether a rewind is required: " + why);
+              Rejoin.CLONE,
+              "this former primary was shut down before the fork, and cannot be rewound: " + why);
       case Divergence.Unknown(var why) -> new Verdict.Unknown(why);
     };
   }

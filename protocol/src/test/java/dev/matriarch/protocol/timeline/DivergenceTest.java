@@ -9,8 +9,8 @@ import dev.matriarch.protocol.timeline.Divergence.Diverged;
 import dev.matriarch.protocol.timeline.Divergence.LeaderWal;
 import dev.matriarch.protocol.timeline.Divergence.LocalWal;
 import dev.matriarch.protocol.timeline.Divergence.Origin;
-import dev.matriarch.protocol.timeline.Divergence.RewindDecides;
 import dev.matriarch.protocol.timeline.Divergence.Same;
+import dev.matriarch.protocol.timeline.Divergence.StoppedBeforeFork;
 import dev.matriarch.protocol.timeline.Divergence.Unknown;
 import dev.matriarch.protocol.timeline.TimelineHistory.Ancestor;
 import java.util.ArrayList;
@@ -51,8 +51,12 @@ class DivergenceTest {
   }
 
   @Test
-  void stoppedPrimaryBeforeTheForkIsForPgRewindToJudge() {
-    assertThat(judge(Origin.STOPPED_PRIMARY, 4, 199)).isInstanceOf(RewindDecides.class);
+  void stoppedPrimaryBeforeTheForkIsClonedAlthoughItCouldBeRewound() {
+    var local = new LocalWal(Origin.STOPPED_PRIMARY, new Position(4, new Lsn(199)));
+    assertThat(RejoinRules.against(local, LEADER, true, false))
+        .isInstanceOfSatisfying(
+            RejoinRules.Verdict.Unfit.class, it -> assertThat(it.rejoin()).isEqualTo(Rejoin.CLONE));
+    assertThat(judge(Origin.STOPPED_PRIMARY, 4, 199)).isInstanceOf(StoppedBeforeFork.class);
   }
 
   @Test
@@ -94,7 +98,7 @@ class DivergenceTest {
     if (local.origin() == Origin.REPLICA || order == 0) {
       return order <= 0 ? Behind.class : Diverged.class;
     }
-    return order < 0 ? RewindDecides.class : Diverged.class;
+    return order < 0 ? StoppedBeforeFork.class : Diverged.class;
   }
 
   private static List<LocalWal> everyLocalWal() {

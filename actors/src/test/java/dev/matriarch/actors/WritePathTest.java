@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.postgres.FrozenDisk;
+import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
@@ -230,6 +232,28 @@ class WritePathTest {
       assertThat(client.isValid(1)).isFalse();
     }
     assertThat(hostA.control()).isEqualTo("SHUT_DOWN");
+  }
+
+  @Test
+  void aPrimaryThatHasLostFlushedWalIsNotStartedAgain() throws Exception {
+    var segment =
+        hostA
+            .dataDir()
+            .resolve("pg_wal")
+            .resolve(
+                hostA.query("SELECT pg_walfile_name(pg_logical_emit_message(true, 'test', ''))"));
+    var older = Files.readAllBytes(segment);
+    var end = Lsn.parse(hostA.query("SELECT pg_logical_emit_message(true, 'test', 'lost')"));
+    a.toldLocal(
+        "the position", it -> it.position().filter(at -> at.lsn().compareTo(end) >= 0).isPresent());
+    hostA.signal("STOP");
+    Files.delete(segment);
+    PgFixture.own(Files.write(segment, older));
+    hostA.kill();
+
+    givenUp();
+    assertThat(hostA.postgres.incarnationFile().read().report()).contains(0L);
+    assertThat(hostA.answers("SELECT pg_is_in_recovery()", "f")).isFalse();
   }
 
   @Test

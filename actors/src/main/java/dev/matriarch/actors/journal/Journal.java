@@ -111,7 +111,7 @@ public final class Journal {
   List<Line> lines(OperationResult result, NodeState node) {
     var line = WorkLines.ended(result);
     if (result.operation() == Operation.FENCE
-        && result.learned() instanceof OperationResult.Learned.Measured(var end, _)
+        && result.learned() instanceof OperationResult.Learned.Measured(var end, _, _)
         && !hasLeader(node)) {
       var fenced =
           "stopped receiving WAL for the election; the local WAL ends at %s on timeline %d"

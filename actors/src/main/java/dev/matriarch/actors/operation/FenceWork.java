@@ -102,7 +102,12 @@ final class FenceWork {
                     upTo,
                     allowed,
                     FETCH_STANDSTILL)) {
-              case FetchWal.Result.Fetched(var fenced) -> result(Operation.FETCH, fenced);
+              case FetchWal.Result.Fetched(var fenced) ->
+                  new OperationResult(
+                      Operation.FETCH,
+                      result(Operation.FETCH, fenced).outcome(),
+                      new Learned.Measured(
+                          fenced.position(), fenced.atRecordBoundary(), Optional.of(upTo)));
               case FetchWal.Result.NotFetched(var why, var fenced) ->
                   new OperationResult(Operation.FETCH, new Outcome.Failed(why), learned(fenced));
             };

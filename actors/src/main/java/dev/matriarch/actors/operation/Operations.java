@@ -13,8 +13,10 @@ import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.PromotionRules;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -148,28 +150,12 @@ public final class Operations {
   private Supplier<OperationResult> work(
       Decision decision, NodeState node, Optional<ArchiveBacklog> backlog) {
     var dynamic = node.dynamic();
-    var names = StandbyProvisions.standbyNames(node);
+
     return switch (decision) {
       case Decision.Initialise _ ->
           plain(Operation.INITIALISE, () -> host.initialise(dynamic, deadlineMs::get, watching));
       case Decision.Restore _ -> plain(Operation.RESTORE, () -> host.restore(dynamic));
-      case Decision.StartPrimary(var timeline, _) -> {
-        var atRestart = StandbyProvisions.atRestart(node);
-        yield plain(
-            Operation.START_PRIMARY,
-            () -> {
-              if (ControlFile.read(host.dataDir())
-                  .filter(it ->
-                      !TimelineOwnership.mayStart(
-                          timeline, it.systemIdentifier(), it.newest().timeline(), node.record()))
-                  .isPresent()) {
-                return new Outcome.Failed("the data directory has been replaced");
-              }
-              var last = host.resources().syncSetting().forConfiguration();
-              return host.startPrimary(
-                  dynamic, last.map(atRestart).orElse(names), deadlineMs::get, watching);
-            });
-      }
+      case Decision.StartPrimary(var timeline, _) -> () -> startPrimary(timeline, node);
       case Decision.StartStandby(var upstream, _) when upstream.isEmpty() && node.isSynchronous() ->
           () -> fence.start(dynamic);
       case Decision.StartStandby(var upstream, _) -> {
@@ -177,14 +163,10 @@ public final class Operations {
         yield plain(Operation.START_STANDBY, () -> host.startStandby(dynamic, source, watching));
       }
       case Decision.Promote promote -> {
-        var slots = StandbyProvisions.slots(node);
         var synchronous = node.isSynchronous();
-        var isRecorded = node.record().filter(ClusterRecord::isElected).isPresent();
-        var defers = ArchiveBacklog.isBeingArchived(node.members().all().values());
 
         Supplier<Promote.Result> run =
-            () ->
-                promotion.run(promote, names, slots, backlog, defers, isRecorded, fence.handOver());
+            () -> promotion.run(promote, node, backlog, fence.handOver());
         yield () ->
             promotion
                 .refusal(dynamic)
@@ -259,6 +241,38 @@ public final class Operations {
           Decision.Resign _ ->
           throw new IllegalStateException("no operation: " + decision);
     };
+  }
+
+  private OperationResult startPrimary(int timeline, NodeState node) {
+    if (ControlFile.read(host.dataDir())
+        .filter(it ->
+            !TimelineOwnership.mayStart(
+                timeline, it.systemIdentifier(), it.newest().timeline(), node.record()))
+        .isPresent()) {
+      return OperationResult.of(
+          Operation.START_PRIMARY, new Outcome.Failed("the data directory has been replaced"));
+    }
+    var lost = PromotionRules.requiredWal(node).filter(new WalFiles(host.dataDir())::endsBefore);
+    if (lost.isPresent()) {
+      var unnumbered = host.incarnationFile().write(PromotionRules.idAfterLoss(node));
+      return unnumbered instanceof Outcome.Failed
+          ? OperationResult.of(Operation.START_PRIMARY, unnumbered)
+          : new OperationResult(
+              Operation.START_PRIMARY,
+              new Outcome.Failed(
+                  "the WAL no longer reaches %s; the data directory may be an older copy"
+                      .formatted(lost.get())),
+              new Learned.Refused(PromotionRules.LOST_WAL));
+    }
+    var names =
+        host.resources()
+            .syncSetting()
+            .forConfiguration()
+            .map(StandbyProvisions.atRestart(node))
+            .orElse(StandbyProvisions.standbyNames(node));
+    return OperationResult.of(
+        Operation.START_PRIMARY,
+        host.startPrimary(node.dynamic(), names, deadlineMs::get, watching));
   }
 
   public Supplier<OperationResult> stop(StopMode mode, NodeState node) {

@@ -3,13 +3,21 @@ package dev.matriarch.actors.operation;
 import dev.matriarch.config.settings.ScriptSettings;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Script;
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.conf.SettingLookup;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.Promote;
 import dev.matriarch.postgres.file.ArchiveQueue;
+import dev.matriarch.postgres.process.ControlFile;
+import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.sql.Archiver;
 import dev.matriarch.postgres.sync.SyncSettingRollout;
+import dev.matriarch.protocol.lifecycle.PromotionRules;
+import dev.matriarch.protocol.lifecycle.StandbyProvisions;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.sync.StandbyNames;
@@ -18,7 +26,6 @@ import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
-import java.util.SortedSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,43 +50,95 @@ record Promotion(PostgresHost host) {
   /**
    * Promotes the standby.
    *
-   * @param names the synchronous standbys, in effect from the first commit
-   * @param slots the replication slots to create
    * @param backlog what the previous primary had not archived, if known
-   * @param defers whether the previous primary may still be archiving it
-   * @param isRecorded whether the voter state file already has the new timeline
    * @param prepared a superuser connection, which this method closes
    */
   Promote.Result run(
       Decision.Promote order,
-      StandbyNames names,
-      SortedSet<String> slots,
+      NodeState node,
       Optional<ArchiveBacklog> backlog,
-      boolean defers,
-      boolean isRecorded,
       Optional<Connection> prepared) {
     try {
       var connection = prepared.isPresent() ? prepared.get() : connect();
       try {
-        if ((names.count() > 0 || host.resources().syncSetting().isManaged())
-            && host.resources().syncSetting().prepareStandby(names, connection)
+        var names = managedNames(node);
+        if (names.isPresent()
+            && host.resources().syncSetting().prepareStandby(names.get(), connection)
                 instanceof SyncSettingRollout.Result.NotYet(var because)) {
           return new Promote.Result.NotPromoted(
               "could not enable synchronous replication: " + because);
         }
-        var archiver = Archiver.settings(connection);
-        if (archiver.isOn()) {
-          takeOverArchiving(backlog, order.from(), archiver.segmentBytes(), defers);
-        }
-        note(order.timeline(), isRecorded);
-        return new Promote(host.resources().numbers(), slots)
+        return prepare(order, node, backlog, Archiver.settings(connection))
             .run(connection, order.from(), order.timeline(), host.settings().pgCtlTimeout());
       } finally {
         PgConnection.closeLater(connection);
       }
     } catch (SQLException e) {
-      return new Promote.Result.NotPromoted("could not connect to PostgreSQL: " + e.getMessage());
+      return Promote.acceptsNoConnections(e) && node.postgres().standby().isEmpty()
+          ? withoutSession(order, node, backlog)
+          : new Promote.Result.NotPromoted("could not connect to PostgreSQL: " + e.getMessage());
     }
+  }
+
+  private Promote.Result withoutSession(
+      Decision.Promote order, NodeState node, Optional<ArchiveBacklog> backlog) {
+    var setting = host.resources().syncSetting();
+    var missing = managedNames(node).filter(it -> !setting.isOnly(it));
+    if (missing.isPresent()) {
+      // A reload cannot be verified without a session.
+      var _ = host.stop(false);
+      return new Promote.Result.NotPromoted(
+          setting.beforeStart(missing.get()) instanceof Outcome.Failed(var reason)
+              ? reason
+              : "PostgreSQL accepts no connections, and is restarted to set"
+                  + " synchronous_standby_names");
+    }
+    var control = ControlFile.read(host.dataDir());
+    if (control.isEmpty()) {
+      return new Promote.Result.NotPromoted("could not read the control file");
+    }
+    var mode =
+        new SettingLookup(tools().binaries(), tools().user(), conf(), "archive_mode").inForce();
+    return prepare(
+            order,
+            node,
+            backlog,
+            new Archiver.Settings(mode.strip().equals("on"), control.get().walSegmentBytes()))
+        .runWithoutSession(
+            host.local(), order.from(), order.timeline(), host.settings().pgCtlTimeout());
+  }
+
+  /** The synchronous standbys, in effect from the first commit; empty if the operator sets them. */
+  private Optional<StandbyNames> managedNames(NodeState node) {
+    return Optional.of(StandbyProvisions.standbyNames(node))
+        .filter(it -> it.count() > 0 || host.resources().syncSetting().isManaged());
+  }
+
+  private Promote prepare(
+      Decision.Promote order,
+      NodeState node,
+      Optional<ArchiveBacklog> backlog,
+      Archiver.Settings archiver) {
+    if (archiver.isOn()) {
+      takeOverArchiving(
+          backlog,
+          order.from(),
+          archiver.segmentBytes(),
+          ArchiveBacklog.isBeingArchived(node.members().all().values()));
+    }
+    note(order.timeline(), node.record().filter(ClusterRecord::isElected).isPresent());
+    return new Promote(
+        host.resources().numbers(),
+        StandbyProvisions.slots(node),
+        PromotionRules.requiredWal(node).map(it -> new Promote.Required(it, conf())));
+  }
+
+  private PgConf conf() {
+    return host.fencePlace(tools()).conf();
+  }
+
+  private Tools tools() {
+    return host.resources().tools().found().orElseThrow(); // they have started the server
   }
 
   /** Before the promotion, whose checkpoint removes the segments that count as archived. */

@@ -5,13 +5,16 @@ import dev.matriarch.postgres.Upstream;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.ShutdownCheckpoint;
 import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.sql.RemovedWal;
 import dev.matriarch.postgres.sql.ReplicationProtocol;
+import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.timeline.Divergence;
 import dev.matriarch.protocol.timeline.Divergence.LocalWal;
@@ -19,6 +22,7 @@ import dev.matriarch.protocol.timeline.Divergence.Origin;
 import dev.matriarch.protocol.timeline.Rejoin;
 import dev.matriarch.protocol.timeline.RejoinRules;
 import dev.matriarch.protocol.timeline.TimelineHistory;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -32,11 +36,12 @@ record WalComparison(PostgresHost host) {
     var against = new OperationResult.Against(upstream.node(), node.term());
     var measured = node.data().measured();
     var isNewCopy = node.rejoining().isNewCopy();
-    var isInexact = node.readings().tags().isPassive() || node.followsSource();
+    var isInexact =
+        measured.isEmpty() && (node.readings().tags().isPassive() || node.followsSource());
     var running =
-        node.postgres()
-            .standby()
-            .map(it -> new LocalWal(Origin.REPLICA, measured.orElse(it.position())));
+        measured
+            .or(() -> node.postgres().standby().map(InstanceStatus.Standby::position))
+            .map(it -> new LocalWal(Origin.REPLICA, it));
     return () -> {
       return switch (host.control()) {
         case ControlData.Reading.Unreadable(var reason) ->
@@ -46,7 +51,10 @@ record WalComparison(PostgresHost host) {
               host.settings().rewinds(dynamic)
                   && (control.walLogHints() || control.dataChecksums());
           var local =
-              running.map(it -> isInexact ? exact(it.end()) : it).orElseGet(() -> stopped(control));
+              running
+                  .map(it -> isInexact ? exact(it.end()) : it)
+                  .or(() -> withoutSession(node))
+                  .orElseGet(() -> stopped(control));
           var isStandbyLeader = node.followsSource() && upstream.source().isEmpty();
           var result =
               result(compared(local, upstream, timeline, canRewind, isStandbyLeader), against);
@@ -83,7 +91,27 @@ record WalComparison(PostgresHost host) {
     }
   }
 
+  /**
+   * A running standby that accepts no connections may have more WAL than its control file shows.
+   */
+  private Optional<LocalWal> withoutSession(NodeState node) {
+    try {
+      return node.postgres().postmaster().isPresent()
+          ? Optional.of(
+              new LocalWal(
+                  Origin.REPLICA, new WalFiles(host.dataDir()).end(Optional.empty()).position()))
+          : Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty(); // it is not consistent yet
+    }
+  }
+
   private LocalWal stopped(ControlData control) {
+    // A base backup that was never started says "in production", as its source was.
+    if (ControlFile.awaitsBackupEnd(host.dataDir())
+        && control.state() != ControlData.State.SHUT_DOWN) {
+      return new LocalWal(Origin.REPLICA, control.newest());
+    }
     if (control.state().isUncleanPrimary()) {
       return new LocalWal(Origin.CRASHED_PRIMARY, control.checkpoint());
     }

@@ -10,6 +10,7 @@ import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.sql.StatusQuery;
+import dev.matriarch.postgres.wal.IdleReplay;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
@@ -204,9 +205,9 @@ public final class Probe {
     }
     return switch (query.ask()) {
       case StatusQuery.Answer.Answered(var status) -> up(status);
-      case StatusQuery.Answer.NotAccepting _ -> starting();
+      case StatusQuery.Answer.NotAccepting _ -> starting(postmaster);
       case StatusQuery.Answer.Unreachable(var why) ->
-          postmaster.file().status() == PidFile.Status.READY ? silent(why) : starting();
+          postmaster.file().status() == PidFile.Status.READY ? silent(why) : starting(postmaster);
       case StatusQuery.Answer.TimedOut(var why) -> silent(why);
     };
   }
@@ -245,8 +246,13 @@ public final class Probe {
     return Files.notExists(host.dataDir().resolve("standby.signal"));
   }
 
-  private Seen starting() {
-    return new Seen.Starting(systemIdentifier(), isPrimaryByFiles());
+  private Seen starting(RunningPostmaster postmaster) {
+    var asPrimary = isPrimaryByFiles();
+    var awaitsWal =
+        !asPrimary
+            && postmaster.file().status() != PidFile.Status.STOPPING
+            && IdleReplay.isReached(postmaster.process());
+    return new Seen.Starting(systemIdentifier(), asPrimary, awaitsWal);
   }
 
   private Seen silent(String why) {

@@ -16,6 +16,7 @@ import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.operator.request.ScheduledRestart;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.ReplicationRow;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.InstanceDetail;
@@ -186,7 +187,15 @@ public final class StatusPublisher {
                 status.slots(),
                 fencedAt,
                 node.tasks().restarting()))
-        .orElse(node.tasks().restarting() ? InstanceDetail.RESTARTING : InstanceDetail.NONE);
+        .orElse(
+            node.tasks().restarting()
+                ? InstanceDetail.RESTARTING
+                : InstanceDetail.withoutSession(
+                    fencedAt.filter(_ ->
+                        node.data().measured().isPresent()
+                            && node.data()
+                                .systemIdentifier()
+                                .equals(node.record().flatMap(ClusterRecord::systemIdentifier)))));
   }
 
   private static ReplicationRow row(InstanceStatus.WalSender sender) {

@@ -3,6 +3,7 @@ package dev.matriarch.http.status;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.ReplicationRow;
+import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.store.state.StoreFacts;
 import dev.matriarch.protocol.sync.IncarnationName;
 import java.util.LinkedHashMap;
@@ -76,6 +77,7 @@ final class StatusJson {
     status.put("state", snapshot.state().map(_ -> self.stateText()).orElse(UNKNOWN));
     if (!snapshot.running()) {
       status.put("role", self.role().text());
+      putFence(status, detail);
       return;
     }
     detail.postmasterStart().ifPresent(start -> status.put("postmaster_start_time", start));
@@ -91,17 +93,21 @@ final class StatusJson {
     if (self.role().isStandby()) {
       self.replicationState().ifPresent(state -> status.put("replication_state", state));
     }
-    // Candidates compare their WAL with this position, which may be outdated within seconds.
+    putFence(status, detail);
+    if (!detail.replication().isEmpty()) {
+      status.put(
+          "replication", detail.replication().stream().map(StatusJson::replication).toList());
+    }
+  }
+
+  /** Candidates compare their WAL with this position, which may be outdated within seconds. */
+  private static void putFence(Map<String, Object> status, InstanceDetail detail) {
     detail
         .fencedAt()
         .ifPresent(it ->
             status.put(
                 "matriarch",
                 Map.of("fenced", Map.of("timeline", it.timeline(), "location", it.lsn().bytes()))));
-    if (!detail.replication().isEmpty()) {
-      status.put(
-          "replication", detail.replication().stream().map(StatusJson::replication).toList());
-    }
   }
 
   private static Optional<Map<String, Object>> xlog(NodeSnapshot snapshot) {

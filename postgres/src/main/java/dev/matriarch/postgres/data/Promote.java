@@ -1,24 +1,29 @@
 package dev.matriarch.postgres.data;
 
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.TimelineNumbers;
+import dev.matriarch.postgres.os.PosixCalls;
+import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.os.StallDetector;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.postgres.sql.MemberSlots;
-import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.postgres.wal.IdleReplay;
+import dev.matriarch.postgres.wal.WalFiles;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Promotes the local standby to the timeline that the cluster record names.
@@ -26,40 +31,37 @@ import org.slf4j.LoggerFactory;
  * @param numbers reserves the timeline IDs that are skipped
  * @param slots created first, because standbys connect as soon as they learn of the new leader
  */
-public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
-  private static final Logger LOG = LoggerFactory.getLogger(Promote.class);
-  private static final Duration POLL_EVERY = Duration.ofMillis(5);
-  private static final Duration WAKE_EVERY = Duration.ofMillis(25);
-  private static final Duration LOG_EVERY = Duration.ofSeconds(10);
-
-  /** Short queries have ended by then, and so has the replay of most promotions. */
-  private static final Duration CONFLICT_GRACE = Duration.ofMillis(200);
-
-  /**
-   * PostgreSQL names the sessions that block replay only for locks, and only in pg_locks. For other
-   * conflicts all that could be the cause are terminated; a cancel would not end an idle
-   * transaction.
-   */
-  private static final String END_CONFLICTS =
-      """
-      SELECT a.pid, s.wait_event, pg_terminate_backend(a.pid)
-        FROM pg_stat_get_activity(NULL) s, pg_stat_get_activity(NULL) a
-       WHERE s.backend_type = 'startup' AND a.backend_type = 'client backend'
-         AND a.pid <> pg_backend_pid()
-         AND CASE WHEN s.wait_event_type = 'Lock'
-                    THEN a.pid IN (
-                      SELECT h.pid FROM pg_locks w JOIN pg_locks h USING (database, relation)
-                       WHERE w.mode = 'AccessExclusiveLock' AND NOT w.granted AND h.granted)
-                  WHEN s.wait_event = 'RecoveryConflictSnapshot' THEN a.backend_xmin IS NOT NULL
-                  WHEN s.wait_event IN ('RecoveryConflictTablespace', 'BufferPin', 'BufferCleanup')
-                    THEN a.xact_start IS NOT NULL END\
-      """;
+public record Promote(
+    TimelineNumbers numbers, SortedSet<String> slots, Optional<Required> required) {
+  private static final Duration POLL_EVERY = Duration.ofMillis(25);
 
   private static final String PROMOTE =
       "SELECT CASE WHEN pg_is_in_recovery() THEN pg_promote(false)::text END";
   private static final String WAL_FILE = "SELECT pg_walfile_name(pg_current_wal_lsn())";
-  private static final String REPLAYED =
-      "SELECT CASE WHEN pg_is_in_recovery() THEN coalesce(pg_last_wal_replay_lsn(), '0/0') END";
+
+  /**
+   * The WAL that must be replayed before the promotion is requested. From then on PostgreSQL takes
+   * any unreadable record for the end of the WAL.
+   *
+   * @param conf in which a replay delay is turned off
+   */
+  public record Required(Position end, PgConf conf) {
+    /** Why replay cannot get there, according to the files. */
+    Optional<String> shortfall() {
+      try {
+        return Optional.of(new WalFiles(conf.dataDir()).end(Optional.empty()).position())
+            .filter(it -> it.compareTo(end) < 0)
+            .map(
+                it -> "the WAL ends at %s, but this member was elected with %s".formatted(it, end));
+      } catch (IOException e) {
+        return Optional.of("could not read the WAL: " + e.getMessage());
+      }
+    }
+  }
+
+  public Promote(TimelineNumbers numbers, SortedSet<String> slots) {
+    this(numbers, slots, Optional.empty());
+  }
 
   /**
    * The result of a promotion.
@@ -89,23 +91,26 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
    */
   public Result run(Connection connection, int newest, int wanted, Duration standstill) {
     var startedAt = System.nanoTime();
-    if (numbers.reserve(newest, wanted) instanceof Outcome.Failed(var reason)) {
-      return new Result.NotPromoted(reason);
-    }
+    var replay = new ReplayWait(numbers.dataDir(), connection, standstill);
     var asked = false;
     try {
       // Create the slots first: a standby that finds none retries only much later. A failure is
       // ignored here, because slot maintenance notices and reports a missing slot.
       var _ = MemberSlots.createOnStandby(connection, slots);
+      var missing =
+          required.isPresent() ? replay.untilReplayed(required.get()) : Optional.<String>empty();
+      if (missing.isPresent()) {
+        return new Result.NotPromoted(missing.get());
+      }
+      if (numbers.reserve(newest, wanted) instanceof Outcome.Failed(var reason)) {
+        return new Result.NotPromoted(reason);
+      }
       asked = true;
       var obstacle = signal(connection);
       if (obstacle.isPresent()) {
         return giveUp(obstacle.get());
       }
-      var stuck = awaitEnd(connection, standstill);
-      return stuck.isPresent()
-          ? new Result.Pending(stuck.get())
-          : verify(connection, wanted, Duration.ofNanos(System.nanoTime() - startedAt));
+      return awaitPrimary(replay, wanted, startedAt);
     } catch (SQLException e) {
       return asked ? new Result.Pending(e.toString()) : giveUp(e.toString());
     } catch (InterruptedException e) {
@@ -114,63 +119,91 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
     }
   }
 
-  /** Waits for the end of recovery; returns the failure if replay stalls. */
-  private Optional<String> awaitEnd(Connection connection, Duration standstill)
-      throws SQLException, InterruptedException {
-    var replay = new StallDetector<Lsn>(standstill);
-    var wokenAt = System.nanoTime();
-    var loggedAt = wokenAt;
-    var graceEnd = wokenAt + CONFLICT_GRACE.toNanos();
-    var terminated = new HashSet<String>();
-    for (var at = replayed(connection); at.isPresent(); at = replayed(connection)) {
-      var now = System.nanoTime();
-      replay.observe(at.get(), now);
-      if (replay.isStalled(now)) {
-        return Optional.of(
-            "WAL replay has been stalled at %s for %s".formatted(at.get(), standstill));
+  /**
+   * Promotes a standby that accepts no connections before its promotion. Slot maintenance creates
+   * the slots afterward.
+   *
+   * @param timeout for the promotion, once all WAL has been replayed
+   */
+  public Result runWithoutSession(
+      PgConnection superuser, int newest, int wanted, Duration timeout) {
+    var startedAt = System.nanoTime();
+    try {
+      var postmaster = RunningPostmaster.find(numbers.dataDir()).map(RunningPostmaster::process);
+      if (postmaster.isEmpty()) {
+        return new Result.NotPromoted("PostgreSQL is not running");
       }
-      if (now - wokenAt > WAKE_EVERY.toNanos()) {
-        if (now - graceEnd > 0) {
-          endConflicts(connection, terminated);
-        }
-        wakeStartup();
-        wokenAt = now;
+      var obstacle =
+          awaitIdleReplay(postmaster.get(), timeout)
+              .or(() -> required.flatMap(Required::shortfall));
+      if (obstacle.isPresent()) {
+        return new Result.NotPromoted(obstacle.get());
       }
-      if (now - loggedAt > LOG_EVERY.toNanos()) {
-        LOG.info("promotion is waiting for the replay of received WAL, now at {}", at.get());
-        loggedAt = now;
+      if (numbers.reserve(newest, wanted) instanceof Outcome.Failed(var reason)) {
+        return new Result.NotPromoted(reason);
+      }
+      // This is what pg_ctl promote does.
+      OwnedFile.replace(numbers.dataDir().resolve("promote"), new byte[0], numbers.dataDir());
+      postmaster.get().signal(PosixCalls.SIGUSR1);
+      try (var connection = awaitSession(superuser, timeout)) {
+        return awaitPrimary(
+            new ReplayWait(numbers.dataDir(), connection, timeout), wanted, startedAt);
+      }
+    } catch (SQLException | IOException e) {
+      return new Result.Pending(e.toString());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return new Result.Pending("cancelled");
+    }
+  }
+
+  /** The title of the startup process names the segment that it is replaying. */
+  private Optional<String> awaitIdleReplay(ProcessId postmaster, Duration standstill)
+      throws InterruptedException {
+    var replay = new StallDetector<Optional<String>>(standstill);
+    // Without a required position, the promotion itself may end a delay or the search for more WAL.
+    if (required.isPresent()
+        && required.get().conf().set(Tags.DELAY, "0") instanceof PgConf.Result.Written(var changed)
+        && changed) {
+      ServerProcesses.wakeReplay(postmaster);
+    }
+    while (required.isPresent() && !IdleReplay.isReached(postmaster)) {
+      replay.observe(
+          ServerProcesses.startup(postmaster).flatMap(ProcessId::commandLine), System.nanoTime());
+      if (!postmaster.alive() || replay.isStalled(System.nanoTime())) {
+        return Optional.of("WAL replay has stopped before the end of the WAL");
       }
       Thread.sleep(POLL_EVERY);
     }
     return Optional.empty();
   }
 
-  /** The cluster accepts no writes while replay waits for {@code max_standby_streaming_delay}. */
-  private static void endConflicts(Connection connection, Set<String> terminated) {
-    try {
-      for (var row : Sql.rows(connection, END_CONFLICTS, Sql::columns)) {
-        if (terminated.add(row.get(0))) {
-          LOG.info(
-              "terminated process {}: a recovery conflict ({}) was delaying the promotion",
-              row.get(0),
-              row.get(1));
+  private static Connection awaitSession(PgConnection superuser, Duration timeout)
+      throws SQLException, InterruptedException {
+    var until = System.nanoTime() + timeout.toNanos();
+    while (true) {
+      try {
+        return superuser.open(PgConnection.SHORT_JOB, PgConnection.LONG_STATEMENT_TIMEOUT);
+      } catch (SQLException e) {
+        if (!acceptsNoConnections(e) || System.nanoTime() - until > 0) {
+          throw e;
         }
       }
-    } catch (SQLException e) {
-      LOG.debug("could not terminate the sessions that block WAL replay", e);
+      Thread.sleep(POLL_EVERY);
     }
   }
 
-  /**
-   * Wakes the startup process again. If the promotion request arrives while it tries to reach its
-   * upstream, it first sleeps for up to {@code wal_retrieve_retry_interval}.
-   */
-  private void wakeStartup() {
-    RunningPostmaster.find(numbers.dataDir())
-        .ifPresent(it -> {
-          ServerProcesses.wakeReplay(it.process());
-          ServerProcesses.endSlotSync(it.process());
-        });
+  /** SQLSTATE {@code cannot_connect_now}. */
+  public static boolean acceptsNoConnections(SQLException failure) {
+    return Objects.equals(failure.getSQLState(), "57P03");
+  }
+
+  private Result awaitPrimary(ReplayWait replay, int wanted, long startedAt)
+      throws SQLException, InterruptedException {
+    var stuck = replay.untilRecoveryEnds();
+    return stuck.isPresent()
+        ? new Result.Pending(stuck.get())
+        : verify(replay.connection(), wanted, Duration.ofNanos(System.nanoTime() - startedAt));
   }
 
   private Result verify(Connection connection, int wanted, Duration took) throws SQLException {
@@ -203,10 +236,10 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
    * @return what failed
    */
   public static Optional<String> rehearse(Connection connection) throws SQLException {
-    var _ = replayed(connection);
+    ReplayWait.rehearse(connection);
     Sql.execute(connection, "EXPLAIN " + PROMOTE);
     Sql.execute(connection, "EXPLAIN " + WAL_FILE);
-    Sql.execute(connection, "EXPLAIN " + END_CONFLICTS);
+
     if (MemberSlots.createOnStandby(connection, new TreeSet<>())
         instanceof Outcome.Failed(var reason)) {
       return Optional.of(reason);
@@ -216,11 +249,6 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
             connection,
             "SELECT rolname FROM pg_roles WHERE rolname = current_user AND NOT rolsuper")
         .map("role \"%s\" is not a superuser"::formatted);
-  }
-
-  /** The replay position; empty once recovery has ended. */
-  private static Optional<Lsn> replayed(Connection connection) throws SQLException {
-    return Sql.value(connection, REPLAYED).map(Lsn::parse);
   }
 
   /** Calls {@code pg_promote()}; returns the failure, if any. */

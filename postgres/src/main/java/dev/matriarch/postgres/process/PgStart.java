@@ -8,6 +8,7 @@ import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.postgres.os.ProcessExit;
+import dev.matriarch.postgres.wal.IdleReplay;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ public record PgStart(
   public static final String RECOVERY_SIGNAL = "recovery.signal";
   private static final Duration POLL = Duration.ofMillis(10);
 
+  private static final Duration LOOK_FOR_IDLE_REPLAY = Duration.ofSeconds(2);
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
 
   /** More repetitions bring no further speedup. */
@@ -139,12 +141,13 @@ public record PgStart(
   }
 
   /**
-   * Waits until the server accepts connections or exits. An interrupt ends the wait, and kills the
-   * server only if it has not written its lock file yet.
+   * Waits until the server accepts connections, exits, or has run out of WAL. An interrupt ends the
+   * wait, and kills the server only if it has not written its lock file yet.
    */
   public Readiness awaitReady(Guardian guardian, Duration timeout) {
     var until = System.nanoTime() + timeout.toNanos();
     var pid = guardian.postmaster().pid();
+    var replayingAt = System.nanoTime();
     while (!guardian.postmasterExit().isDone()) {
       var status = ownLockFile(pid).map(PidFile::status).orElse(PidFile.Status.UNKNOWN);
       if (status == PidFile.Status.READY || status == PidFile.Status.STANDBY) {
@@ -152,6 +155,14 @@ public record PgStart(
       }
       if (System.nanoTime() >= until) {
         return new Readiness.NotYet("PostgreSQL is not accepting connections after " + timeout);
+      }
+      if (System.nanoTime() - replayingAt > LOOK_FOR_IDLE_REPLAY.toNanos()) {
+        if (exists(STANDBY_SIGNAL)
+            && !ControlFile.awaitsBackupEnd(home.dataDir())
+            && IdleReplay.isReached(guardian.postmaster())) {
+          return new Readiness.NotYet("PostgreSQL needs more WAL before it accepts connections");
+        }
+        replayingAt = System.nanoTime();
       }
       try {
         if (ProcessExit.await(guardian.postmasterExit(), POLL)) {

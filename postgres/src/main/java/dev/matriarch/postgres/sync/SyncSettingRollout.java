@@ -230,6 +230,14 @@ public final class SyncSettingRollout {
     }
   }
 
+  /** Whether the files show that no process can have another value. It needs no session. */
+  public synchronized boolean isOnly(StandbyNames goal) {
+    return target.file().read() instanceof SyncSettingFile.Reading.Noted(var noted)
+        && noted.isOnly(goal)
+        && noted.goal().equals(goal)
+        && isConfigured(goal);
+  }
+
   /**
    * Writes the value while PostgreSQL is stopped, so that all new processes use it. Backends that
    * survived a killed postmaster would keep an old value, and are terminated.

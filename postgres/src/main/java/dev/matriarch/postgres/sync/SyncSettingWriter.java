@@ -132,6 +132,11 @@ public final class SyncSettingWriter {
         .orElseGet(SyncSettingWriter::noTools);
   }
 
+  /** See {@link SyncSettingRollout#isOnly}. */
+  public boolean isOnly(StandbyNames goal) {
+    return currentRollout().filter(it -> it.isOnly(goal)).isPresent();
+  }
+
   public Outcome beforeStart(StandbyNames goal) {
     return currentRollout()
         .map(it -> it.beforeStart(goal))

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class RecordReader implements AutoCloseable {
   static final int ALIGNMENT = 8;
 
-  private static final int HEADER = 24;
+  static final int HEADER = 24;
   private static final int PREVIOUS_AT = 8;
   private static final int INFO_AT = 16;
   private static final int MANAGER_AT = 17;

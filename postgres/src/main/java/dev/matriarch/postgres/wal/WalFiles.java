@@ -5,11 +5,13 @@ import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /** Finds the end of the WAL in a data directory. It changes nothing, and the server may run. */
 public record WalFiles(Path dataDir) {
@@ -28,6 +30,43 @@ public record WalFiles(Path dataDir) {
    */
   public WalEnd end(Optional<Position> from) throws IOException {
     return scan(from).end();
+  }
+
+  /**
+   * Whether a stopped primary is known to have lost WAL that it had flushed. Only a doubt costs a
+   * scan.
+   */
+  public boolean endsBefore(Position flushed) {
+    try {
+      var control = control();
+      return required(control).compareTo(flushed) < 0
+          && !hasBytesAt(control, flushed)
+          && !end(Optional.empty()).covers(flushed);
+    } catch (IOException e) {
+      return false; // PostgreSQL reports why it cannot start
+    }
+  }
+
+  /** A primary writes whole pages, which are zero after its last record. */
+  private boolean hasBytesAt(ControlData control, Position end) throws IOException {
+    var last = end.lsn().bytes() - 1;
+    var path =
+        dataDir
+            .resolve("pg_wal")
+            .resolve(WalFormat.segmentName(end.timeline(), last, control.walSegmentBytes()));
+    var format = WalFormat.of(path, control);
+    if (format.isEmpty()) {
+      return false;
+    }
+    var page = format.get().pageOf(last);
+    var bytes = new byte[format.get().pageBytes()];
+    try (var file = new RandomAccessFile(path.toFile(), "r")) {
+      file.seek(page - format.get().segmentOf(page));
+      file.readFully(bytes);
+    }
+    var lastRecord = (int) Math.max(0, last + 1 - page - RecordReader.HEADER);
+    return format.get().isHeader(WalFormat.view(bytes), 0, page)
+        && IntStream.range(lastRecord, bytes.length).anyMatch(it -> bytes[it] != 0);
   }
 
   /** Whether recovery on this timeline finds the history file of a later one. */

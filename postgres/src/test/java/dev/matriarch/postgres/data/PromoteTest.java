@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.PgFixture.Node;
 import dev.matriarch.postgres.ServerLogsOnFailure;
+import dev.matriarch.postgres.TestPrograms;
+import dev.matriarch.postgres.conf.ConfLocation;
+import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.FileOwner;
@@ -16,6 +19,7 @@ import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.postgres.sql.ReplicationProtocol;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.InstanceStatus.Standby;
 import dev.matriarch.protocol.timeline.Divergence;
 import dev.matriarch.protocol.timeline.Divergence.LeaderWal;
@@ -25,6 +29,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -34,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
@@ -93,6 +99,46 @@ class PromoteTest {
     b.kill();
     assertThat(c.promote(4, 5)).isInstanceOf(Promote.Result.Promoted.class);
     assertThat(c.query("SELECT sum(n) FROM t")).isEqualTo("3");
+  }
+
+  @Test
+  void aStandbyWithoutTheRequiredWalStaysAStandby() throws Exception {
+    b.configure("primary_conninfo = ''");
+    restart(b);
+    a.execute("CREATE TABLE t (n int)");
+
+    assertThat(promoteWith(replication(a).identifySystem().position()))
+        .isInstanceOfSatisfying(
+            Promote.Result.NotPromoted.class,
+            it -> assertThat(it.why()).contains("but this member was elected with"));
+    assertThat(b.query("SELECT pg_is_in_recovery()")).isEqualTo("t");
+    assertThat(b.dataDir().resolve("promote")).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SELECT pg_wal_replay_pause()",
+        "ALTER SYSTEM SET recovery_min_apply_delay = '1h'"
+      })
+  void heldReplayIsReleasedUntilItHasTheRequiredWal(String hold) throws Exception {
+    b.execute(hold);
+    b.execute("SELECT pg_reload_conf()");
+    a.execute("CREATE TABLE t AS SELECT 1 AS n");
+    var end = replication(a).identifySystem().position();
+    eventually(() -> replication(b).identifySystem().position().compareTo(end) >= 0);
+    a.kill();
+
+    assertThat(promoteWith(end)).isInstanceOf(Promote.Result.Promoted.class);
+    assertThat(b.query("SELECT n FROM t")).isEqualTo("1");
+  }
+
+  private Promote.Result promoteWith(Position end) throws Exception {
+    var conf = new PgConf(ConfLocation.of(b.settings()), TestPrograms.BINARIES.version());
+    try (var connection = b.connect()) {
+      return new Promote(b.numbers(), new TreeSet<>(), Optional.of(new Promote.Required(end, conf)))
+          .run(connection, 1, 2, LONG);
+    }
   }
 
   /**

@@ -82,13 +82,16 @@ final class FenceRules {
   static void onLocal(Transition turn, LocalPostgres local) {
     var before = turn.position();
     var known = turn.local.replication().incarnation();
+    var hasFetched = !local.replication().covers().equals(turn.local.replication().covers());
     turn.local = local;
     IncarnationRules.onLocal(turn, known);
     turn.fencing
         .map(ElectionState.Fencing::ballot)
         .filter(it -> isFencedFor(turn, it))
         .ifPresent(it -> VoterRules.promiseFenced(turn, it));
-    if (!turn.position().equals(before) && turn.position().isPresent() && mustUpdatePromise(turn)) {
+    if ((hasFetched || !turn.position().equals(before))
+        && turn.position().isPresent()
+        && mustUpdatePromise(turn)) {
       VoterRules.sendPromise(turn, turn.voter.promised());
     }
   }

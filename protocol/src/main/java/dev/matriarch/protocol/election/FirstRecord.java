@@ -210,8 +210,6 @@ final class FirstRecord {
     if (MajorityRecovery.isBegunBy(adopted)) {
       return "recovered after the loss of a majority, commits may be lost";
     }
-    return purpose.acceptsLoss()
-        ? "forced, commits may be lost: " + purpose.reason()
-        : purpose.reason();
+    return purpose.acceptsLoss() ? HistoryEntry.FORCED + purpose.reason() : purpose.reason();
   }
 }

@@ -43,8 +43,14 @@ final class SynchronousWinRules {
     if (mine.isEmpty() || counted.size() < sync.readQuorum()) {
       return Optional.of(new WinCheck.Waits());
     }
+    var covered =
+        turn.local
+            .replication()
+            .covers()
+            .filter(it -> it.compareTo(mine.get()) > 0 && turn.position().equals(mine))
+            .orElse(mine.get());
     return counted.stream()
-        .filter(it -> it.position().orElseThrow().compareTo(mine.get()) > 0)
+        .filter(it -> it.position().orElseThrow().compareTo(covered) > 0)
         .max(BY_POSITION)
         .map(WinCheck.Behind::new);
   }

@@ -157,7 +157,9 @@ final class VoterRules {
   }
 
   private static void promise(Transition turn, Ballot ballot) {
-    turn.voter = turn.voter.promising(ballot).reporting(turn.position());
+    // A sample may be inside a record. The next measurement would then look like a rollback.
+    var measured = turn.position().filter(_ -> FenceRules.isFencedFor(turn, ballot));
+    turn.voter = turn.voter.promising(ballot).reporting(measured);
     if (!ballot.candidate().equals(turn.self())) {
       stepAside(turn, SuccessionRules.voterBackOff(turn, ballot, turn.timing().rankStep()));
     }

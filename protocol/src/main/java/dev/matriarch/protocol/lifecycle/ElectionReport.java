@@ -107,7 +107,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
             : Optional.empty(),
         work.isIdle() && receives(),
         settings,
-        waitsFor.flatMap(SyncView.Postgres::proven));
+        waitsFor.flatMap(SyncView.Postgres::proven),
+        node.data() instanceof KnownData.Measured it ? it.covers() : Optional.empty());
   }
 
   /** Messages from the leader's PostgreSQL distinguish a dead agent from a dead host. */
@@ -157,7 +158,7 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
     return switch (node.data()) {
       case KnownData.Uninspected _, KnownData.Empty _, KnownData.Disowned _, KnownData.Unknown _ ->
           Optional.empty();
-      case KnownData.Measured(_, var end) -> Optional.of(end);
+      case KnownData.Measured(_, var end, _) -> Optional.of(end);
       case KnownData.ShutDown(_, var end) -> Optional.of(end).filter(_ -> synchronous);
       case KnownData.Sampled(_, var position, _) when instance instanceof Instance.Primary ->
           Optional.of(position);

@@ -234,6 +234,12 @@ public final class MemberReport {
         node.work()
             .busy()
             .flatMap(Operation::state)
+            .or(() ->
+                node.postgres()
+                    .seen()
+                    .filter(Observation.Seen.Starting.class::isInstance)
+                    .filter(_ -> instance instanceof Instance.Standby)
+                    .map(_ -> PgState.STARTING))
             .orElseGet(() -> state(instance, before.state()));
     var role = role(instance, before.role());
     if (role.isStandby()) {

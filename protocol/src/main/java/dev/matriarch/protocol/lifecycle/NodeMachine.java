@@ -142,6 +142,7 @@ public record NodeMachine(
     FeedRules.advance(turn);
     SlotRules.advance(turn);
 
+    PromotionRules.advance(turn);
     var view = PolicyView.of(turn);
     // In a pause the agent exits here, before the policy could stop PostgreSQL.
     if (turn.stop.asked()
@@ -153,7 +154,8 @@ public record NodeMachine(
 
     // The policy knows nothing of restores and upgrades. While one of them owns the data directory,
     // the only operation allowed is a stop.
-    var intended = ProcedureRules.restrict(turn, HaPolicy.decide(view));
+    var intended =
+        ProcedureRules.restrict(turn, PromotionRules.restrict(turn, view, HaPolicy.decide(view)));
     var decision = AdoptionRules.restrict(turn, OutageRules.restrict(turn, intended));
 
     // The election must know which standbys commits wait for before it is asked, below, to change

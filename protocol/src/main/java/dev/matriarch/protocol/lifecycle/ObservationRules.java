@@ -50,13 +50,11 @@ final class ObservationRules {
       turn.rejoining = turn.rejoining.streaming();
     }
     StallRules.observed(turn);
+    PromotionRules.advance(turn);
     switch (observation.seen()) {
       case Observation.Seen.Up _ -> {
         turn.work = turn.work.settled(true);
-        turn.postgres
-            .primary()
-            .filter(it -> node.holdsLease() && it.timeline() == node.timeline())
-            .ifPresent(it -> turn.eligibility = turn.eligibility.withPrimaryOn(it.timeline()));
+
         if (turn.postgres.isSteady(turn.now)) {
           turn.eligibility = turn.eligibility.withCrashes(0);
         }
@@ -68,7 +66,7 @@ final class ObservationRules {
         turn.work = turn.work.settled(false);
         foundDown(turn, false);
       }
-      case Observation.Seen.Starting(_, var asPrimary) ->
+      case Observation.Seen.Starting(_, var asPrimary, _) ->
           turn.work = asPrimary ? turn.work : turn.work.settled(false);
       case Observation.Seen.Promoting _, Observation.Seen.Unresponsive _ -> {}
     }

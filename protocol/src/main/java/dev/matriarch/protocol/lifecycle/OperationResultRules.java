@@ -144,11 +144,11 @@ final class OperationResultRules {
       }
       case OperationResult.Learned.Open() -> turn.walFence = turn.walFence.opened();
       case OperationResult.Learned.Closed() -> turn.walFence = turn.walFence.closed();
-      case OperationResult.Learned.Measured(var position, var whole) -> {
+      case OperationResult.Learned.Measured(var position, var whole, var covers) -> {
         turn.walFence = turn.walFence.measured(position, whole);
         turn.postgres =
             turn.postgres.with(
-                new KnownData.Measured(turn.postgres.data().systemIdentifier(), position));
+                new KnownData.Measured(turn.postgres.data().systemIdentifier(), position, covers));
         turn.rejoining = turn.rejoining.measured();
       }
       case OperationResult.Learned.Refused(var why) ->

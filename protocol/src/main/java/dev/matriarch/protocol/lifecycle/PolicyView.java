@@ -84,9 +84,12 @@ final class PolicyView {
    * cluster's timeline a second time, and standbys would take the two for the same history.
    */
   private static Optional<String> lostTimeline(NodeState node, Instance instance) {
-    var timeline = node.eligibility().primaryTimeline();
-    return node.lease() instanceof LeaseView.Mine mine
-            && mine.record().timeline() == timeline
+    var timeline = node.timeline();
+    return node.holdsLease()
+            && node.eligibility()
+                .reachedFor(timeline)
+                .filter(it -> it.timeline() == timeline)
+                .isPresent()
             && instance instanceof Instance.Standby standby
             && standby.position().timeline() < timeline
         ? Optional.of("the data directory no longer has the cluster's timeline")

@@ -47,7 +47,9 @@ final class FollowerRules {
       case Unusable(var reason) -> new Stay(reason);
       case Stopped stopped -> stoppedBehind(view, goal, stopped);
       case Killed _ -> new Stay(HaPolicy.KILLED);
-      case Starting(_, var asPrimary) ->
+      case Starting it when it.awaitsWal() && goal.source().ready() ->
+          withoutConnections(view, goal);
+      case Starting(_, var asPrimary, _) ->
           asPrimary ? primaryBehind(view, goal) : startingBehind(view, goal);
       case Promoting _ -> new Stop(true, whoLeads(goal));
       case Primary _ -> primaryBehind(view, goal);
@@ -128,6 +130,27 @@ final class FollowerRules {
             && record.systemIdentifier().isPresent()
         ? new Decision.Follow(source, record.sync().isEmpty(), whoLeads(goal))
         : new Stay("PostgreSQL is starting");
+  }
+
+  /**
+   * A standby that gets no WAL may never accept connections, and so never show that it has
+   * diverged.
+   */
+  private static Decision withoutConnections(HaView view, Goal.Standby goal) {
+    var source = goal.source().member();
+    if (goal.record().systemIdentifier().isEmpty()) {
+      return awaitingBootstrap(goal);
+    }
+    if (view.rejoin().isEmpty()) {
+      return new Decision.CompareWal(
+          source, "the standby accepts no connections, and is not streaming");
+    }
+    if (view.rejoin().get() != Rejoin.FOLLOW) {
+      return new Stop(false, "the data directory cannot follow the leader");
+    }
+    return view.hasDataId() && !view.configuredUpstream().equals(Optional.of(source))
+        ? new Decision.Follow(source, goal.record().sync().isEmpty(), whoLeads(goal))
+        : startingBehind(view, goal);
   }
 
   /**

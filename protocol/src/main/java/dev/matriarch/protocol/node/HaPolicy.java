@@ -46,6 +46,8 @@ public final class HaPolicy {
   private static final String KILLED_CAUSE =
       "PostgreSQL was killed, and the kernel does not let its processes end; does its disk hang?";
 
+  private static final String NOT_PROMOTED = "it could not be promoted";
+
   private HaPolicy() {}
 
   public static Decision decide(HaView view) {
@@ -192,7 +194,7 @@ public final class HaPolicy {
   private static Optional<Decision> endingStandby(HaView view) {
     var standby =
         view.instance() instanceof Standby
-            || (view.instance() instanceof Starting(_, var asPrimary) && !asPrimary);
+            || (view.instance() instanceof Starting(_, var asPrimary, _) && !asPrimary);
     return view.shuttingDownFor()
         .filter(lasting -> standby && view.timeLimits().ending().isPresent())
         .filter(lasting -> lasting.compareTo(view.timeLimits().ending().get()) >= 0)
@@ -224,6 +226,10 @@ public final class HaPolicy {
       case Unusable(var reason) -> new ReleaseLease(Optional.empty(), reason);
       case Stopped stopped -> stoppedWithLease(view, record, stopped);
       case Killed _ -> new ReleaseLease(view.successor(), KILLED_CAUSE);
+      case Starting it when needsMeasuring(view, it) ->
+          view.crashes() >= HaView.CRASHES_MAX
+              ? new ReleaseLease(view.predecessor(), NOT_PROMOTED)
+              : new Decision.Fence("the WAL position is needed before the promotion");
       case Starting _ -> new Stay("PostgreSQL is starting on the leader");
       case Promoting _ -> new Stop(true, "a promotion from an earlier term is still in progress");
       case Primary(var identifier, var position) -> {
@@ -309,7 +315,7 @@ public final class HaPolicy {
           "timeline %d is used here already".formatted(standby.position().timeline()));
     }
     if (view.crashes() >= HaView.CRASHES_MAX) {
-      return new ReleaseLease(view.predecessor(), "it could not be promoted");
+      return new ReleaseLease(view.predecessor(), NOT_PROMOTED);
     }
     return fenceAllows(view)
         ? new Decision.Promote(
@@ -348,13 +354,24 @@ public final class HaPolicy {
       case Unusable(var reason) -> new Stay(reason);
       case Stopped _ -> stoppedWithoutLeader(view, known);
       case Killed _ -> new Stay(KILLED);
-      case Starting(_, var asPrimary) ->
+      case Starting it when needsMeasuring(view, it) && isOfThisCluster(view, known) ->
+          new Decision.Fence("no leader; the election needs the local WAL position");
+      case Starting(_, var asPrimary, _) ->
           asPrimary ? stopUnlessFenced(view, known) : new Stay("PostgreSQL is starting");
       case Promoting _, Primary _ -> stopUnlessFenced(view, known);
       case Standby standby -> standbyWithoutLeader(view, known, standby);
       case Unresponsive(_, var primary, _) ->
           primary ? stopUnlessFenced(view, known) : new Stay("PostgreSQL does not respond");
     };
+  }
+
+  /** Only a fence can read the position of a standby that accepts no connections. */
+  private static boolean needsMeasuring(HaView view, Starting starting) {
+    return starting.awaitsWal() && view.fenceState() != HaView.FenceState.MEASURED;
+  }
+
+  private static boolean isOfThisCluster(HaView view, Optional<ClusterRecord> known) {
+    return known.flatMap(ClusterRecord::systemIdentifier).isPresent() || view.noClusterExists();
   }
 
   /** A synchronous election needs the standby's exact WAL position, which a fence measures. */
@@ -374,7 +391,7 @@ public final class HaPolicy {
    * known, or no cluster exists.
    */
   private static Decision stoppedWithoutLeader(HaView view, Optional<ClusterRecord> known) {
-    return known.flatMap(ClusterRecord::systemIdentifier).isPresent() || view.noClusterExists()
+    return isOfThisCluster(view, known)
         ? new Decision.StartStandby(
             Optional.empty(), "no leader; the election needs the local WAL position")
         : new Stay(
@@ -392,7 +409,7 @@ public final class HaPolicy {
     return switch (view.instance()) {
       case Unobserved _ -> new Stay(LOOKING);
       case Absent _, Empty _, Unusable _, Stopped _, Killed _, Standby _ -> new Stay(because);
-      case Starting(_, var primary) -> primary ? stopOnceFenced(view) : new Stay(because);
+      case Starting(_, var primary, _) -> primary ? stopOnceFenced(view) : new Stay(because);
       case Unresponsive(_, var primary, _) -> primary ? stopOnceFenced(view) : new Stay(because);
       case Promoting _, Primary _ -> stopOnceFenced(view);
     };

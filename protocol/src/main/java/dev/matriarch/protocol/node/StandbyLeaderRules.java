@@ -49,7 +49,10 @@ final class StandbyLeaderRules {
               ? new Stop(false, DEMOTING)
               : HaPolicy.withLease(view, record);
       case Stopped stopped -> stopped(view, goal, stopped);
-      case Starting _ -> new Stay("PostgreSQL is starting on the leader");
+      case Starting _ ->
+          view.fenceState() == HaView.FenceState.OPEN
+              ? new Stay("PostgreSQL is starting on the leader")
+              : HaPolicy.withLease(view, record);
       case Standby standby -> standby(view, goal, standby);
     };
   }

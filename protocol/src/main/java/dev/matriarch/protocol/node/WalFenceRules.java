@@ -39,7 +39,9 @@ public final class WalFenceRules {
           new Decision.StartStandby(
               Optional.empty(), because + ", and the local WAL position is needed");
       case Primary _, Promoting _ -> new Stop(true, because);
-      case Starting(_, var primary) ->
+      case Starting it when it.awaitsWal() && view.fenceState() == FenceState.CLOSED ->
+          new Decision.Fence(because);
+      case Starting(_, var primary, _) ->
           primary || view.fenceState() == FenceState.OPEN
               ? new Stop(true, because)
               : new Stay(because);
@@ -75,14 +77,8 @@ public final class WalFenceRules {
   private static boolean holdsData(Instance instance) {
     return switch (instance) {
       case Stopped _, Primary _, Standby _ -> true;
-      case Unobserved _,
-          Absent _,
-          Empty _,
-          Unusable _,
-          Killed _,
-          Starting _,
-          Promoting _,
-          Unresponsive _ ->
+      case Starting starting -> starting.awaitsWal();
+      case Unobserved _, Absent _, Empty _, Unusable _, Killed _, Promoting _, Unresponsive _ ->
           false;
     };
   }
@@ -125,7 +121,7 @@ public final class WalFenceRules {
     return switch (instance) {
       case Absent _, Empty _, Stopped _, Killed _ -> true;
       case Unusable _, Primary _, Promoting _ -> false;
-      case Starting(_, var primary) -> !primary && fenceState != FenceState.OPEN;
+      case Starting(_, var primary, _) -> !primary && fenceState != FenceState.OPEN;
       case Unresponsive(_, var primary, _) -> !primary && fenceState != FenceState.OPEN;
       case Standby _, Unobserved _ -> fenceState != FenceState.OPEN;
     };

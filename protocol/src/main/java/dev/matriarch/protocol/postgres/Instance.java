@@ -13,7 +13,7 @@ public sealed interface Instance {
   default Optional<String> dataOf() {
     return switch (this) {
       case Stopped(var identifier, _, _) -> Optional.of(identifier);
-      case Starting(var identifier, _) -> identifier;
+      case Starting(var identifier, _, _) -> identifier;
       case Primary(var identifier, _) -> Optional.of(identifier);
       case Standby(var identifier, _, _, _, _, _) -> Optional.of(identifier);
       case Unresponsive(var identifier, _, _) -> identifier;
@@ -33,7 +33,7 @@ public sealed interface Instance {
   default boolean runsAsPrimary() {
     return switch (this) {
       case Primary _ -> true;
-      case Starting(_, var asPrimary) -> asPrimary;
+      case Starting(_, var asPrimary, _) -> asPrimary;
       case Unresponsive(_, var asPrimary, _) -> asPrimary;
       case Unobserved _,
           Absent _,
@@ -98,8 +98,19 @@ public sealed interface Instance {
    */
   record Killed() implements Instance {}
 
-  /** A postmaster that accepts no connections yet, or any more. */
-  record Starting(Optional<String> systemIdentifier, boolean asPrimary) implements Instance {}
+  /**
+   * A postmaster that accepts no connections yet, or any more.
+   *
+   * @param awaitsWal it is a standby that has replayed all available WAL. It may be consistent, and
+   *     still accept no connections until a primary sends it a complete list of running
+   *     transactions
+   */
+  record Starting(Optional<String> systemIdentifier, boolean asPrimary, boolean awaitsWal)
+      implements Instance {
+    public Starting(Optional<String> systemIdentifier, boolean asPrimary) {
+      this(systemIdentifier, asPrimary, false);
+    }
+  }
 
   /** Running, and on its way from standby to primary. */
   record Promoting(int timeline) implements Instance {}

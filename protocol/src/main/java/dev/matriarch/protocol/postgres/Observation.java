@@ -114,8 +114,17 @@ public record Observation(
     /** The server was killed, but its processes are stuck in the kernel. */
     record Killed() implements Seen {}
 
-    /** A postmaster that accepts no connections yet, or any more. */
-    record Starting(Optional<String> systemIdentifier, boolean asPrimary) implements Seen {}
+    /**
+     * A postmaster that accepts no connections yet, or any more.
+     *
+     * @param awaitsWal see {@link Instance.Starting}
+     */
+    record Starting(Optional<String> systemIdentifier, boolean asPrimary, boolean awaitsWal)
+        implements Seen {
+      public Starting(Optional<String> systemIdentifier, boolean asPrimary) {
+        this(systemIdentifier, asPrimary, false);
+      }
+    }
 
     /**
      * The server answers queries.

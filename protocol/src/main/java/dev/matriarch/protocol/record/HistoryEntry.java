@@ -37,6 +37,9 @@ public record HistoryEntry(
   /** How the reason of a generation's first election begins. */
   static final String REPLACEMENT = "the data was replaced by that of";
 
+  /** How the reason of a forced election begins. */
+  public static final String FORCED = "forced, commits may be lost: ";
+
   /** With an unknown parent. */
   public HistoryEntry(
       long term, int timeline, Lsn fork, NodeId leader, Optional<String> at, String reason) {
@@ -58,6 +61,10 @@ public record HistoryEntry(
   @JsonIgnore
   public boolean isBootstrap() {
     return reason.equals(BOOTSTRAP);
+  }
+
+  public boolean acceptsLoss() {
+    return reason.startsWith(FORCED);
   }
 
   public boolean beginsGeneration() {

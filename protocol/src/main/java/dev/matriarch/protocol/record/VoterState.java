@@ -14,8 +14,8 @@ import java.util.Optional;
  * @param longestTtlMs the longest lease that this voter may have granted, in milliseconds; the
  *     length of its quiet period after a restart
  * @param incarnation of the local data directory
- * @param reported the highest WAL position at the time of a promise. In synchronous mode, data that
- *     ends before it is a new incarnation
+ * @param reported the highest WAL position at the time of a fenced promise. In synchronous mode,
+ *     data that ends before it is a new incarnation
  * @param fenced whether PostgreSQL must stay fenced for {@code promised}
  * @param predecessor the incarnation number that an earlier state file gave the data directory. It
  *     shows that a record may have been lost, and is cleared when one is stored

@@ -70,6 +70,20 @@ public record InstanceDetail(
         false);
   }
 
+  /** The details of a server that accepts no connections. */
+  public static InstanceDetail withoutSession(Optional<Position> fencedAt) {
+    return new InstanceDetail(
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        false,
+        List.of(),
+        List.of(),
+        fencedAt,
+        false);
+  }
+
   public InstanceDetail {
     replication = List.copyOf(replication);
     slots = List.copyOf(slots);

@@ -157,7 +157,7 @@ public abstract class HaPolicySpace {
   public static boolean isPrimary(Instance instance) {
     return switch (instance) {
       case Instance.Primary _, Instance.Promoting _ -> true;
-      case Instance.Starting(_, var asPrimary) -> asPrimary;
+      case Instance.Starting(_, var asPrimary, _) -> asPrimary;
       case Instance.Unresponsive(_, var primary, _) -> primary;
       case Instance.Unobserved _,
           Instance.Absent _,
@@ -198,6 +198,7 @@ public abstract class HaPolicySpace {
     all.add(new Instance.Killed());
     all.add(new Instance.Promoting(TIMELINE));
     for (var id : List.of(Optional.<String>empty(), Optional.of(OURS), Optional.of(FOREIGN))) {
+      all.add(new Instance.Starting(id, false, true));
       for (var primary : List.of(true, false)) {
         all.add(new Instance.Starting(id, primary));
         all.add(new Instance.Unresponsive(id, primary, Duration.ZERO));

@@ -93,6 +93,7 @@ public record LocalPostgres(
    *     using; an empty element waits for no standby
    * @param proven the setting that all processes use, once all earlier WAL is on as many members as
    *     it requires
+   * @param covers a later position than its own, up to which no further WAL record is complete
    */
   public record Replication(
       Optional<Long> incarnation,
@@ -100,7 +101,8 @@ public record LocalPostgres(
       Optional<WalSource> streamsFrom,
       boolean receives,
       Set<Optional<SyncSet>> settings,
-      Optional<SyncSet> proven) {
+      Optional<SyncSet> proven,
+      Optional<Position> covers) {
     public static final Replication NONE =
         new Replication(
             Optional.empty(),
@@ -112,6 +114,16 @@ public record LocalPostgres(
 
     public Replication {
       settings = OrderedCopy.set(settings);
+    }
+
+    public Replication(
+        Optional<Long> incarnation,
+        Optional<Ballot> fencedFor,
+        Optional<WalSource> streamsFrom,
+        boolean receives,
+        Set<Optional<SyncSet>> settings,
+        Optional<SyncSet> proven) {
+      this(incarnation, fencedFor, streamsFrom, receives, settings, proven, Optional.empty());
     }
   }
 

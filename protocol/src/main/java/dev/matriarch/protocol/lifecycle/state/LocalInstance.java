@@ -33,7 +33,7 @@ record LocalInstance(NodeState node, Duration now) {
       case Observation.Seen.Down(var id, var newest, var shutdown) ->
           new Instance.Stopped(id, newest.timeline(), shutdown);
       case Observation.Seen.Killed() -> new Instance.Killed();
-      case Observation.Seen.Starting(var id, var asPrimary) -> new Instance.Starting(id, asPrimary);
+      case Observation.Seen.Starting starting -> starting(starting);
       case Observation.Seen.Promoting _ -> promoting();
       case Observation.Seen.Unresponsive(var id, _, var asPrimary) ->
           new Instance.Unresponsive(
@@ -47,6 +47,22 @@ record LocalInstance(NodeState node, Duration now) {
             case InstanceStatus.Standby standby -> standby(status.systemIdentifier(), standby);
           };
     };
+  }
+
+  /** A measured standby can vote, follow and be promoted without accepting connections. */
+  private Instance starting(Observation.Seen.Starting seen) {
+    var id = seen.systemIdentifier();
+    var isStandby =
+        !seen.asPrimary()
+            && id.isPresent()
+            && node.postgres().observed().filter(Observation::shuttingDown).isEmpty();
+    return node.data()
+        .measured()
+        .filter(_ -> isStandby)
+        .<Instance>map(end ->
+            new Instance.Standby(
+                id.orElseThrow(), end, true, Optional.empty(), Optional.empty(), Duration.ZERO))
+        .orElseGet(() -> new Instance.Starting(id, seen.asPrimary(), seen.awaitsWal()));
   }
 
   private Instance promoting() {

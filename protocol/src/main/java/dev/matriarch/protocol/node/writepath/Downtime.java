@@ -70,7 +70,7 @@ public record Downtime(Optional<Duration> since, WalDiskState room) {
    */
   private static boolean isToStart(Instance instance, LeaseView.Mine lease) {
     return switch (instance) {
-      case Instance.Starting(_, var asPrimary) -> asPrimary;
+      case Instance.Starting(_, var asPrimary, _) -> asPrimary;
       case Instance.Stopped(_, var timeline, var history) ->
           history == Shutdown.PRIMARY_UNCLEAN && lease.record().timeline() == timeline;
       case Instance.Unobserved _,

@@ -186,6 +186,7 @@ public final class WritePathRules {
     return failed == Operation.START_PRIMARY
         || failed == Operation.PROMOTE
         // An elected leader must not retry forever.
+        || (failed == Operation.FENCE && leads)
         || (failed == Operation.START_STANDBY && leads && !serverRuns);
   }
 

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle.state.server;
 
+import dev.matriarch.protocol.model.Position;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -7,12 +8,20 @@ import java.util.Optional;
  * Recent events that keep this node from being elected or promoted.
  *
  * @param crashes how often in a row the primary has crashed or could not be started or promoted
- * @param refusal why {@code pre_promote} rejected this node; it holds until {@code refusedUntil}
- * @param primaryTimeline the last timeline on which this agent ran the primary as the leader, or 0
+ * @param refusal why this node must not become the primary; it holds until {@code refusedUntil}
+ * @param tenure how far the WAL has reached during the last leadership of this agent
  */
 public record Eligibility(
-    int crashes, Duration ableAfter, String refusal, Duration refusedUntil, int primaryTimeline) {
-  public static final Eligibility FULL = new Eligibility(0, Duration.ZERO, "", Duration.ZERO, 0);
+    int crashes,
+    Duration ableAfter,
+    String refusal,
+    Duration refusedUntil,
+    Optional<Tenure> tenure) {
+  public static final Eligibility FULL =
+      new Eligibility(0, Duration.ZERO, "", Duration.ZERO, Optional.empty());
+
+  /** The highest position of a leader that was elected for {@code timeline}. */
+  public record Tenure(int timeline, Position reached) {}
 
   public boolean isBackingOff(Duration now) {
     return now.compareTo(ableAfter) < 0;
@@ -23,18 +32,29 @@ public record Eligibility(
   }
 
   public Eligibility withCrashes(int count) {
-    return new Eligibility(count, ableAfter, refusal, refusedUntil, primaryTimeline);
+    return new Eligibility(count, ableAfter, refusal, refusedUntil, tenure);
   }
 
   public Eligibility backOff(Duration until) {
-    return new Eligibility(crashes, until, refusal, refusedUntil, primaryTimeline);
+    return new Eligibility(crashes, until, refusal, refusedUntil, tenure);
   }
 
   public Eligibility refused(String why, Duration until) {
-    return new Eligibility(crashes, ableAfter, why, until, primaryTimeline);
+    return new Eligibility(crashes, ableAfter, why, until, tenure);
   }
 
-  public Eligibility withPrimaryOn(int timeline) {
-    return new Eligibility(crashes, ableAfter, refusal, refusedUntil, timeline);
+  public Optional<Position> reachedFor(int timeline) {
+    return tenure.filter(it -> it.timeline() == timeline).map(Tenure::reached);
+  }
+
+  public Eligibility reached(int timeline, Position position) {
+    return reachedFor(timeline).filter(it -> it.compareTo(position) >= 0).isPresent()
+        ? this
+        : new Eligibility(
+            crashes, ableAfter, refusal, refusedUntil, Optional.of(new Tenure(timeline, position)));
+  }
+
+  public Eligibility withoutTenure() {
+    return new Eligibility(crashes, ableAfter, refusal, refusedUntil, Optional.empty());
   }
 }

@@ -30,8 +30,14 @@ public sealed interface KnownData {
   record Sampled(Optional<String> systemIdentifier, Position position, boolean coversDisk)
       implements KnownData {}
 
-  /** The end of the last complete record of a fenced standby. */
-  record Measured(Optional<String> systemIdentifier, Position end) implements KnownData {}
+  /**
+   * The end of the last complete record of a fenced standby.
+   *
+   * @param covers a voter's position up to which all WAL was fetched. It is later than {@code end}
+   *     if it is inside a record, as version 0.4.0 reports it during a replay backlog
+   */
+  record Measured(Optional<String> systemIdentifier, Position end, Optional<Position> covers)
+      implements KnownData {}
 
   /**
    * A cleanly stopped primary.
@@ -55,7 +61,7 @@ public sealed interface KnownData {
   }
 
   default Optional<Position> measured() {
-    return this instanceof Measured(_, var end) ? Optional.of(end) : Optional.empty();
+    return this instanceof Measured(_, var end, _) ? Optional.of(end) : Optional.empty();
   }
 
   /** The data may have changed in any way, and its WAL may be shorter. */
@@ -65,7 +71,7 @@ public sealed interface KnownData {
 
   /** The WAL may grow again. */
   default KnownData unfenced() {
-    return this instanceof Measured(var id, var end) ? new Sampled(id, end, true) : this;
+    return this instanceof Measured(var id, var end, _) ? new Sampled(id, end, true) : this;
   }
 
   default KnownData after(Observation.Seen seen) {
@@ -86,8 +92,8 @@ public sealed interface KnownData {
           case InstanceStatus.Primary(var timeline, _, var flushed) ->
               new Sampled(id, new Position(timeline, flushed), true);
           case InstanceStatus.Standby standby ->
-              this instanceof Measured(_, var end)
-                  ? new Measured(id, end)
+              this instanceof Measured(_, var end, var covers)
+                  ? new Measured(id, end, covers)
                   : new Sampled(id, standby.position(), standby.received().isPresent());
         };
       }
@@ -98,7 +104,7 @@ public sealed interface KnownData {
     var id = read.or(this::systemIdentifier);
     return switch (this) {
       case Sampled _ -> this;
-      case Measured(_, var end) -> new Measured(id, end);
+      case Measured(_, var end, var covers) -> new Measured(id, end, covers);
       case Uninspected _, Empty _, Disowned _, Unknown _, ShutDown _ -> new Unknown(id);
     };
   }

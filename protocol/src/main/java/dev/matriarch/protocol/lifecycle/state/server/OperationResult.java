@@ -41,13 +41,19 @@ public record OperationResult(Operation operation, Outcome outcome, Learned lear
      * The end of the WAL of a fenced standby.
      *
      * @param atRecordBoundary whether no partial record follows that position
+     * @param covers see {@link KnownData.Measured}
      */
-    record Measured(Position position, boolean atRecordBoundary) implements Learned {}
+    record Measured(Position position, boolean atRecordBoundary, Optional<Position> covers)
+        implements Learned {
+      public Measured(Position position, boolean atRecordBoundary) {
+        this(position, atRecordBoundary, Optional.empty());
+      }
+    }
 
     /** PostgreSQL was killed, but its processes are stuck in the kernel. */
     record StuckInKernel() implements Learned {}
 
-    /** The script {@code pre_promote} has rejected the promotion. */
+    /** This node must not become the primary: {@code pre_promote} has failed, or WAL is missing. */
     record Refused(String why) implements Learned {}
 
     /** The ID that is in the data directory now. */

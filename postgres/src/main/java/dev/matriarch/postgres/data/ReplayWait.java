@@ -1,0 +1,168 @@
+package dev.matriarch.postgres.data;
+
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.os.StallDetector;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.process.ServerProcesses;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Tags;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Waits for WAL replay on a standby that is to become the primary, and ends what delays it.
+ *
+ * @param standstill how long replay may stall; there is no limit as long as it advances
+ */
+record ReplayWait(Path dataDir, Connection connection, Duration standstill) {
+  private static final Logger LOG = LoggerFactory.getLogger(Promote.class);
+  private static final Duration POLL_EVERY = Duration.ofMillis(5);
+  private static final Duration WAKE_EVERY = Duration.ofMillis(25);
+  private static final Duration LOG_EVERY = Duration.ofSeconds(10);
+
+  /** Short queries have ended by then, and so has the replay of most promotions. */
+  private static final Duration CONFLICT_GRACE = Duration.ofMillis(200);
+
+  /**
+   * PostgreSQL names the sessions that block replay only for locks, and only in pg_locks. For other
+   * conflicts all that could be the cause are terminated; a cancel would not end an idle
+   * transaction.
+   */
+  private static final String END_CONFLICTS =
+      """
+      SELECT a.pid, s.wait_event, pg_terminate_backend(a.pid)
+        FROM pg_stat_get_activity(NULL) s, pg_stat_get_activity(NULL) a
+       WHERE s.backend_type = 'startup' AND a.backend_type = 'client backend'
+         AND a.pid <> pg_backend_pid()
+         AND CASE WHEN s.wait_event_type = 'Lock'
+                    THEN a.pid IN (
+                      SELECT h.pid FROM pg_locks w JOIN pg_locks h USING (database, relation)
+                       WHERE w.mode = 'AccessExclusiveLock' AND NOT w.granted AND h.granted)
+                  WHEN s.wait_event = 'RecoveryConflictSnapshot' THEN a.backend_xmin IS NOT NULL
+                  WHEN s.wait_event IN ('RecoveryConflictTablespace', 'BufferPin', 'BufferCleanup')
+                    THEN a.xact_start IS NOT NULL END\
+      """;
+
+  private static final String REPLAYED =
+      "SELECT CASE WHEN pg_is_in_recovery() THEN coalesce(pg_last_wal_replay_lsn(), '0/0') END";
+  private static final String WAIT_EVENT =
+      "SELECT wait_event FROM pg_stat_get_activity(NULL) WHERE backend_type = 'startup'";
+
+  /** Runs while replay is late; returns why the wait is hopeless. */
+  private interface Remedy {
+    Optional<String> apply() throws SQLException;
+  }
+
+  /** Returns the failure if replay stalls. */
+  Optional<String> untilRecoveryEnds() throws SQLException, InterruptedException {
+    return until(_ -> false, Optional::empty);
+  }
+
+  /** Returns the failure if replay stalls, or the WAL ends too early. */
+  Optional<String> untilReplayed(Promote.Required required)
+      throws SQLException, InterruptedException {
+    return until(it -> it.compareTo(required.end().lsn()) >= 0, () -> release(required));
+  }
+
+  /** A promotion would end a pause or a delay by itself, but must not be requested yet. */
+  private Optional<String> release(Promote.Required required) throws SQLException {
+    switch (Sql.value(connection, WAIT_EVENT).orElse("")) {
+      case "RecoveryPause" -> Sql.execute(connection, "SELECT pg_wal_replay_resume()");
+      case "RecoveryApplyDelay" -> {
+        if (required.conf().set(Tags.DELAY, "0") instanceof PgConf.Result.NotWritten(var why)) {
+          return Optional.of(why);
+        }
+      }
+      case "RecoveryRetrieveRetryInterval", "RecoveryWalStream" -> {
+        return required.shortfall();
+      }
+      default -> {}
+    }
+    return Optional.empty();
+  }
+
+  private Optional<String> until(Predicate<Lsn> isFarEnough, Remedy remedy)
+      throws SQLException, InterruptedException {
+    var replay = new StallDetector<Lsn>(standstill);
+    var wokenAt = System.nanoTime();
+    var loggedAt = wokenAt;
+    var graceEnd = wokenAt + CONFLICT_GRACE.toNanos();
+    var terminated = new HashSet<String>();
+    for (var at = replayed(connection);
+        at.isPresent() && !isFarEnough.test(at.get());
+        at = replayed(connection)) {
+      var now = System.nanoTime();
+      replay.observe(at.get(), now);
+      if (replay.isStalled(now)) {
+        return Optional.of(
+            "WAL replay has been stalled at %s for %s".formatted(at.get(), standstill));
+      }
+      if (now - wokenAt > WAKE_EVERY.toNanos()) {
+        if (now - graceEnd > 0) {
+          endConflicts(connection, terminated);
+          var hopeless = remedy.apply();
+          if (hopeless.isPresent()) {
+            return hopeless;
+          }
+        }
+        wakeStartup();
+        wokenAt = now;
+      }
+      if (now - loggedAt > LOG_EVERY.toNanos()) {
+        LOG.info("promotion is waiting for the replay of received WAL, now at {}", at.get());
+        loggedAt = now;
+      }
+      Thread.sleep(POLL_EVERY);
+    }
+    return Optional.empty();
+  }
+
+  /** The cluster accepts no writes while replay waits for {@code max_standby_streaming_delay}. */
+  private static void endConflicts(Connection connection, Set<String> terminated) {
+    try {
+      for (var row : Sql.rows(connection, END_CONFLICTS, Sql::columns)) {
+        if (terminated.add(row.get(0))) {
+          LOG.info(
+              "terminated process {}: a recovery conflict ({}) was delaying the promotion",
+              row.get(0),
+              row.get(1));
+        }
+      }
+    } catch (SQLException e) {
+      LOG.debug("could not terminate the sessions that block WAL replay", e);
+    }
+  }
+
+  /**
+   * Wakes the startup process, which also reloads its configuration. If the promotion request
+   * arrives while it tries to reach its upstream, it first sleeps for up to {@code
+   * wal_retrieve_retry_interval}.
+   */
+  private void wakeStartup() {
+    RunningPostmaster.find(dataDir)
+        .ifPresent(it -> {
+          ServerProcesses.wakeReplay(it.process());
+          ServerProcesses.endSlotSync(it.process());
+        });
+  }
+
+  /** Checks the privileges for the queries. */
+  static void rehearse(Connection connection) throws SQLException {
+    var _ = replayed(connection);
+    Sql.execute(connection, "EXPLAIN " + END_CONFLICTS);
+  }
+
+  /** The replay position; empty once recovery has ended. */
+  private static Optional<Lsn> replayed(Connection connection) throws SQLException {
+    return Sql.value(connection, REPLAYED).map(Lsn::parse);
+  }
+}

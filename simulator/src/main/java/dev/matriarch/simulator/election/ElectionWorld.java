@@ -60,6 +60,7 @@ public final class ElectionWorld extends World<ElectionHost> {
   final LossLedger ledger = new LossLedger(this);
   final Faults faults;
   final TargetedFaults targetedFaults;
+  private final WalFaults walFaults = new WalFaults(this);
   final Pauses pauses = new Pauses(this);
 
   /** The synchronous set that a scenario asks for; empty: it is drawn at random. */
@@ -107,12 +108,14 @@ public final class ElectionWorld extends World<ElectionHost> {
     new MajorityLoss(this).begin();
     cascades.begin();
     sites.begin();
+    walFaults.begin();
     time.runUntil(HOSTILE_US, referee::check);
     if (!mutation.isNoticedBy(RunReport.Kind.NOT_WELL) && !drills()) {
       return; // a disabled rule shows during the faults
     }
     injectsFaults = false;
     cascades.end();
+    walFaults.end();
     faults.end();
     memberChanges.end();
 
@@ -127,6 +130,7 @@ public final class ElectionWorld extends World<ElectionHost> {
     } else {
       upgrades.drill(new Recovery(this));
     }
+    walFaults.loseLeaderForGood(new Recovery(this));
   }
 
   /** A randomly chosen synchronous set may never have enough members for a demotion. */
@@ -214,6 +218,11 @@ public final class ElectionWorld extends World<ElectionHost> {
     restores.written(primary.postgres);
     ledger.written(primary.postgres.wal.orElseThrow());
     commits.acknowledged(host(primary.id));
+  }
+
+  @Override
+  protected void aboutToPromote(Host standby) {
+    walFaults.aboutToPromote(host(standby.id));
   }
 
   @Override

@@ -189,6 +189,17 @@ final class Losses {
     }
   }
 
+  /** PostgreSQL crashes between the election and the promotion, and a restart reaches less WAL. */
+  void rollBackWinner(ElectionHost host) {
+    var wal = host.postgres.wal.orElseThrow();
+    var end = wal.end() - dice.between(1, FORGOTTEN_MAX);
+    if (wal.mayEndAt(wal.timeline(), end) && mayLoseData(host, Mark.DATA_SET_BACK)) {
+      faults.note(host, "loses WAL before its promotion");
+      host.postgres.died();
+      host.postgres.setBackTo(end);
+    }
+  }
+
   private static boolean isAbove(ElectionHost host, Position reported) {
     return host.postgres.wal.filter(it -> it.position().compareTo(reported) > 0).isPresent();
   }

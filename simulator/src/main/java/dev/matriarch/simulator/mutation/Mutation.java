@@ -266,6 +266,31 @@ public enum Mutation {
       "full-replay",
       "a position is reported only when all WAL on the node's disk has been replayed"),
 
+  PROMOTED_WITH_LESS_WAL(
+      Needs.WAL_FAULTS,
+      Shows.VIOLATION,
+      "elected-wal",
+      "a winner is promoted only with the WAL that it was elected with"),
+  UNFINISHED_SEGMENT_KEPT(
+      Needs.WAL_FAULTS,
+      Shows.NOT_WELL,
+      "unfinished-segment",
+      "the unfinished first segment of a timeline is set aside before a start or a promotion"),
+  PARTIAL_RECORD_AWAITED(
+      Needs.WAL_FAULTS,
+      Shows.VIOLATION,
+      "partial-record",
+      "a standby follows from the end of its last complete record"),
+  LAST_BYTE_REPORTED(
+      Needs.WAL_FAULTS,
+      Shows.NOT_WELL,
+      "complete-record",
+      "a fenced position is the end of a complete record, also during a replay backlog"),
+  MEASURED_ONLY_BY_SQL(
+      Needs.WAL_FAULTS,
+      Shows.NOT_WELL,
+      "without-session",
+      "a standby that accepts no connections is measured and promoted"),
   FOLLOWS_UNMEASURED(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
@@ -451,6 +476,8 @@ public enum Mutation {
     ASYNCHRONOUS,
     SYNCHRONOUS,
     /** In synchronous mode. */
+    WAL_FAULTS,
+    /** In synchronous mode. */
     SLOTS,
     /** In synchronous mode. */
     CLIENTS,
@@ -501,6 +528,11 @@ public enum Mutation {
     return needs == Needs.EITHER || needsReplacements()
         ? Optional.empty()
         : Optional.of(needs != Needs.ASYNCHRONOUS);
+  }
+
+  /** Whether only a run with interrupted WAL shows that the rule is off. */
+  public boolean needsWalFaults() {
+    return needs == Needs.WAL_FAULTS;
   }
 
   /** Whether only a run with replication slots shows that the rule is off. */

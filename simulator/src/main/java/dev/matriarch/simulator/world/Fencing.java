@@ -2,6 +2,8 @@ package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.util.Optional;
@@ -38,9 +40,19 @@ final class Fencing {
   }
 
   private void measured(boolean done) {
-    if (postgres.phase == Postgres.Phase.STANDBY) {
+    var tail = postgres.tail;
+    if (world.mutation == Mutation.MEASURED_ONLY_BY_SQL && tail.refusesConnections()) {
+      current.end(false, new OperationResult.Learned.Closed());
+    } else if (postgres.phase == Postgres.Phase.STANDBY) {
+      tail.setAsideUnfinishedSegment();
+      var end = postgres.position();
+      if (world.mutation == Mutation.LAST_BYTE_REPORTED && tail.hasBacklog()) {
+        end = new Position(end.timeline(), new Lsn(end.lsn().bytes() + tail.partialBytes()));
+      }
       current.end(
-          done, new OperationResult.Learned.Measured(postgres.position(), world.dice.hits(0.8)));
+          done,
+          new OperationResult.Learned.Measured(
+              end, world.dice.hits(0.8) && tail.partialBytes() == 0));
     } else {
       current.end(false, new OperationResult.Learned.Open());
     }

@@ -1,6 +1,7 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.PromotionRules;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
@@ -87,7 +88,10 @@ final class Operations {
       case Decision.Promote(_, var timeline, _) ->
           current.in(
               world.delayUs(3_000, world.conditions.lateGuardianOrders(), 1_500_000),
-              () -> promote(timeline, node));
+              () ->
+                  current.await(
+                      () -> !postgres.runs() || !postgres.tail.hasBacklog(),
+                      () -> promote(timeline, node)));
       case Decision.StartStandby(var upstream, _) ->
           current.after(30_000, () -> startStandby(upstream, node));
       case Decision.Follow(var upstream, var confirms, _) ->
@@ -178,7 +182,11 @@ final class Operations {
 
   /** The signal is sent whatever the time. If it is late, the guardian has stopped the standby. */
   private void promote(int timeline, NodeState node) {
-    if (postgres.phase != Postgres.Phase.STANDBY || postgres.timeline() >= timeline) {
+    world.aboutToPromote(host);
+    postgres.tail.setAsideUnfinishedSegment();
+    if (postgres.phase != Postgres.Phase.STANDBY
+        || postgres.timeline() >= timeline
+        || lacksRequiredWal(node)) {
       current.end(false);
       return;
     }
@@ -197,11 +205,18 @@ final class Operations {
         () -> current.end(postgres.phase == Postgres.Phase.PRIMARY));
   }
 
+  private boolean lacksRequiredWal(NodeState node) {
+    return PromotionRules.requiredWal(node)
+        .filter(it -> postgres.position().compareTo(it) < 0)
+        .isPresent();
+  }
+
   private void startStandby(Optional<NodeId> upstream, NodeState node) {
     if (postgres.phase != Postgres.Phase.STOPPED) {
       current.end(false);
       return;
     }
+    postgres.tail.setAsideUnfinishedSegment();
     postgres.startStandby();
     upstream.ifPresent(it -> rejoining.follow(it, name(node), node));
     if (upstream.isEmpty() && node.isSynchronous()) {

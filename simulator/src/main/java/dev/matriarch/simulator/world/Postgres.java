@@ -27,6 +27,7 @@ public final class Postgres {
   private static final long REDO_BYTES_MAX = 1000;
 
   public final Replication replication;
+  public final WalTail tail;
   public final ServerFaults faults = new ServerFaults();
   public Phase phase = Phase.NONE;
   public Optional<Wal> wal = Optional.empty();
@@ -74,6 +75,7 @@ public final class Postgres {
     this.host = host;
     world = host.world;
     replication = new Replication(host, this);
+    tail = new WalTail(host, this);
   }
 
   /** Changes with each start, stop and promotion. */
@@ -129,6 +131,9 @@ public final class Postgres {
 
   /** The end of the WAL, as far as the running server shows it. */
   public Position position() {
+    if (world.mutation == Mutation.PROMOTED_WITH_LESS_WAL && phase == Phase.STANDBY && !isWhole()) {
+      return forgotten.orElseThrow();
+    }
     var all = wal.orElseThrow();
     // Without a WAL receiver only the control file tells the timeline, and it learns of one late.
     var forgets =
@@ -215,6 +220,7 @@ public final class Postgres {
 
   /** Starts without an upstream. */
   public void startStandby() {
+    tail.startedAsStandby();
     start();
     phase = Phase.STANDBY;
     startedOn = timeline();
@@ -248,6 +254,10 @@ public final class Postgres {
         world.dice.between(5_000, 80_000) + Math.max(0, replayedAtUs - world.time.nowUs()),
         () -> {
           if (run == thisRun) {
+            if (tail.failsPromotion()) {
+              died();
+              return;
+            }
             var before = wal.orElseThrow();
             if (before.timeline() != timeline) {
               wal = Optional.of(before.promoted(timeline, world.nextId()));
@@ -284,6 +294,7 @@ public final class Postgres {
   }
 
   private void becomePrimary() {
+    tail.becamePrimary();
     phase = Phase.PRIMARY;
     primaryOnDisk = Optional.of(timeline());
     replication.begun();

@@ -107,8 +107,13 @@ final class Probe {
                   new InstanceStatus.Primary(
                       wal.timeline(), wal.position().lsn(), wal.position().lsn()));
       case STANDBY ->
-          postgres.stopping || !postgres.hasReplayed()
-              ? new Observation.Seen.Starting(id, false)
+          postgres.stopping || !postgres.hasReplayed() || postgres.tail.refusesConnections()
+              ? new Observation.Seen.Starting(
+                  id,
+                  false,
+                  !postgres.stopping
+                      && postgres.hasReplayed()
+                      && postgres.replication.silence().isEmpty())
               : up(wal, standby());
     };
   }
@@ -135,7 +140,7 @@ final class Probe {
   private InstanceStatus.Standby standby() {
     var replication = postgres.replication;
     var position = postgres.position();
-    var end = Optional.of(position.lsn());
+    var end = Optional.of(new Lsn(position.lsn().bytes() + postgres.tail.partialBytes()));
     var source = replication.upstream.map(it -> it.address);
     var receiver =
         replication
@@ -156,7 +161,7 @@ final class Probe {
     return new InstanceStatus.Standby(
         position.timeline(),
         end.filter(_ -> replication.hasStreamed()),
-        end,
+        Optional.of(new Lsn(postgres.tail.replayed())),
         Optional.empty(),
         false,
         setting,

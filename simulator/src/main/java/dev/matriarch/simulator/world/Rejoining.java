@@ -34,6 +34,7 @@ final class Rejoining {
   }
 
   void follow(NodeId upstream, String name, NodeState node) {
+    postgres.tail.abandonPartialRecord();
     var limit =
         world.mutation == Mutation.RESTORED_PAST_THE_FORK
             ? RestoreLimit.NONE

@@ -118,26 +118,28 @@ public final class Replication {
 
   private void receive(boolean all) {
     var from = upstream.orElseThrow();
-    if (!canStreamFrom(from)) {
+    if (!canStreamFrom(from) || (postgres.tail.hasBacklog() && heardUs == NEVER)) {
       heardUs = from.on && world.reaches(from, host) ? NEVER : heardUs;
       return;
     }
     heardUs = world.time.nowUs();
     upstreamLife = from.postgres.startCount();
     streamedLife = postgres.startCount();
+    var flushed = postgres.wal.orElseThrow();
     if (!host.stalled && postgres.faults.disk == ServerFaults.Disk.HEALTHY) {
       var theirs = from.postgres.wal.orElseThrow();
       var next = all ? theirs : postgres.wal.orElseThrow().partOf(theirs, world.dice);
-      postgres.wal = Optional.of(next);
+      flushed = postgres.tail.receive(from, next);
     }
     // A standby that receives nothing still reports its position, which moves its slot.
-    confirm(from.postgres, postgres.wal.orElseThrow());
+    confirm(from.postgres, flushed);
   }
 
   private boolean reaches(Host from) {
     return from.postgres.runs()
         && from.postgres.hasReplayed()
         && !from.postgres.foreign
+        && !from.postgres.tail.refusesConnections()
         && postgres.hasReplayed()
         && world.reaches(from, host);
   }

@@ -71,6 +71,9 @@ public abstract class World<H extends Host> {
   /** A promotion has created a timeline on top of the WAL {@code before}. */
   protected abstract void promoted(Host primary, Wal before);
 
+  /** The agent of an elected standby is about to promote it. */
+  protected void aboutToPromote(Host standby) {}
+
   /** Whether no two timelines have the same number. Patroni does not ensure that. */
   protected boolean numbersTimelines() {
     return true;

@@ -49,6 +49,8 @@ public final class ChaosRun {
   private Optional<Epoch> epoch = Optional.empty();
   private int next;
   private int lost;
+  private int canceled;
+  private int canceledLost;
 
   private ChaosRun(Settings settings, Report report, Consumer<String> say) {
     this.settings = settings;
@@ -115,6 +117,8 @@ public final class ChaosRun {
       var verdict = current.verdict();
       verdict.violations().forEach(it -> problems.add(it.toString()));
       lost += verdict.lost();
+      canceled += verdict.canceled();
+      canceledLost += verdict.canceledLost();
       if (problems.isEmpty()) {
         problems.addAll(new Leftovers(cluster).inWholeCluster());
       }
@@ -143,8 +147,12 @@ public final class ChaosRun {
 
   private Result finished() throws IOException {
     var lines = new ArrayList<>(rounds.stream().map(RoundReport::text).toList());
-    if (!settings.mode().isSynchronous() && problems.isEmpty()) {
-      var losses = "fail-overs have lost %d acknowledged rows".formatted(lost);
+    if (problems.isEmpty()) {
+      var losses =
+          settings.mode().isSynchronous()
+              ? "%d commits succeeded after a cancel request; failovers have lost %d of them"
+                  .formatted(canceled, canceledLost)
+              : "failovers have lost %d acknowledged rows".formatted(lost);
       say.accept(losses);
       lines.add(losses);
     }

@@ -3,6 +3,7 @@ package dev.matriarch.multijvm.chaos;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.FaultOutcome;
 import dev.matriarch.multijvm.fault.Injector;
+import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.fault.schedule.Schedule;
 import dev.matriarch.multijvm.fault.schedule.ScheduledFault;
 import dev.matriarch.multijvm.history.History;
@@ -44,6 +45,11 @@ public final class RoundRun {
   private final List<FaultReport> injected = new ArrayList<>();
   private String lastMissing = "";
   private int movedAside;
+  private Optional<ScheduledFault> lasting = Optional.empty();
+
+  /** The power loss of {@link #lasting}, until it is healed. */
+  private volatile Optional<FaultOutcome.Done> stillOff = Optional.empty();
+
   private Optional<String> problem = Optional.empty();
 
   RoundRun(
@@ -64,14 +70,20 @@ public final class RoundRun {
     var isShort = round.faults().stream().allMatch(it -> it.kind().isShort());
     var before = isShort ? Optional.of(Leadership.of(cluster)) : Optional.<Leadership>empty();
     var begun = System.nanoTime();
+    lasting = RoundLimits.lasting(round.faults(), health.mode()).filter(_ -> health.canMissOne());
     var strikes = round.faults().stream().map(it -> inBackground(it, begun)).toList();
     problem = strikes.stream().flatMap(it -> await(it).stream()).findFirst();
+    stillOff.ifPresent(this::outlast);
     var healed = System.nanoTime();
     var writable = measured(healed, this::awaitWritable);
     var whole = measured(healed, this::awaitWhole);
     var outage = history.acknowledgements().longestGapWithin(begun, System.nanoTime());
     if (problem.isEmpty()) {
-      problem = before.flatMap(it -> changeSince(it, healed)).or(() -> tooLong(outage));
+      problem =
+          before
+              .flatMap(it -> changeSince(it, healed))
+              .or(() -> tooLong(outage))
+              .or(this::tooManyClones);
     }
     return new RoundReport(
         round.number(), injected(), outage, writable, whole, lastMissing, movedAside, problem);
@@ -111,14 +123,38 @@ public final class RoundRun {
 
   private void strike(ScheduledFault scheduled) {
     var at = System.nanoTime();
+    if (scheduled.kind() == FaultKind.BACKEND_TERMINATED) {
+      history.terminating(at);
+    }
     var outcome = injector.inject(scheduled);
     if (outcome instanceof FaultOutcome.Done done) {
       Await.pause(scheduled.hold());
-      done.heal().run();
+      if (lasting.equals(Optional.of(scheduled))) {
+        stillOff = Optional.of(done);
+      } else {
+        done.heal().run();
+      }
     }
     synchronized (injected) {
       injected.add(new FaultReport(scheduled, outcome, at, System.nanoTime()));
     }
+  }
+
+  /** Requires a write without the dead host, now that all other faults are healed. */
+  private void outlast(FaultOutcome.Done loss) {
+    var _ = measured(System.nanoTime(), this::awaitWritable);
+    stillOff = Optional.empty();
+    loss.heal().run();
+    synchronized (injected) {
+      injected.replaceAll(it ->
+          it.outcome().equals(loss)
+              ? new FaultReport(it.scheduled(), loss, it.begun(), System.nanoTime())
+              : it);
+    }
+  }
+
+  private Optional<String> deadHost() {
+    return stillOff.flatMap(FaultOutcome.Done::node);
   }
 
   /** The faults that have been injected and healed. */
@@ -153,6 +189,9 @@ public final class RoundRun {
    */
   private void restartExitedAgents() {
     for (var node : cluster.nodes()) {
+      if (deadHost().equals(Optional.of(node.name()))) {
+        continue;
+      }
       synchronized (node) {
         node.agentStatus()
             .ifPresent(status -> {
@@ -169,7 +208,7 @@ public final class RoundRun {
   private Duration awaitWritable(long healed) {
     var first = new ArrayList<Long>();
     poll(
-        "an acknowledged write",
+        "an acknowledged write" + deadHost().map(" without "::concat).orElse(""),
         healed,
         Bounds.writable(lease),
         () -> {
@@ -179,6 +218,7 @@ public final class RoundRun {
               .first(it -> it.invoked() >= healed)
               .map(Operation::completed)
               .ifPresent(first::add);
+          deadHost().filter(health::dependsOn).ifPresent(_ -> first.add(healed));
           return first.isEmpty()
               ? Optional.of("a client's write is acknowledged")
               : Optional.empty();
@@ -227,15 +267,21 @@ public final class RoundRun {
     return before.changeTo(Leadership.of(cluster));
   }
 
-  /** Reports a write outage that was too long for a single fault that left a healthy majority. */
+  private Optional<String> tooManyClones() {
+    var limit = RoundLimits.clones(injected().stream().map(it -> it.scheduled().kind()).toList());
+    return Optional.of(
+            "%d data directories were replaced, but the faults explain only %d"
+                .formatted(movedAside, limit))
+        .filter(_ -> movedAside > limit);
+  }
+
+  /** Reports a write outage that was too long for faults that left a healthy majority. */
   private Optional<String> tooLong(Duration outage) {
-    var done = injected().stream().filter(FaultReport::isDone).toList();
-    if (done.size() != 1
-        || !health.canMissOne()
-        || !done.getFirst().scheduled().kind().leavesMajority()) {
+    var limit = RoundLimits.outage(injected(), lease).filter(_ -> health.canMissOne());
+    if (limit.isEmpty()) {
       return Optional.empty();
     }
-    var bound = Bounds.outage(done.getFirst().scheduled().kind(), lease);
+    var bound = limit.get();
     return outage.compareTo(bound) > 0 && outage.compareTo(Bounds.scaled(bound)) > 0
         ? Optional.of(
             "nobody could write for %s s though a majority was well; the bound is %s s"

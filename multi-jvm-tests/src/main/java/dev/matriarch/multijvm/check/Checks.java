@@ -34,9 +34,10 @@ public final class Checks {
     violations.addAll(CounterCheck.of(evidence));
     violations.addAll(BankCheck.of(evidence));
     violations.addAll(MonotonicReadCheck.of(evidence));
+    violations.addAll(DurableReadCheck.of(evidence));
     violations.addAll(OldPrimaryCheck.of(evidence));
     violations.addAll(AgreementCheck.of(evidence));
-    return new Verdict(few(violations), rows.lost());
+    return new Verdict(few(violations), rows.lost(), rows.canceled(), rows.canceledLost());
   }
 
   /** Limits the violations per rule, because one bug may cause thousands. */

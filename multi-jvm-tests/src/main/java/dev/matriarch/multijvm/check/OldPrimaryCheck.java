@@ -7,10 +7,7 @@ import dev.matriarch.multijvm.history.Operation;
 import dev.matriarch.multijvm.history.Outcome;
 import dev.matriarch.multijvm.history.Value;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -18,20 +15,16 @@ import java.util.stream.Collectors;
  * Checks how long a deposed primary served reads after a write was acknowledged on a newer
  * timeline.
  *
- * <p>Only continuous periods count: when a frozen host resumes, it may briefly answer queued
- * queries before it can be fenced.
+ * <p>A gap between two reads counts for at most a second: when a frozen host resumes, it may
+ * briefly answer queued queries before it can be fenced.
  */
 final class OldPrimaryCheck {
   private static final long BREAK_NANOS = Duration.ofSeconds(1).toNanos();
 
   private OldPrimaryCheck() {}
 
-  /** Consecutive reads on one deposed primary, without a long gap. */
-  private record Streak(Operation first, Operation last) {
-    long nanos() {
-      return last.invoked() - first.completed();
-    }
-  }
+  /** The reads on one deposed primary, and the time for which it served them. */
+  private record Streak(Operation first, Operation last, long nanos) {}
 
   static List<Violation> of(Evidence evidence) {
     var limit = evidence.promises().staleReads();
@@ -63,7 +56,7 @@ final class OldPrimaryCheck {
         .collect(Collectors.groupingBy(it -> it.node() + "/" + it.timeline()))
         .values()
         .stream()
-        .flatMap(it -> split(it).stream())
+        .map(OldPrimaryCheck::streak)
         .toList();
   }
 
@@ -74,18 +67,11 @@ final class OldPrimaryCheck {
             : operation.kind() instanceof Kind.RegisterRead(_, var confirmed) && !confirmed);
   }
 
-  private static List<Streak> split(List<Operation> reads) {
-    var streaks = new ArrayList<Streak>();
-    Optional<Streak> open = Optional.empty();
-    for (var read :
-        reads.stream().sorted(Comparator.comparingLong(Operation::completed)).toList()) {
-      var goesOn = open.filter(it -> read.completed() - it.last().completed() <= BREAK_NANOS);
-      if (goesOn.isEmpty()) {
-        open.ifPresent(streaks::add);
-      }
-      open = Optional.of(new Streak(goesOn.map(Streak::first).orElse(read), read));
+  private static Streak streak(List<Operation> reads) {
+    var nanos = 0L;
+    for (var next = 1; next < reads.size(); next++) {
+      nanos += Math.min(reads.get(next).completed() - reads.get(next - 1).completed(), BREAK_NANOS);
     }
-    open.ifPresent(streaks::add);
-    return streaks;
+    return new Streak(reads.getFirst(), reads.getLast(), nanos);
   }
 }

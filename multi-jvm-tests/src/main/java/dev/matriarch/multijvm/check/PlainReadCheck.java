@@ -14,8 +14,8 @@ import java.util.Map;
  * Checks all register reads: the value must come from a write that did not definitely fail, and a
  * server must not return an older value after it has acknowledged a newer one.
  *
- * <p>A plain, unconfirmed read has no stronger guarantee. It may be stale on a partitioned primary,
- * and after a crash it may show a commit that was flushed locally but never acknowledged.
+ * <p>A plain, unconfirmed read may be stale on a partitioned primary. {@link DurableReadCheck}
+ * checks that its value survives.
  */
 final class PlainReadCheck {
   /** Identifies a write. Each value is written only once. */
@@ -64,7 +64,7 @@ final class PlainReadCheck {
     return switch (operation.outcome()) {
       case Outcome.Ok(Value.Held(var held, _)) -> held == value;
       case Outcome.Ok _ -> true;
-      case Outcome.Failed _, Outcome.Unknown _ -> false;
+      case Outcome.Failed _, Outcome.Unknown _, Outcome.Canceled _ -> false;
     };
   }
 

@@ -23,6 +23,8 @@ final class RowsCheck {
   private final Map<Long, Operation> attempts = new HashMap<>();
   private final List<Violation> violations = new ArrayList<>();
   private final Set<Long> lost = new HashSet<>();
+  private final List<Operation> canceled;
+  private final Set<Long> canceledLost = new HashSet<>();
 
   private RowsCheck(Evidence evidence) {
     this.evidence = evidence;
@@ -31,6 +33,8 @@ final class RowsCheck {
         attempts.put(key, operation);
       }
     }
+    canceled =
+        attempts.values().stream().filter(it -> it.outcome() instanceof Outcome.Canceled).toList();
   }
 
   /**
@@ -38,12 +42,13 @@ final class RowsCheck {
    *
    * @param lost the number of acknowledged rows that are missing on any node
    */
-  record Finding(List<Violation> violations, int lost) {}
+  record Finding(List<Violation> violations, int lost, int canceled, int canceledLost) {}
 
   static Finding of(Evidence evidence) {
     var check = new RowsCheck(evidence);
     evidence.ends().forEach(check::look);
-    return new Finding(check.violations, check.lost.size());
+    return new Finding(
+        check.violations, check.lost.size(), check.canceled.size(), check.canceledLost.size());
   }
 
   private void look(FinalState end) {
@@ -58,6 +63,12 @@ final class RowsCheck {
         Rule.ACKNOWLEDGED_IS_KEPT,
         "acknowledged rows are missing on " + end.node(),
         evidence.keepsAll() ? missing : unexplained(missing, end));
+    var undone = canceled.stream().filter(it -> !end.keys().contains(key(it))).toList();
+    undone.forEach(it -> canceledLost.add(key(it)));
+    report(
+        Rule.ACKNOWLEDGED_IS_KEPT,
+        "canceled commits that no failover explains are missing on " + end.node(),
+        unexplained(undone, end));
     report(
         Rule.FAILED_IS_ABSENT,
         "rows that failed are on " + end.node(),
@@ -77,9 +88,9 @@ final class RowsCheck {
   }
 
   /**
-   * The missing rows that no asynchronous failover explains: those on the last timeline, those that
-   * all members had, and those that precede a surviving row on the same timeline, since a failover
-   * loses only the tail of the WAL.
+   * The missing rows that no failover explains: those on the last timeline, those that all members
+   * had, and those that precede a surviving row on the same timeline, since a failover loses only
+   * the tail of the WAL.
    *
    * <p>The size of that tail is not checked. {@code maximum_lag_on_failover} applies to the
    * positions that the voters knew, which this test cannot determine when faults overlap. The

@@ -10,6 +10,7 @@ public enum Rule {
   COUNTER_COUNTS("each increment of the counter counts once, in order"),
   BALANCES_CONSTANT("all money together stays the same, and no account is overdrawn"),
   ONE_WRITER("one node at a time acknowledges"),
+  READ_IS_KEPT("what was read on a synchronous primary survives a failover"),
   READS_ADVANCE("one server never goes back in time"),
   OLD_PRIMARY_FALLS_SILENT("a primary that was replaced is not read for long"),
   NODES_AGREE("all nodes have the same at the end");

@@ -34,6 +34,7 @@ public final class History {
 
   private final Origin origin = Origin.now();
   private final List<Copied> copied = new ArrayList<>();
+  private final List<Long> terminations = new ArrayList<>();
   private final List<Operation> operations = new ArrayList<>();
 
   public static History of(Collection<Operation> operations) {
@@ -57,6 +58,15 @@ public final class History {
   /** The moments at which all acknowledged writes were on all members. */
   public synchronized List<Copied> copied() {
     return List.copyOf(copied);
+  }
+
+  /** Records that a fault is about to end a session, whose commit then shows unconfirmed. */
+  public synchronized void terminating(long moment) {
+    terminations.add(moment);
+  }
+
+  public synchronized List<Long> terminations() {
+    return List.copyOf(terminations);
   }
 
   public Acknowledgements<Operation> acknowledgements() {

@@ -19,10 +19,12 @@ public record Operation(
     return outcome instanceof Outcome.Ok(var value) ? Optional.of(value) : Optional.empty();
   }
 
-  /** Only an operation with a {@link #value} has one. */
+  /** Only a canceled operation, or one with a {@link #value}, has one. */
   @Override
   public int timeline() {
-    return value().orElseThrow().timeline();
+    return outcome instanceof Outcome.Canceled(var result)
+        ? result.timeline()
+        : value().orElseThrow().timeline();
   }
 
   /** Whether the operation wrote something and its commit was acknowledged. */

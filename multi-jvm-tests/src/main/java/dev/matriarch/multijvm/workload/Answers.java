@@ -29,12 +29,13 @@ final class Answers {
   /**
    * The outcome of a statement that has committed.
    *
-   * @param warning sent by a server that has stopped waiting for its standbys. The commit is
-   *     visible but a failover may lose it, so its outcome is unknown
+   * @param warning may say that the server has stopped waiting for its standbys. The commit is then
+   *     visible, but a failover may lose it
    */
   static Outcome committed(Value value, Optional<SQLWarning> warning) {
     return warning
-        .<Outcome>map(it -> new Outcome.Unknown("done, with a warning: " + describe(it)))
+        .filter(it -> describe(it).contains("wait for synchronous replication"))
+        .<Outcome>map(_ -> new Outcome.Canceled(value))
         .orElseGet(() -> new Outcome.Ok(value));
   }
 

@@ -29,6 +29,10 @@ final class ClientPlan {
    */
   private static final Duration STAY = Duration.ofSeconds(10);
 
+  /** Shorter than a partitioned primary keeps running, so that its commits are canceled. */
+  private static final Duration CANCEL = Duration.ofSeconds(2);
+
+  private static final Duration CANCELER_PAUSE = Duration.ofMillis(250);
   private static final Duration WRITER_PAUSE = Duration.ofMillis(30);
   private static final Duration PROBE_PAUSE = Duration.ofMillis(50);
   private static final Duration REGISTER_PAUSE = Duration.ofMillis(60);
@@ -80,6 +84,14 @@ final class ClientPlan {
         false,
         READER_PAUSE,
         new NodeReads(pool, random()));
+    for (var node : cluster.dataNodes()) {
+      stay(
+          "canceler-" + node,
+          node,
+          node.place().namespace(),
+          CANCELER_PAUSE,
+          new Rows(keys, CANCEL));
+    }
     return clients;
   }
 

@@ -5,6 +5,7 @@ import dev.matriarch.multijvm.history.Value;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Optional;
 
 /** The SQL of one operation. */
@@ -23,8 +24,14 @@ interface Step {
 
   /** An autocommit statement that returns one row. */
   static Step of(String sql, Reading reading, Object... parameters) {
+    return canceling(Duration.ZERO, sql, reading, parameters);
+  }
+
+  /** As {@link #of}, but the driver cancels it after a timeout in whole seconds, unless zero. */
+  static Step canceling(Duration timeout, String sql, Reading reading, Object... parameters) {
     return connection -> {
       try (var statement = connection.prepareStatement(sql)) {
+        statement.setQueryTimeout(Math.toIntExact(timeout.toSeconds()));
         for (var number = 1; number <= parameters.length; number++) {
           statement.setObject(number, parameters[number - 1]);
         }

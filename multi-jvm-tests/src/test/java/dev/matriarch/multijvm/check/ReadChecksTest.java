@@ -3,6 +3,7 @@ package dev.matriarch.multijvm.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.multijvm.cluster.Mode;
+import dev.matriarch.multijvm.history.Kind;
 import org.junit.jupiter.api.Test;
 
 /** The checks for violations that only reads can reveal. */
@@ -101,9 +102,53 @@ class ReadChecksTest {
   }
 
   @Test
-  void timeInWhichItsHostIsFrozenDoesNotCount() {
+  void gapsDoNotRestartTheTimeOfAnOldPrimary() {
     var script = replaced();
-    answers(script, "node1", 0, 1000);
+    answers(script, "node1", 0, 1400);
+    answers(script, "node1", 3000, 4400);
+    assertThat(script.broken()).containsExactly(Rule.OLD_PRIMARY_FALLS_SILENT);
+  }
+
+  /** The first primary shows the count 6 in the given life, and its successor shows 5. */
+  private static Script undone(long life, long lastRead) {
+    return new Script()
+        .look("node1", 100, 1, false, 0, 1, 5)
+        .insert("node1", 1, 10, 20, 1)
+        .look("node1", life, 1, false, 100, 101, 6)
+        .look("node1", life, 1, false, lastRead, lastRead + 1, 6)
+        .look("node2", 300, 2, false, 5000, 5001, 5);
+  }
+
+  @Test
+  void aCountThatWasReadOnASynchronousPrimaryMustSurvive() {
+    assertThat(undone(100, 2000).broken()).containsExactly(Rule.READ_IS_KEPT);
+    assertThat(undone(100, 2000).broken(Mode.OFF)).isEmpty();
+  }
+
+  @Test
+  void aCommitWhoseSessionHasEndedMayBeReadAndLost() {
+    assertThat(undone(200, 2000).broken()).as("restart").isEmpty();
+    assertThat(undone(100, 200).broken()).as("shutdown").isEmpty();
+    assertThat(undone(100, 2000).terminating(50).broken()).isEmpty();
+  }
+
+  @Test
+  void aRegisterThatWasReadOnASynchronousPrimaryMustSurvive() {
+    var script =
+        new Script()
+            .look("node1", 100, 1, false, 0, 1, 0)
+            .write("node1", 1, 10, 20, 7)
+            .unknown("node1", 30, 40, new Kind.RegisterWrite(1, 8))
+            .read("node1", 1, 50, 60, 8, false)
+            .look("node1", 100, 1, false, 2000, 2001, 0)
+            .read("node2", 2, 5000, 5001, 7, true);
+    assertThat(script.broken()).containsExactly(Rule.READ_IS_KEPT);
+  }
+
+  @Test
+  void aFrozenHostCountsForOneSecond() {
+    var script = replaced();
+    answers(script, "node1", 0, 600);
     answers(script, "node1", 30_000, 30_400);
     assertThat(script.broken()).isEmpty();
   }

@@ -4,9 +4,31 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.history.Kind;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class RowsCheckTest {
+  @Test
+  void canceledCommitsThatAFailoverLosesAreCountedSeparately() {
+    var script =
+        new Script()
+            .canceled("node1", 1, 0, 10, 1)
+            .insert("node2", 2, 20, 30, 2)
+            .canceled("node1", 1, 40, 50, 3)
+            .endRows("node2", 2, 1L, 2L);
+    assertThat(script.judge(Mode.STRICT)).isEqualTo(new Verdict(List.of(), 0, 2, 1));
+  }
+
+  @Test
+  void aCanceledCommitBeforeAConfirmedOneMustSurvive() {
+    var script =
+        new Script()
+            .canceled("node1", 1, 0, 10, 1)
+            .insert("node1", 1, 20, 30, 2)
+            .endRows("node2", 2, 2L);
+    assertThat(script.broken()).containsExactly(Rule.ACKNOWLEDGED_IS_KEPT);
+  }
+
   @Test
   void whatWasAcknowledgedAndIsThereIsAsPromised() {
     var script =

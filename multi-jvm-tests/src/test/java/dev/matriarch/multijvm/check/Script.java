@@ -25,6 +25,7 @@ final class Script {
 
   private final List<Operation> operations = new ArrayList<>();
   private final List<History.Copied> copied = new ArrayList<>();
+  private final List<Long> terminations = new ArrayList<>();
   private final List<FinalState> ends = new ArrayList<>();
 
   Script operation(String node, long from, long to, Kind kind, Outcome outcome) {
@@ -85,6 +86,20 @@ final class Script {
     return this;
   }
 
+  Script terminating(long at) {
+    terminations.add(at * MILLI);
+    return this;
+  }
+
+  Script canceled(String node, int timeline, long from, long to, long key) {
+    return operation(
+        node,
+        from,
+        to,
+        new Kind.Insert(key),
+        new Outcome.Canceled(new Value.Stored(timeline, key)));
+  }
+
   static List<Long> money() {
     return Collections.nCopies(InitialData.ACCOUNTS, InitialData.BALANCE);
   }
@@ -114,6 +129,7 @@ final class Script {
   private History history() {
     var history = History.of(operations);
     copied.forEach(history::copied);
+    terminations.forEach(history::terminating);
     return history;
   }
 

@@ -29,6 +29,7 @@ class HistoryTest {
           new Outcome.Ok(new Value.Held(-1, 3)),
           new Outcome.Ok(new Value.Accounts(List.of(1L, 2L), 3)),
           new Outcome.Ok(new Value.Seen(4, 1_700_000_000_000_000L, 3, true)),
+          new Outcome.Canceled(new Value.Stored(3, 5)),
           new Outcome.Failed("40001 \"no\"\nwhy"),
           new Outcome.Unknown("the connection broke"));
 
@@ -49,7 +50,7 @@ class HistoryTest {
     var history = History.of(all());
     history.copied(new History.Copied(30, 3));
     var lines = history.lines();
-    assertThat(lines).hasSize(50).startsWith(history.origin(), history.copied());
+    assertThat(lines).hasSize(58).startsWith(history.origin(), history.copied());
     for (var operation : lines.subList(2, lines.size())) {
       assertThat(json.readValue(json.writeValueAsString(operation), Operation.class))
           .isEqualTo(operation);

@@ -60,11 +60,12 @@ class AnswersTest {
   }
 
   @Test
-  void aCommitWithAWarningIsNotAcknowledged() {
-    var warning = new PSQLWarning(message("WARNING", "01000"));
-    assertThat(Answers.committed(STORED, Optional.of(warning)))
-        .isInstanceOfSatisfying(
-            Outcome.Unknown.class, it -> assertThat(it.why()).contains("01000", "what is wrong"));
+  void onlyTheWarningOfACanceledWaitWeakensACommit() {
+    var canceled = new SQLWarning("canceling wait for synchronous replication due to user request");
+    assertThat(Answers.committed(STORED, Optional.of(canceled)))
+        .isEqualTo(new Outcome.Canceled(STORED));
+    assertThat(Answers.committed(STORED, Optional.of(new PSQLWarning(message("WARNING", "01000")))))
+        .isEqualTo(new Outcome.Ok(STORED));
     assertThat(Answers.committed(STORED, Optional.<SQLWarning>empty()))
         .isEqualTo(new Outcome.Ok(STORED));
   }

@@ -16,12 +16,14 @@ import java.util.TreeSet;
  *
  * @param operations in order of completion
  * @param copied the moments at which all acknowledged writes were on all members
+ * @param terminations the moments at which a fault ended a session
  * @param ends the nodes' final states; may be empty
  * @param timelines those with an acknowledged write or a final state
  */
 public record Evidence(
     List<Operation> operations,
     List<History.Copied> copied,
+    List<Long> terminations,
     List<FinalState> ends,
     SortedSet<Integer> timelines,
     Guarantees promises,
@@ -37,6 +39,7 @@ public record Evidence(
     return new Evidence(
         operations,
         history.copied(),
+        history.terminations(),
         List.copyOf(ends),
         timelines,
         guarantees,

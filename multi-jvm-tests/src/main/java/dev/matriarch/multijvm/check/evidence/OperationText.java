@@ -76,6 +76,7 @@ public record OperationText(History.Origin origin) {
     return switch (outcome) {
       case Outcome.Ok(var value) -> of(value);
       case Outcome.Failed(var why) -> "failed, " + why;
+      case Outcome.Canceled _ -> "succeeded after a cancel request";
       case Outcome.Unknown(var why) -> "unknown, " + why;
     };
   }

@@ -16,6 +16,7 @@ import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.election.state.FencedVoters;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
 import dev.matriarch.protocol.record.BootstrapConfig;
@@ -100,6 +101,7 @@ public final class Election {
   private Optional<Map<String, Object>> timedBy = Optional.empty();
 
   private FailoverClock clock = FailoverClock.started(now());
+  private FencedVoters fenced = FencedVoters.NONE;
 
   /** A failover that this member has won, until its lease is shown. */
   private Optional<Failover> won = Optional.empty();
@@ -286,6 +288,7 @@ public final class Election {
     var step = machine.step(before.withSaveTime(saves.saveTime(input.now())), input);
     clock = clock.seen(machine, before, input, step.state());
     won = clock.won().or(() -> won);
+    fenced = fenced.seen(input);
     retime(step.state());
     var at = now();
     var idleFor = machine.idleUntil(step.state(), at).minus(at);
@@ -322,7 +325,7 @@ public final class Election {
       won.filter(it -> it.term() == mine.record().term()).ifPresent(failovers);
       won = Optional.empty();
     }
-    show(output.view().withSaveTime(output.queue().recentSaveTime(now())));
+    show(output.view().with(fenced).withSaveTime(output.queue().recentSaveTime(now())));
     return ready(state, output.queue());
   }
 

@@ -58,7 +58,8 @@ class ElectionTest {
           false,
           Optional.empty(),
           Duration.ZERO,
-          Optional.of(STORE));
+          Optional.of(STORE),
+          Map.of());
   private static final Duration TICK = Duration.ofMillis(50);
   private static final RecordChange CHANGE = new RecordChange.Configure(Map.of("n", 1), 2_000);
   private ActorTestKit kit;

@@ -95,6 +95,42 @@ class SynchronousTagsTest {
     }
   }
 
+  @Test
+  void aNewPrimaryWaitsForAStandbyThatIsCatchingUp() {
+    assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
+    var settings =
+        ClusterSettings.small(Duration.ofSeconds(5))
+            .with("synchronous_mode", "on")
+            .with("synchronous_catchup_timeout", "120");
+    try (var cluster = TestCluster.onVirtualNetwork("synchronous-catch-up", 3, settings)) {
+      for (var node : cluster.nodes()) {
+        node.setTags(Map.of("sync_priority", Integer.toString(cluster.number(node))));
+      }
+      cluster.startAll();
+      try (var trial = Trial.on(cluster)) {
+        var old = cluster.leader();
+        var next = cluster.others(old).getLast();
+        var slow = cluster.others(old).getFirst();
+        awaitSet(cluster, old, List.of(next));
+        cluster.network().throttle(cluster.number(slow));
+        var end =
+            old.query(
+                "SELECT pg_logical_emit_message(true, 'trial', repeat('x', %d)) - '0/0'"
+                    .formatted(BACKLOG / 2));
+        var died = System.nanoTime();
+
+        old.crash();
+
+        cluster.await(
+            "a commit on " + next,
+            TestCluster.TIMEOUT,
+            () -> trial.writes().firstSince(List.of(next), died).isPresent());
+        assertThat(flushed(next, slow)).isGreaterThan(Long.parseLong(end.getFirst()));
+        assertThat(synchronous(next)).containsExactly(slow.name());
+      }
+    }
+  }
+
   /** Lag is the distance from the highest flush position of any standby. */
   @Test
   void theHigherPriorityIsSynchronousUnlessItIsTooFarBehind() {

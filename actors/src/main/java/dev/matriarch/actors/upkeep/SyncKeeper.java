@@ -54,6 +54,7 @@ public final class SyncKeeper {
       case NodeEffect.PrepareStandbyNames(var names) ->
           work(() -> problem(writer.prepareStandby(names)));
       case NodeEffect.ObserveStandbys() -> work(Optional::empty);
+      case NodeEffect.WriteMarker() -> work(writer::writeMarker);
       case NodeEffect.EndSyncSession() -> writer.endSession();
     }
   }

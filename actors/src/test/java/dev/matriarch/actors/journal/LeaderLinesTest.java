@@ -49,7 +49,8 @@ class LeaderLinesTest {
             false,
             Optional.empty(),
             Duration.ZERO,
-            Optional.empty());
+            Optional.empty(),
+            Map.of());
     return lines.changed(
         ME, view, List.of(Statuses.at(ME, "0/5000"), Statuses.at(C, "0/4000")), NOW);
   }

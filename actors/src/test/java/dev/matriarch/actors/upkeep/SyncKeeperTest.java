@@ -12,6 +12,9 @@ import dev.matriarch.postgres.sync.SyncSettingRollout;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncSetting;
 import dev.matriarch.protocol.sync.SyncView;
@@ -320,16 +323,31 @@ class SyncKeeperTest {
   }
 
   @Test
+  void theMarkerOfAnIdlePrimaryProvesItsStandbyWhileCommitsAreBlocked() throws Exception {
+    bring(StandbyNames.HOLD);
+    var end = Lsn.parse(scene.primary.query("SELECT pg_current_wal_flush_lsn()"));
+    var writer = SyncScene.agent(scene.primary).resources().syncSetting();
+
+    assertThat(writer.writeMarker()).isEmpty();
+
+    writer.endSession();
+    TestHost.eventually(
+        "the standby reports its replay",
+        () ->
+            scene.primary.answers(
+                "SELECT replay_lsn > '%s' FROM pg_stat_replication".formatted(end), "t"));
+  }
+
+  @Test
   void aStandbyHasTheSettingWithWhichItWouldBePromoted() throws Exception {
     var keeper = new TurnedKeeper(scene.standby, B);
-    keeper.follows(A.node(), QUORUM, Optional.of(BOTH));
+    var all = new SyncSet(Set.of(A, B, new Incarnation(new NodeId("c"), 3)), 2);
+    keeper.follows(A.node(), QUORUM, Optional.of(all));
     keeper.until(
-        "the quorum",
-        () -> SyncScene.shown(scene.standby).equals("ANY 1 (\"a_0000000000000001\")"));
+        "the quorum without the leader",
+        () -> SyncScene.shown(scene.standby).equals("ANY 1 (\"c_0000000000000003\")"));
     keeper.follows(A.node(), IN_ORDER, Optional.of(BOTH));
-    keeper.until(
-        "in order",
-        () -> SyncScene.shown(scene.standby).equals("FIRST 1 (\"a_0000000000000001\")"));
+    keeper.until("no standby would remain", () -> SyncScene.shown(scene.standby).equals(HOLDS));
     keeper.during(A_WHILE, "it asks for nothing", () -> keeper.asked().isEmpty());
     assertThat(keeper.problems()).isEmpty();
     scene.awaitStreaming();

@@ -184,7 +184,7 @@ public final class SyncSettingRollout {
    * commits, so the placeholder is not needed. But it must not be promoted while its checkpointer
    * may still have the empty value, under which commits do not wait.
    */
-  public Result prepareStandby(StandbyNames goal) {
+  public synchronized Result prepareStandby(StandbyNames goal) {
     try (var control = open()) {
       return prepareStandby(goal, control);
     } catch (SQLException e) {

@@ -82,6 +82,20 @@ public final class SyncSettingWriter {
     }
   }
 
+  /** Writes a WAL record that waits for no standby, and returns why that failed, if it did. */
+  public synchronized Optional<String> writeMarker() {
+    try {
+      var open = connection();
+      Sql.execute(open, "SET synchronous_commit = local");
+      SyncSettingRollout.mark(open);
+      Sql.execute(open, "RESET synchronous_commit"); // observations read the server's value
+      return Optional.empty();
+    } catch (SQLException e) {
+      close();
+      return Optional.of("could not write a WAL record: " + e.getMessage());
+    }
+  }
+
   private Connection connection() throws SQLException {
     var open = connection;
     if (open == null || open.isClosed()) {

@@ -8,6 +8,11 @@ import dev.matriarch.postgres.ServerLogsOnFailure;
 import dev.matriarch.postgres.fence.FencedPair;
 import dev.matriarch.postgres.sync.SyncWriter;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.sync.ReplayProof;
+import java.nio.file.Files;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -43,6 +48,56 @@ class DivergedStandbyTest {
         assertThat(ahead.node.query("SELECT to_regclass('written') IS NULL")).isEqualTo("t");
       }
     }
+  }
+
+  /** With the new history file, it restarts beyond the fork and streams the new timeline. */
+  @Test
+  void onlyReplayTellsAFollowerFromADivergedStandbyOnTheNewTimeline() throws Exception {
+    try (var pair = new FencedPair();
+        var ahead = pair.another("c");
+        var follower = pair.another("d")) {
+      var old = pair.primary;
+      var next = pair.standby.node;
+      var shared = follower.fenced().position().lsn();
+      eventually(() -> pair.standby.replayed().compareTo(shared) >= 0);
+      var _ = pair.standby.fenced();
+      var diverged = write(old, 50_000);
+      eventually(() -> ahead.replayed().compareTo(diverged) >= 0);
+      old.kill();
+      ahead.node.kill();
+      assertThat(next.promote(1, 2)).isInstanceOf(Promote.Result.Promoted.class);
+      var onTimeline = write(next, 1);
+      var history = "pg_wal/00000002.history";
+      PgFixture.own(
+          Files.copy(next.dataDir().resolve(history), ahead.node.dataDir().resolve(history)));
+      ahead.node.start();
+      eventually(() -> ahead.replayed().compareTo(diverged) >= 0);
+      var stuck = ahead.replayed();
+      follower.release(next);
+      eventually(
+          () -> !ReplayProof.of(onTimeline, next.status().walSenders()).replayed().isEmpty());
+      var before = ReplayProof.of(onTimeline, next.status().walSenders());
+
+      var beyond = write(next, 100_000);
+      ahead.release(next);
+
+      eventually(() ->
+          ahead
+              .node
+              .query("SELECT coalesce(pg_last_wal_receive_lsn() >= '%s', false)".formatted(beyond))
+              .equals("t"));
+      assertThat(ahead.replayed()).isEqualTo(stuck).isBetween(onTimeline, beyond);
+      eventually(() ->
+          ReplayProof.of(onTimeline, next.status().walSenders())
+              .provenSince(before)
+              .equals(Set.of(Incarnation.ofMember(new NodeId("d")))));
+    }
+  }
+
+  private static Lsn write(PgFixture.Node primary, int bytes) throws Exception {
+    primary.execute(
+        "SELECT pg_logical_emit_message(true, 'test', repeat('x', %d))".formatted(bytes));
+    return Lsn.parse(primary.query("SELECT pg_current_wal_flush_lsn()"));
   }
 
   private static boolean isWaiting(PgFixture.Node primary) throws Exception {

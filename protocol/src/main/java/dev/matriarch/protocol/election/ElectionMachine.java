@@ -23,6 +23,7 @@ import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterState;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -228,7 +229,8 @@ public record ElectionMachine(
         false,
         state.address().until().filter(_ -> lease instanceof LeaseView.Mine),
         Duration.ZERO,
-        Optional.of(state.voter().store()));
+        Optional.of(state.voter().store()),
+        Map.of());
   }
 
   private Optional<Departure> departure(ElectionState state, Duration now) {

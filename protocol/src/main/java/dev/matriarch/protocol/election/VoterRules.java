@@ -357,7 +357,8 @@ final class VoterRules {
             CandidateRules.canCampaign(turn),
             FenceRules.hasNoOtherWalSource(turn, ballot),
             IncarnationRules.mayHaveLostRecord(turn),
-            BootstrapRules.isUnmeasured(turn.local.hasData(), turn.position())));
+            BootstrapRules.isUnmeasured(turn.local.hasData(), turn.position()),
+            turn.voter.fenced() && FenceRules.isFencedFor(turn, ballot)));
   }
 
   private static void refuse(Transition turn, Ballot ballot, Duration retryAfter) {

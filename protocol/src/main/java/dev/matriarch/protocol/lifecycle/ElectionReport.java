@@ -91,8 +91,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
     waitsFor
         .filter(it -> !it.inUse().isEmpty())
         .ifPresent(it -> {
-          it.inUse().forEach(setting -> settings.add(setting.waitsFor()));
-          settings.add(it.requested().waitsFor());
+          it.inUse().forEach(setting -> settings.add(setting.asSet(node.syncSet())));
+          settings.add(it.requested().asSet(node.syncSet()));
         });
     return new LocalPostgres.Replication(
         work.rebuildsData() ? Optional.empty() : node.postgres().incarnation(),

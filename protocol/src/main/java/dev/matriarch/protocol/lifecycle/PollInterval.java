@@ -18,12 +18,17 @@ final class PollInterval {
   /** A named successor is told of WAL as it arrives, and an observation costs the server 10 ms. */
   private static final Duration AS_NAMED_SUCCESSOR = Duration.ofMillis(40);
 
+  private static final Duration AWAITING_PROOF = Duration.ofMillis(20);
+
   private PollInterval() {}
 
   static Duration next(NodeTurn turn, Decision decision) {
     var node = turn.node();
     if (node.election().view().successorAwaitsWal()) {
       return node.isNamedSuccessor() ? AS_NAMED_SUCCESSOR : AS_SUCCESSOR;
+    }
+    if (SyncRules.awaitsProof(node, turn.now)) {
+      return AWAITING_PROOF;
     }
     var interval =
         decision instanceof Decision.Stay && isCalm(node, turn.now)

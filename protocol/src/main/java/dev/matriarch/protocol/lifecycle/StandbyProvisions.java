@@ -7,7 +7,9 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.slot.AwaitedSlots;
 import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.slot.SlotNeeds;
@@ -31,35 +33,31 @@ import java.util.stream.Collectors;
 public final class StandbyProvisions {
   private StandbyProvisions() {}
 
-  /** The standbys for which commits wait under the record. */
+  /**
+   * The value with which this leader's PostgreSQL becomes the primary. A prepared placeholder
+   * stays, and is replaced while the standbys connect.
+   */
   public static StandbyNames standbyNames(NodeState node) {
-    var set = node.syncSet();
-    return StandbyNames.of(
-        node.syncPolicy(node.self()).settingFor(set, unchecked(node)), node.self());
+    var names = without(node, ProofRules.omitted(node));
+    var isHeld = node.readings().sync().state().requested().sameAs(StandbyNames.HOLD);
+    return isHeld && names.count() > 0 ? StandbyNames.HOLD : names;
   }
 
   /**
-   * The members that may connect with diverged WAL, and would then confirm commits that they do not
-   * have. An agent checks its standby when it changes the upstream. But a standby that never
-   * reached the parent of the current timeline may still have this node as its upstream, from
-   * before this node was rewound.
+   * The value with which this standby would most likely be promoted. A failed leader gives no
+   * proof, and with etcd no member does before the promotion.
    */
-  static Set<NodeId> unchecked(NodeState node) {
-    int parent =
-        node.record()
-            .filter(it -> it.isElected() && !it.history().isEmpty())
-            .flatMap(it -> it.history().getLast().parent())
-            .orElse(1);
-    var timelines = node.members().timelines();
-    var members = new HashSet<>(timelines.keySet());
-    node.syncSet().ifPresent(set -> set.members().forEach(it -> members.add(it.node())));
-    members.removeIf(it -> it.equals(node.self()) || timelines.getOrDefault(it, 1) >= parent);
-    // A restarted agent has no reports yet, and trusts the setting of its primary.
-    node.sync()
-        .waitsFor()
-        .flatMap(it -> it.requested().waitsFor())
-        .ifPresent(set -> members.removeIf(set::names));
-    return members;
+  static StandbyNames prepared(NodeState node) {
+    var unproven = new HashSet<>(node.syncSet().map(SyncSet::members).orElse(Set.of()));
+    if (node.record().filter(ClusterRecord::isElected).isPresent()) {
+      unproven.removeIf(it -> !node.election().predecessor().equals(Optional.of(it.node())));
+    }
+    return without(node, unproven);
+  }
+
+  private static StandbyNames without(NodeState node, Set<Incarnation> omitted) {
+    return StandbyNames.of(
+        node.syncPolicy(node.self()).settingFor(node.syncSet(), omitted), node.self());
   }
 
   /** The value for a restarted primary, given the one in its configuration files. */

@@ -30,7 +30,7 @@ final class StandbyRules {
 
   /** One row for each standby that is connected or in the synchronous set. */
   static List<SyncView.Standby> standbys(
-      NodeTurn turn, Incarnation me, ClusterRecord record, Set<NodeId> unchecked) {
+      NodeTurn turn, Incarnation me, ClusterRecord record, Set<Incarnation> omitted) {
     var node = turn.node();
     var rows = new ArrayList<>(node.readings().sync().standbys());
     rows.removeIf(it -> !isOfCluster(node, it.incarnation(), record));
@@ -45,7 +45,7 @@ final class StandbyRules {
       var data = row.incarnation();
       var since = Optional.<Duration>empty();
       if (!row.streaming()
-          || unchecked.contains(data.node())
+          || omitted.contains(data)
           || row.suspectedSince().isPresent()
           || !node.election().present().nodes().contains(data.node())) {
         var first = node.sync().unansweredSince().getOrDefault(data, turn.now);

@@ -12,6 +12,7 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPlan;
+import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.protocol.sync.SyncSetting;
 import dev.matriarch.protocol.sync.SyncStep;
 import dev.matriarch.protocol.sync.SyncView;
@@ -35,7 +36,7 @@ public final class SyncRules {
     return leasedPrimary(node).isPresent() && !isConfigured(node);
   }
 
-  private static boolean isConfigured(NodeState node) {
+  static boolean isConfigured(NodeState node) {
     return node.dynamic().synchronous().mode() != SyncMode.OFF || node.isSynchronous();
   }
 
@@ -71,7 +72,19 @@ public final class SyncRules {
                 : OBSERVE_EVERY);
   }
 
-  /** Takes in for whom the commits of the local primary wait. */
+  /** Whether the first commits of a new primary wait until a standby is proven. */
+  static boolean awaitsProof(NodeState node, Duration now) {
+    return node.sync()
+            .waitsFor()
+            .filter(it -> it.requested() instanceof SyncSetting.Held)
+            .isPresent()
+        && node.postgres()
+            .primarySince()
+            .filter(it -> now.minus(it).compareTo(SyncPolicy.ALONE_AFTER) < 0)
+            .isPresent();
+  }
+
+  /** Takes in for whom the commits of the local primary wait, and for whom they may. */
   static void read(NodeTurn turn) {
     var node = turn.node();
     var sync = node.readings().sync();
@@ -80,6 +93,7 @@ public final class SyncRules {
             managed(node)
                 .flatMap(_ -> me(node))
                 .map(it -> sync.state().postgres(it, sync.watched())));
+    ProofRules.advance(turn);
   }
 
   static void advance(NodeTurn turn) {
@@ -106,8 +120,8 @@ public final class SyncRules {
                 .proposal()
                 .filter(it ->
                     it.by().equals(lease.ballot()) && !(it.chosen() && it.set().equals(set))));
-    var unchecked = StandbyProvisions.unchecked(turn.node());
-    var standbys = StandbyRules.standbys(turn, me, lease.record(), unchecked);
+    var omitted = ProofRules.omitted(turn.node());
+    var standbys = StandbyRules.standbys(turn, me, lease.record(), omitted);
     var catchingUp = CatchUpRules.advance(turn, standbys);
     if (turn.sync.pace().working()) {
       return;
@@ -121,6 +135,11 @@ public final class SyncRules {
       work(turn, new NodeEffect.ObserveStandbys());
       return;
     }
+    if (turn.sync.proofs().needsMarker() && turn.hasCome(turn.sync.pace().notBefore())) {
+      turn.sync = turn.sync.with(turn.sync.proofs().needingMarker(false));
+      work(turn, new NodeEffect.WriteMarker());
+      return;
+    }
     var proposed = turn.sync.proposal().isPresent();
     var view =
         new SyncView(
@@ -129,7 +148,7 @@ public final class SyncRules {
             proposed,
             turn.sync.waitsFor().orElseThrow(),
             standbys,
-            unchecked,
+            omitted,
             catchingUp,
             turn.now);
     var step = SyncPlan.next(turn.node().syncPolicy(me.node()), view);
@@ -177,8 +196,17 @@ public final class SyncRules {
     if (pace.working() || !node.isSynchronous() || !turn.hasCome(pace.notBefore())) {
       return;
     }
-    var goal = StandbyProvisions.standbyNames(node);
     var state = node.readings().sync().state();
+    // A reload would compete with the election, and with the first commits of the new primary.
+    var isLeaderChanging =
+        node.holdsLease()
+            || node.leader().isEmpty()
+            || node.leaderStatus().filter(it -> !it.ready() || !it.role().leads()).isPresent();
+    if (isLeaderChanging && state.requested().count() > 0) {
+      return;
+    }
+    var goal =
+        node.holdsLease() ? StandbyProvisions.standbyNames(node) : StandbyProvisions.prepared(node);
     if (!state.requested().sameAs(goal) || state.possible().size() > 1) {
       work(turn, new NodeEffect.PrepareStandbyNames(goal));
     }
@@ -190,6 +218,9 @@ public final class SyncRules {
   }
 
   static void workEnded(NodeTurn turn, boolean failed) {
+    if (failed) {
+      turn.sync = turn.sync.with(turn.sync.proofs().needingMarker(true));
+    }
     var pace = turn.sync.pace();
     turn.sync =
         turn.sync.with(

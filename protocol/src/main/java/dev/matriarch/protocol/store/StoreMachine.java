@@ -22,6 +22,7 @@ import dev.matriarch.protocol.store.state.StoreRole;
 import dev.matriarch.protocol.store.state.StoreState;
 import dev.matriarch.protocol.store.state.StoreStep;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -172,7 +173,8 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig boot
             ? Optional.of(mine.until().minus(ADDRESS_MARGIN))
             : Optional.empty(),
         Duration.ZERO,
-        Optional.empty());
+        Optional.empty(),
+        Map.of());
   }
 
   /**

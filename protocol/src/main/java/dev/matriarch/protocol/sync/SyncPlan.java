@@ -31,7 +31,7 @@ public final class SyncPlan {
     this.recordSetting =
         isKept(postgres.requested())
             ? postgres.requested()
-            : policy.settingFor(view.record(), view.unchecked());
+            : policy.settingFor(view.record(), view.omitted());
   }
 
   /** A restarted agent does not know the sites yet, and trusts the setting that it finds. */
@@ -96,14 +96,11 @@ public final class SyncPlan {
   }
 
   /**
-   * Where two sites are required, a set on one site blocks commits, and so does one with too few
-   * checked members. Such a setting can neither be proven nor justify a change of the record,
-   * except to the leader alone, from where any set is one step away.
+   * Where two sites are required, a set on one site blocks commits, and cannot be proven. The route
+   * then passes through the leader alone, from where any set is one step away.
    */
   private SyncSet practicable(SyncSet next) {
-    var mayBeHeld =
-        policy.requiresTwoSites() || !recordSetting.equals(policy.settingFor(view.record()));
-    if (!mayBeHeld || view.record().isEmpty()) {
+    if (!policy.requiresTwoSites() || view.record().isEmpty()) {
       return next;
     }
     var leader = view.leader().node();
@@ -160,15 +157,16 @@ public final class SyncPlan {
     var guaranteed =
         !postgres.inUse().isEmpty()
             && postgres.possible().stream()
-                .allMatch(it -> SyncRoute.recordFirst(view.leader().node(), it.waitsFor(), next));
+                .allMatch(it ->
+                    SyncRoute.recordFirst(view.leader().node(), it.asSet(view.record()), next));
     return guaranteed
         ? new SyncStep.ProposeRecord(Optional.of(next), "changing to " + text(next))
         : keepRecord("the current setting does not allow %s yet".formatted(text(next)));
   }
 
   private SyncStep postgresFirst(SyncSet next) {
-    if (view.unchecked().stream().anyMatch(next::names)) {
-      return keepRecord("a standby has not been checked for divergence yet");
+    if (view.omitted().stream().anyMatch(next.members()::contains)) {
+      return keepRecord("a standby has not replayed WAL of this timeline yet");
     }
     var setting = policy.settingFor(Optional.of(next));
     if (postgres.requested().equals(setting)) {

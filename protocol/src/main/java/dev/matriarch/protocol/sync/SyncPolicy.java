@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.sync;
 
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import java.time.Duration;
 import java.util.HashSet;
@@ -102,17 +103,17 @@ public record SyncPolicy(
     return strict && mode != SyncMode.OFF ? new SyncSetting.Held() : new SyncSetting.Unset();
   }
 
-  /** As above, without the {@code unchecked} members. Commits are held if too few remain. */
-  public SyncSetting settingFor(Optional<SyncSet> record, Set<NodeId> unchecked) {
+  /** As above, without the {@code omitted} members. Commits are held if too few remain. */
+  public SyncSetting settingFor(Optional<SyncSet> record, Set<Incarnation> omitted) {
     var whole = settingFor(record);
     if (!(whole instanceof SyncSetting.Members(var set, _))) {
       return whole;
     }
-    var checked = new HashSet<>(set.members());
-    checked.removeIf(it -> unchecked.contains(it.node()));
-    return checked.size() < set.copies()
+    var named = new HashSet<>(set.members());
+    named.removeAll(omitted);
+    return named.size() < set.copies()
         ? new SyncSetting.Held()
-        : settingFor(Optional.of(new SyncSet(checked, set.copies())));
+        : settingFor(Optional.of(new SyncSet(named, set.copies())));
   }
 
   /**

@@ -7,11 +7,16 @@ import java.util.Optional;
 /** Which standbys PostgreSQL waits for before it acknowledges a commit. */
 public sealed interface SyncSetting {
 
-  /**
-   * The setting as a set, for the election; empty if it names no standby. Blocked commits are thus
-   * reported as a weaker guarantee than they are, which is safe.
-   */
+  /** The set whose members confirm commits; empty if it names no standby. */
   Optional<SyncSet> waitsFor();
+
+  /**
+   * The set against which a change of the record is checked. Blocked commits weaken nothing, so
+   * they allow every change that the record's own setting would.
+   */
+  default Optional<SyncSet> asSet(Optional<SyncSet> record) {
+    return this instanceof Held ? record : waitsFor();
+  }
 
   /**
    * Whether every commit acknowledged under this setting has the copies that the record requires.

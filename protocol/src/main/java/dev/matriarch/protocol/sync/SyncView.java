@@ -20,7 +20,7 @@ import java.util.Set;
  *     has interrupted it, this lasts until the leader has won, because a winner may adopt either
  *     record
  * @param standbys one entry per incarnation; a member without one is unavailable
- * @param unchecked members whose WAL may have diverged; no setting may name them
+ * @param omitted standbys that no setting may name, because they may not hold the leader's WAL
  * @param catchingUp standbys that cannot confirm commits yet, but are making progress
  * @param now monotonic, on the clock of {@link Standby#suspectedSince}
  */
@@ -30,7 +30,7 @@ public record SyncView(
     boolean proposed,
     Postgres postgres,
     List<Standby> standbys,
-    Set<NodeId> unchecked,
+    Set<Incarnation> omitted,
     Set<NodeId> catchingUp,
     Duration now) {
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.election.state.FencedVoters;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
@@ -59,6 +60,7 @@ public final class DrivenNode {
           true, true, new HaView.GuardianDeadline.In(Duration.ofSeconds(4)), Optional.empty());
   Set<NodeId> present = Set.of(A, B, C);
   boolean storeFull;
+  FencedVoters fenced = FencedVoters.NONE;
   public long incarnation = 1;
   Tags tags = Tags.NONE;
   public Readings.Sync sync = Readings.Sync.UNKNOWN;
@@ -197,19 +199,21 @@ public final class DrivenNode {
         new NodeInput.Leadership(
             now,
             new ElectionView(
-                lease,
-                orders,
-                Optional.of(incarnation),
-                present,
-                false,
-                false,
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                storeFull,
-                Optional.empty(),
-                Duration.ZERO,
-                Optional.empty())));
+                    lease,
+                    orders,
+                    Optional.of(incarnation),
+                    present,
+                    false,
+                    false,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    storeFull,
+                    Optional.empty(),
+                    Duration.ZERO,
+                    Optional.empty(),
+                    Map.of())
+                .with(fenced)));
   }
 
   public void members(MemberStatus... members) {

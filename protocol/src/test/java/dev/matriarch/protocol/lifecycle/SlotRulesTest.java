@@ -17,6 +17,7 @@ import dev.matriarch.protocol.record.VoterSet;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -55,7 +56,8 @@ class SlotRulesTest {
             false,
             Optional.empty(),
             Duration.ZERO,
-            Optional.empty());
+            Optional.empty(),
+            Map.of());
     node.take(new NodeInput.Leadership(node.now, view));
     return node.state.slots().yieldsUntil().orElseThrow().minus(node.now);
   }

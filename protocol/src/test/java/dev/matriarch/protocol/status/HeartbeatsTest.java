@@ -13,6 +13,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -42,7 +43,8 @@ class HeartbeatsTest {
             false,
             Optional.empty(),
             Duration.ZERO,
-            Optional.empty());
+            Optional.empty(),
+            Map.of());
     seen = seen.seen(view, DetectionSettings.DEFAULT, Duration.ofMillis(ms));
   }
 

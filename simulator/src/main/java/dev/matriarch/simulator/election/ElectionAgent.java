@@ -8,6 +8,7 @@ import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.election.state.FencedVoters;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
@@ -64,6 +65,7 @@ final class ElectionAgent extends Program implements Leadership {
   private long steps;
 
   private SaveQueue saves;
+  private FencedVoters fenced = FencedVoters.NONE;
 
   /** The referee sees a step once it is released: one list for each batch of {@link #saves}. */
   private final Deque<List<Runnable>> unobserved = new ArrayDeque<>();
@@ -93,6 +95,7 @@ final class ElectionAgent extends Program implements Leadership {
     }
     crashAt = Optional.empty();
     saves = SaveQueue.of(host.disk, saves.stallsAfter());
+    fenced = FencedVoters.NONE;
     unobserved.clear();
     state = rules.booted(host.disk, host.now());
     var gossip =
@@ -241,6 +244,7 @@ final class ElectionAgent extends Program implements Leadership {
   void handle(Function<Duration, ElectionInput> made) {
     var input = made.apply(host.now());
     var step = rules.step(state.withSaveTime(saves.saveTime(input.now())), input);
+    fenced = fenced.seen(input);
     var before = origin(step);
     world.referee.decides(before, step);
     world.memberChanges.stepped(before, step.state());
@@ -333,7 +337,7 @@ final class ElectionAgent extends Program implements Leadership {
       members = known;
       rules = world.rulesOf(host.id, members);
     }
-    supervisor().show(view);
+    supervisor().show(view.with(fenced));
   }
 
   private void crashIn(ElectionStep step, ElectionState before, ElectionInput input) {

@@ -4,13 +4,16 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.mark.Mark;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The liveness checks of synchronous mode after the faults: commits are acknowledged, the set
@@ -110,11 +113,16 @@ final class SyncRecovery {
     }
     var replication = leader.get().postgres.replication;
     var sync = record().sync();
+    // Strict mode keeps members in the set that never return, and these need not be named.
+    var absent = new HashSet<>(sync.map(SyncSet::members).orElse(Set.of()));
+    absent.remove(incarnation(leader.get()));
+    replication.connected().forEach(it -> absent.remove(it.identity()));
+    absent.removeIf(it -> replication.inForce.names().names(IncarnationName.format(it)));
     var inForce =
         replication
                 .inForce
                 .values()
-                .equals(List.of(StandbyNames.of(policy.settingFor(sync), leader.get().id)))
+                .equals(List.of(StandbyNames.of(policy.settingFor(sync, absent), leader.get().id)))
             && (policy.mode() != SyncMode.OFF || sync.isEmpty());
     return inForce && isAsAsked(policy, sync)
         ? Optional.empty()

@@ -254,6 +254,11 @@ public enum Mutation {
       Shows.RARELY,
       "chosen-only",
       "a leader that seeks reelection uses the committed record, not its last proposal"),
+  NAMED_WITHOUT_A_PROOF(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "standby-proof",
+      "commits wait only for standbys that are proven to hold the leader's WAL"),
   PROMOTED_WITHOUT_THE_SETTING(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,

@@ -58,6 +58,8 @@ public final class InForce {
       sinceEnd = Optional.empty();
       step(change);
       host.world.settingChanges(host);
+    } else {
+      sinceEnd = sinceEnd.flatMap(_ -> host.postgres.wal.map(Wal::end)); // a new marker
     }
   }
 

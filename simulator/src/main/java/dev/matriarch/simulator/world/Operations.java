@@ -199,7 +199,7 @@ final class Operations {
         timeline,
         world.mutation == Mutation.PROMOTED_WITHOUT_THE_SETTING
             ? StandbyNames.NONE
-            : StandbyProvisions.standbyNames(node));
+            : SyncSettingWork.atPromotion(host, node, timeline));
     current.await(
         () -> postgres.phase != Postgres.Phase.PROMOTING,
         () -> current.end(postgres.phase == Postgres.Phase.PRIMARY));

@@ -54,6 +54,12 @@ public final class Replication {
   /** As primary: commits before this position wait for no standby. */
   private long begunAt;
 
+  /**
+   * As primary: the highest position ever confirmed. No commit below it waits, whoever is
+   * connected.
+   */
+  private long released;
+
   private final Map<Incarnation, Long> confirmed = new HashMap<>();
 
   Replication(Host host, Postgres postgres) {
@@ -210,6 +216,7 @@ public final class Replication {
   /** This server starts to run as primary. */
   void begun() {
     confirmed.clear();
+    released = 0;
     begunAt = postgres.wal.orElseThrow().end();
     inForce.begun(begunAt);
   }
@@ -233,8 +240,12 @@ public final class Replication {
 
   /** The end of the commits that were acknowledged to clients, if there are any. */
   public Optional<Long> acknowledgeable() {
+    released =
+        Math.max(
+            released,
+            inForce.waiting().filter(_ -> !inForce.mayBeUnset()).map(this::heldBy).orElse(0L));
     var end =
-        inForce.mayBeUnset() ? postgres.wal.map(Wal::end) : inForce.waiting().map(this::heldBy);
+        postgres.wal.map(it -> inForce.mayBeUnset() ? it.end() : Math.min(it.end(), released));
     return world.slots.exposed(host, end).filter(it -> it > begunAt);
   }
 
@@ -264,7 +275,7 @@ public final class Replication {
         && there.replication.reaches(host)) {
       var theirs = there.wal.orElseThrow();
       if (theirs.isServedBy(own) && !theirs.isPrefixOf(own)) {
-        return Math.min(theirs.end(), own.end());
+        return theirs.end();
       }
     }
     return confirmed.getOrDefault(standby, -1L);

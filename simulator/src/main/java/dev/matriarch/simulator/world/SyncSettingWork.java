@@ -1,15 +1,21 @@
 package dev.matriarch.simulator.world;
 
+import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncState;
 import dev.matriarch.protocol.sync.SyncStep;
 import dev.matriarch.protocol.sync.SyncView;
+import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.Mutation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +23,7 @@ import java.util.Optional;
 /** Performs the node machine's effects on a simulated {@code synchronous_standby_names}. */
 final class SyncSettingWork {
   private static final Duration SILENCE = Duration.ofMillis(200);
+  private static final long MARKER_BYTES = 8;
 
   private final Host host;
   private final Supervisor supervisor;
@@ -58,6 +65,7 @@ final class SyncSettingWork {
       }
       case NodeEffect.ApplyStandbyNames(var names) -> {
         host.note(() -> "sets synchronous_standby_names to '%s'".formatted(names.format()));
+        requireProven(host, host.postgres.timeline(), names, replication.inForce.names());
         watchedRun = host.postgres.run();
         replication.inForce.set(names);
         observe(30_000);
@@ -69,7 +77,38 @@ final class SyncSettingWork {
         observe(30_000);
       }
       case NodeEffect.ObserveStandbys() -> observe(3_000);
+      case NodeEffect.WriteMarker() -> {
+        host.postgres.write(MARKER_BYTES);
+        observe(3_000);
+      }
       case NodeEffect.EndSyncSession() -> {}
+    }
+  }
+
+  /** The value with which {@code host} is promoted to {@code timeline}. */
+  static StandbyNames atPromotion(Host host, NodeState node, int timeline) {
+    var names =
+        host.world.mutation == Mutation.NAMED_WITHOUT_A_PROOF
+            ? StandbyNames.of(node.syncPolicy(host.id).settingFor(node.syncSet()), host.id)
+            : StandbyProvisions.standbyNames(node);
+    requireProven(host, timeline, names, StandbyNames.NONE);
+    return names;
+  }
+
+  /** A standby on a later timeline, or with other data, cannot connect at all. */
+  private static void requireProven(
+      Host leader, int timeline, StandbyNames names, StandbyNames before) {
+    var own = leader.postgres.wal.orElseThrow();
+    for (var other : leader.world.hosts()) {
+      var name =
+          IncarnationName.format(new Incarnation(other.id, other.postgres.replication.incarnation));
+      var diverged =
+          other.postgres.wal.filter(
+              it -> it.timeline() < timeline && it.isServedBy(own) && !it.isPrefixOf(own));
+      Violation.require(
+          diverged.isEmpty() || !names.names(name) || before.names(name),
+          () ->
+              "%s lets %s confirm commits, whose WAL has diverged".formatted(leader.id, other.id));
     }
   }
 

@@ -142,6 +142,8 @@ public sealed interface ElectionMessage {
    * @param fenced whether it gets WAL from no node other than the candidate under this promise
    * @param forgetful whether it has no record, but may have lost one with an earlier state file
    * @param unmeasured whether it may have data, but has no position to report
+   * @param exact whether the position was measured behind a fence, and is the end of the last
+   *     complete record, from which the voter will follow; false from release 0.4.0 and earlier
    */
   record Promise(
       NodeId from,
@@ -153,8 +155,35 @@ public sealed interface ElectionMessage {
       boolean able,
       boolean fenced,
       boolean forgetful,
-      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean unmeasured)
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean unmeasured,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean exact)
       implements ElectionMessage {
+    /** With a position that proves nothing about the voter's later confirmations. */
+    public Promise(
+        NodeId from,
+        StoreId store,
+        Ballot ballot,
+        Incarnation incarnation,
+        Optional<VersionedRecord> accepted,
+        Optional<Position> position,
+        boolean able,
+        boolean fenced,
+        boolean forgetful,
+        boolean unmeasured) {
+      this(
+          from,
+          store,
+          ballot,
+          incarnation,
+          accepted,
+          position,
+          able,
+          fenced,
+          forgetful,
+          unmeasured,
+          false);
+    }
+
     /** From a voter that has not lost a record. */
     public Promise(
         NodeId from,

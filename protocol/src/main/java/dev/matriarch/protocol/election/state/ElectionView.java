@@ -3,8 +3,10 @@ package dev.matriarch.protocol.election.state;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.StoreId;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -27,6 +29,7 @@ import java.util.Set;
  * @param saveTime for operators: how long a recent write of the voter state took; zero if there was
  *     none
  * @param store the ID of the voter state file; empty with etcd
+ * @param fencedAt on a leader, where the WAL of its voters ended; see {@link FencedVoters}
  */
 public record ElectionView(
     LeaseView lease,
@@ -41,7 +44,8 @@ public record ElectionView(
     boolean dcsFull,
     Optional<Duration> addressUntil,
     Duration saveTime,
-    Optional<StoreId> store) {
+    Optional<StoreId> store,
+    Map<Incarnation, Position> fencedAt) {
   private static final Duration SLOW_SAVE = Duration.ofSeconds(1);
 
   public ElectionView {
@@ -70,7 +74,8 @@ public record ElectionView(
         false,
         Optional.empty(),
         Duration.ZERO,
-        Optional.empty());
+        Optional.empty(),
+        Map.of());
   }
 
   public ElectionView withAddressUntil(Optional<Duration> until) {
@@ -87,7 +92,8 @@ public record ElectionView(
         dcsFull,
         until,
         saveTime,
-        store);
+        store,
+        fencedAt);
   }
 
   public ElectionView withSaveTime(Duration time) {
@@ -104,7 +110,27 @@ public record ElectionView(
         dcsFull,
         addressUntil,
         time,
-        store);
+        store,
+        fencedAt);
+  }
+
+  public ElectionView with(FencedVoters voters) {
+    var isWon = lease instanceof LeaseView.Mine mine && mine.ballot().equals(voters.ballot());
+    return new ElectionView(
+        lease,
+        orders,
+        incarnation,
+        reachableVoters,
+        needsPosition,
+        successorAwaitsWal,
+        lastLeaderPosition,
+        overdueSince,
+        departure,
+        dcsFull,
+        addressUntil,
+        saveTime,
+        store,
+        isWon ? voters.positions() : Map.of());
   }
 
   /** A warning about a slow save, to be prefixed with the member's name. */
@@ -131,7 +157,8 @@ public record ElectionView(
         dcsFull,
         newer.addressUntil,
         saveTime,
-        store);
+        store,
+        fencedAt);
   }
 
   /**

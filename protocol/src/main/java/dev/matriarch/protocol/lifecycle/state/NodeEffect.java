@@ -146,6 +146,9 @@ public sealed interface NodeEffect {
 
   record ObserveStandbys() implements OnSync {}
 
+  /** Write a WAL record, so that the standbys of an idle primary have one to replay. */
+  record WriteMarker() implements OnSync {}
+
   /** Close the session that observes the standbys, which would delay the shutdown. */
   record EndSyncSession() implements OnSync {}
 

@@ -5,10 +5,12 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.sync.ReplayProof;
 import dev.matriarch.protocol.sync.SyncView;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The leader's work on the synchronous set.
@@ -24,6 +26,7 @@ public record SyncProgress(
     Optional<Proposal> proposal,
     Map<Incarnation, Duration> unansweredSince,
     Map<NodeId, CatchUp> catchUps,
+    Proofs proofs,
     boolean settled,
     Pace pace) {
   public static final SyncProgress NONE =
@@ -32,6 +35,7 @@ public record SyncProgress(
           Optional.empty(),
           Map.of(),
           Map.of(),
+          Proofs.NONE,
           true,
           new Pace(false, Duration.ZERO, Duration.ZERO));
 
@@ -46,26 +50,45 @@ public record SyncProgress(
    */
   public record CatchUp(Optional<Lsn> replayed, Duration stallsAt) {}
 
+  /**
+   * The standbys that are known to hold the leader's WAL on {@code timeline}.
+   *
+   * @param replay the last observation of the primary's standbys
+   * @param needsMarker whether a standby has connected that needs new WAL for its proof
+   */
+  public record Proofs(
+      int timeline, Set<Incarnation> proven, Optional<ReplayProof> replay, boolean needsMarker) {
+    public static final Proofs NONE = new Proofs(0, Set.of(), Optional.empty(), false);
+
+    public Proofs needingMarker(boolean needed) {
+      return new Proofs(timeline, proven, replay, needed);
+    }
+  }
+
   /** One piece of work on the setting runs at a time, and none soon after a failure. */
   public record Pace(boolean working, Duration beganAt, Duration notBefore) {}
 
   public SyncProgress waitingFor(Optional<SyncView.Postgres> standbys) {
-    return new SyncProgress(standbys, proposal, unansweredSince, catchUps, settled, pace);
+    return new SyncProgress(standbys, proposal, unansweredSince, catchUps, proofs, settled, pace);
   }
 
   public SyncProgress proposing(Optional<Proposal> change) {
-    return new SyncProgress(waitsFor, change, unansweredSince, catchUps, settled, pace);
+    return new SyncProgress(waitsFor, change, unansweredSince, catchUps, proofs, settled, pace);
   }
 
   public SyncProgress with(Map<Incarnation, Duration> unanswered, boolean isSettled) {
-    return new SyncProgress(waitsFor, proposal, unanswered, catchUps, isSettled, pace);
+    return new SyncProgress(waitsFor, proposal, unanswered, catchUps, proofs, isSettled, pace);
   }
 
   public SyncProgress with(Pace next) {
-    return new SyncProgress(waitsFor, proposal, unansweredSince, catchUps, settled, next);
+    return new SyncProgress(waitsFor, proposal, unansweredSince, catchUps, proofs, settled, next);
   }
 
   public SyncProgress catchingUp(Map<NodeId, CatchUp> standbys) {
-    return new SyncProgress(waitsFor, proposal, unansweredSince, standbys, settled, pace);
+    return new SyncProgress(waitsFor, proposal, unansweredSince, standbys, proofs, settled, pace);
+  }
+
+  public SyncProgress with(Proofs next) {
+    return new SyncProgress(waitsFor, proposal, unansweredSince, catchUps, next, settled, pace);
   }
 }

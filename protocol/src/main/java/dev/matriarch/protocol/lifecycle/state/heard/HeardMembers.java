@@ -3,8 +3,10 @@ package dev.matriarch.protocol.lifecycle.state.heard;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.MemberList;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.IncarnationName;
@@ -25,7 +27,7 @@ import java.util.stream.Stream;
  * @param witnesses members without PostgreSQL, reachable or not
  * @param addresses the last known PostgreSQL address of each member, reachable or not
  * @param tags the last known tags of each member, reachable or not
- * @param timelines the newest timeline that each member has reported, reachable or not
+ * @param positions the last WAL position that each member has reported, reachable or not
  * @param atLook the leader's status when the last local observation ended
  * @param beforeLook the same for the observation before
  */
@@ -34,7 +36,7 @@ public record HeardMembers(
     Set<NodeId> witnesses,
     SortedMap<NodeId, Endpoint> addresses,
     Map<NodeId, Tags> tags,
-    Map<NodeId, Integer> timelines,
+    Map<Incarnation, Position> positions,
     Optional<MemberStatus> atLook,
     Optional<MemberStatus> beforeLook) {
   public static final HeardMembers NOBODY =
@@ -51,10 +53,17 @@ public record HeardMembers(
     var without = new HashSet<>(witnesses);
     var at = new TreeMap<>(addresses);
     var tagged = new HashMap<>(tags);
-    var reached = new HashMap<>(timelines);
+    var reached = new HashMap<>(positions);
     for (var status : now.values()) {
       tagged.put(status.node(), status.tags());
-      status.timeline().ifPresent(it -> reached.merge(status.node(), it, Math::max));
+      if (status.incarnation().isPresent()
+          && status.timeline().isPresent()
+          && status.newest().isPresent()) {
+        reached.keySet().removeIf(it -> it.node().equals(status.node()));
+        reached.put(
+            new Incarnation(status.node(), status.incarnation().get()),
+            new Position(status.timeline().get(), status.newest().get()));
+      }
       if (status.postgres().isEmpty()) {
         without.add(status.node());
       } else {
@@ -69,15 +78,16 @@ public record HeardMembers(
   public HeardMembers withoutRemoved(MemberList list) {
     var at = new TreeMap<>(addresses);
     var tagged = new HashMap<>(tags);
-    var reached = new HashMap<>(timelines);
-    Stream.of(at.keySet(), tagged.keySet(), reached.keySet())
+    var reached = new HashMap<>(positions);
+    reached.keySet().removeIf(it -> list.hasRemoved(it.node()));
+    Stream.of(at.keySet(), tagged.keySet())
         .forEach(it -> it.removeIf(node -> list.hasRemoved(node) && !all.containsKey(node)));
     return new HeardMembers(all, witnesses, at, tagged, reached, atLook, beforeLook);
   }
 
   /** A local observation has ended. Observations do not overlap. */
   public HeardMembers looked(Optional<MemberStatus> leader) {
-    return new HeardMembers(all, witnesses, addresses, tags, timelines, leader, atLook);
+    return new HeardMembers(all, witnesses, addresses, tags, positions, leader, atLook);
   }
 
   /**

@@ -110,7 +110,7 @@ public final class SyncKeeper {
             || (step instanceof SyncStep.Wait
                 && now.minus(lastSince).compareTo(LOG_WAIT_AFTER) >= 0);
     var possible = node.readings().sync().state().possible();
-    if (!rests || possible.size() != 1) {
+    if (!rests || possible.size() != 1 || SyncRules.awaitsProof(node, now)) {
       return;
     }
     var mode = node.dynamic().synchronous().mode();

@@ -128,6 +128,9 @@ class SynchronousEtcdTest {
                   ANSWER);
       assertThat(answer.body()).isEqualTo("Successfully switched over to \"%s\"", candidate);
       var _ = firstRow(writes, List.of(candidate), asked);
+      assertThat(candidate.query("SHOW synchronous_standby_names"))
+          .as("the first commit has waited for a standby")
+          .doesNotContain("");
       System.out.printf(
           "%s: switchover, longest pause of writes: %d ms%n",
           mode, writes.longestGapSince(asked).toMillis());

@@ -7,6 +7,9 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.sync.SyncMode;
+import dev.matriarch.protocol.sync.SyncPolicy;
+import dev.matriarch.protocol.sync.SyncSetting;
 import dev.matriarch.protocol.sync.SyncView;
 import java.time.Duration;
 import java.util.HashMap;
@@ -33,8 +36,7 @@ final class CatchUpRules {
       var id = member.node();
       if (!id.equals(node.self())
           && standbys.stream().noneMatch(it -> it.node().equals(id) && it.isHealthy())
-          && member.rebuilding().isEmpty()
-          && StandbyRules.tags(node, id).syncPriority() > 0
+          && isEligible(node, member)
           && !node.isLost(id, turn.now)) {
         progress(node, member, turn.now).ifPresent(it -> all.put(id, it));
       }
@@ -42,6 +44,39 @@ final class CatchUpRules {
     turn.sync = turn.sync.catchingUp(Map.copyOf(all));
     all.values().removeIf(it -> turn.hasCome(it.stallsAt()));
     return all.keySet();
+  }
+
+  /**
+   * Whether a new leader's set is itself alone although it may have a standby. That is so with etcd
+   * in priority mode, where a listed standby must have every commit.
+   */
+  static boolean expectsStandby(NodeState node) {
+    var policy = node.dynamic().synchronous();
+    return policy.mode() == SyncMode.PRIORITY
+        && policy.catchUpTimeout().isPositive()
+        && node.record().filter(it -> !it.isElected() && it.sync().isPresent()).isPresent()
+        && node.members().all().values().stream()
+            .anyMatch(it -> !it.node().equals(node.self()) && isEligible(node, it));
+  }
+
+  /** Whether such a leader's commits still wait for that standby, as they would for a member. */
+  static boolean awaitsFirstStandby(NodeState node, SyncView view) {
+    var isComing =
+        !view.catchingUp().isEmpty()
+            || view.standbys().stream()
+                .anyMatch(it -> it.isHealthy() && it.tags().syncPriority() > 0);
+    var limit = isComing ? node.dynamic().synchronous().catchUpTimeout() : SyncPolicy.ALONE_AFTER;
+    return view.postgres().requested() instanceof SyncSetting.Held
+        && expectsStandby(node)
+        && node.postgres()
+            .primarySince()
+            .filter(it -> view.now().minus(it).compareTo(limit) < 0)
+            .isPresent();
+  }
+
+  private static boolean isEligible(NodeState node, MemberStatus member) {
+    return member.rebuilding().isEmpty()
+        && StandbyRules.tags(node, member.node()).syncPriority() > 0;
   }
 
   private static Optional<CatchUp> progress(NodeState node, MemberStatus member, Duration now) {

@@ -18,7 +18,7 @@ final class PollInterval {
   /** A named successor is told of WAL as it arrives, and an observation costs the server 10 ms. */
   private static final Duration AS_NAMED_SUCCESSOR = Duration.ofMillis(40);
 
-  private static final Duration AWAITING_PROOF = Duration.ofMillis(20);
+  static final Duration AWAITING_PROOF = Duration.ofMillis(20);
 
   private PollInterval() {}
 

@@ -5,6 +5,7 @@ import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -40,7 +41,11 @@ public final class StandbyProvisions {
   public static StandbyNames standbyNames(NodeState node) {
     var names = without(node, ProofRules.omitted(node));
     var isHeld = node.readings().sync().state().requested().sameAs(StandbyNames.HOLD);
-    return isHeld && names.count() > 0 ? StandbyNames.HOLD : names;
+    var holds =
+        names.count() > 0
+            ? isHeld
+            : node.work().is(Operation.PROMOTE) && CatchUpRules.expectsStandby(node);
+    return holds ? StandbyNames.HOLD : names;
   }
 
   /**

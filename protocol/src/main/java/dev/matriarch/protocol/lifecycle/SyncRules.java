@@ -73,7 +73,7 @@ public final class SyncRules {
   }
 
   /** Whether the first commits of a new primary wait until a standby is proven. */
-  static boolean awaitsProof(NodeState node, Duration now) {
+  public static boolean awaitsProof(NodeState node, Duration now) {
     return node.sync()
             .waitsFor()
             .filter(it -> it.requested() instanceof SyncSetting.Held)
@@ -151,7 +151,7 @@ public final class SyncRules {
             omitted,
             catchingUp,
             turn.now);
-    var step = SyncPlan.next(turn.node().syncPolicy(me.node()), view);
+    var step = plan(turn.node(), view);
     var suspects =
         standbys.stream()
             .anyMatch(it ->
@@ -166,10 +166,23 @@ public final class SyncRules {
       case SyncStep.ProposeRecord(var next, _) -> propose(turn, lease.ballot(), next);
       case SyncStep.SetPostgres(var setting, _) -> apply(turn, setting);
       case SyncStep.Abandon(var setting, _) -> apply(turn, setting);
-      case SyncStep.Wait _ -> observeAfter(turn, OBSERVE_SOON);
+      case SyncStep.Wait _ ->
+          observeAfter(
+              turn,
+              awaitsProof(turn.node(), turn.now) ? PollInterval.AWAITING_PROOF : OBSERVE_SOON);
       case SyncStep.Nothing _ ->
           observeAfter(turn, suspects ? OBSERVE_SOON : observesEvery(turn.node()).orElseThrow());
     }
+  }
+
+  private static SyncStep plan(NodeState node, SyncView view) {
+    var step = SyncPlan.next(node.syncPolicy(node.self()), view);
+    var releases =
+        step instanceof SyncStep.SetPostgres(SyncSetting.Unset _, _)
+            || step instanceof SyncStep.Abandon(SyncSetting.Unset _, _);
+    return releases && CatchUpRules.awaitsFirstStandby(node, view)
+        ? new SyncStep.Wait("a standby is catching up")
+        : step;
   }
 
   private static void propose(NodeTurn turn, Ballot ballot, Optional<SyncSet> set) {

@@ -27,14 +27,22 @@ class MutationTest {
   private static final Set<Mutation> SCRIPTED =
       EnumSet.of(
           Mutation.ACCEPTS_AN_OLDER_BALLOT,
+          Mutation.BEAT_NUMBERS_REPEAT,
           Mutation.BETTER_WAL_NOT_FETCHED,
+          Mutation.FETCHED_UNDER_A_NEWER_PROMISE, // see SynchronousWinRulesTest
           Mutation.FOLLOWS_UNMEASURED,
           Mutation.GOES_ON_DESPITE_ANOTHER_ELECTION,
           Mutation.GRANTS_DESPITE_A_NEWER_PROMISE,
+          Mutation.INHERITS_FROM_ONE_THAT_WROTE_NOTHING,
+          Mutation.LEASE_FROM_A_MINORITY,
           Mutation.LEASE_FROM_THE_ANSWER,
           Mutation.LOST_STORE_KEEPS_ITS_DATA,
           Mutation.LOST_STORE_KEEPS_ITS_ID,
-          Mutation.PROMISE_NOT_SAVED);
+          Mutation.NO_CATCH_UP,
+          Mutation.OUTGOING_VOTERS_NOT_ASKED,
+          Mutation.PROMISED_IN_A_PAUSE,
+          Mutation.PROMISE_NOT_SAVED,
+          Mutation.PROMOTED_WITHOUT_THE_SETTING);
 
   private static final Set<StoreRule> SCRIPTED_WITH_ETCD =
       EnumSet.of(
@@ -43,6 +51,7 @@ class MutationTest {
           StoreRule.HEIRS_WAIT,
           StoreRule.RENEWAL_CONFIRMED,
           StoreRule.STATUS_UNCHANGED,
+          StoreRule.TOLD_TIMELINE,
           StoreRule.WAIT_AFTER_FULL);
 
   static Stream<Rulebook.Rule> rules() {

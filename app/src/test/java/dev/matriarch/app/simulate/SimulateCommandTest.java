@@ -68,7 +68,8 @@ final class SimulateCommandTest {
   @Tag("simulation")
   void aTimedSearchEndsWithTheCommandThatReplaysTheFailure() {
     var ran =
-        withSteppingClock("--minutes", "60", "--seed", "20", "--store", "--without", "mark-stays");
+        withSteppingClock(
+            "--minutes", "60", "--seed", "20", "--store", "--without", "bootstrap-position");
 
     assertThat(ran.out())
         .containsPattern("to replay it: matriarch simulate --store --seed \\d+ --trace")
@@ -101,15 +102,15 @@ final class SimulateCommandTest {
   @Test
   @Tag("simulation")
   void aRuleThatIsOffIsNoticedAndTheWalkCanBeReplayed() {
-    var ran = simulate("--without", "majority");
+    var ran = simulate("--without", "grant-kept");
 
     assertThat(ran.status()).isZero();
     assertThat(ran.out()).contains("invariant violated");
     var replay = REPLAY.matcher(ran.out());
     assertThat(replay.find()).isTrue();
-    assertThat(replay.group(2)).isEqualTo("majority");
+    assertThat(replay.group(2)).isEqualTo("grant-kept");
 
-    var again = simulate("--seed", replay.group(1), "--trace", "--without", "majority");
+    var again = simulate("--seed", replay.group(1), "--trace", "--without", "grant-kept");
     assertThat(again.status()).isZero();
     assertThat(again.out().lines().toList().getLast())
         .isEqualTo(ran.out().lines().filter(it -> it.startsWith("seed ")).findFirst().orElse(""));
@@ -118,8 +119,8 @@ final class SimulateCommandTest {
   @Test
   @Tag("simulation")
   void theSeedThatNoticesIsTheLowestWhateverTheNumberOfJobs() {
-    var one = simulate("--without", "drift").out().lines().skip(1);
-    var three = simulate("--without", "drift", "--jobs", "3").out().lines().skip(1);
+    var one = simulate("--without", "stop-first").out().lines().skip(1);
+    var three = simulate("--without", "stop-first", "--jobs", "3").out().lines().skip(1);
 
     assertThat(three.filter(it -> it.startsWith("seed ")))
         .isNotEmpty()

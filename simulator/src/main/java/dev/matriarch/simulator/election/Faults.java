@@ -78,7 +78,12 @@ final class Faults {
 
   void begin() {
     var identifier = "old@" + dice.between(1, 1000);
-    var withData = dice.of(0, 0, 0, 0.4, 1);
+    var withData =
+        switch (world.mutation) {
+          case FOUNDED_BESIDE_DATA -> 0.3;
+          case BOOTSTRAP_IGNORES_UNKNOWN_WAL -> 1.0;
+          default -> dice.of(0, 0, 0, 0.4, 1);
+        };
     var late = dice.hits(0.3) ? dice.of(List.copyOf(world.members())) : null;
     for (var host : world.hosts()) {
       if (!host.witness && dice.hits(withData)) {

@@ -91,9 +91,14 @@ final class PoolerLoop {
   }
 
   private void ambush(PoolerAction.Work after) {
-    if (world.injectsFaults && dice.hits(after instanceof PoolerAction.Pause ? 0.15 : 0.03)) {
+    var isAimed =
+        world.mutation == Mutation.NO_RESUME_SCRIPT && after instanceof PoolerAction.Pause;
+    if (world.injectsFaults
+        && (isAimed || dice.hits(after instanceof PoolerAction.Pause ? 0.15 : 0.03))) {
       var forUs =
-          dice.hits(0.3) ? dice.between(14_000_000, 18_000_000) : dice.between(1_000, 2_000_000);
+          isAimed || dice.hits(0.3)
+              ? dice.between(14_000_000, 18_000_000)
+              : dice.between(1_000, 2_000_000);
       if (dice.hits(0.5)) {
         host.restartAgent(forUs);
       } else {

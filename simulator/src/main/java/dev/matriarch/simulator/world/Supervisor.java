@@ -267,8 +267,12 @@ public final class Supervisor {
     }
     world.marks.reached(Mark.LINE_WAS_LATE);
     hangs = true;
+    var forUs = world.dice.between(1_000, 1_500_000);
+    if (world.mutation == Mutation.GUARDIAN_TOLD_WHAT_REMAINS) {
+      agent.pause(forUs); // otherwise the election renews the lease meanwhile
+    }
     agent.later(
-        world.dice.between(1_000, 1_500_000),
+        forUs,
         () -> {
           hangs = false;
           line.run();

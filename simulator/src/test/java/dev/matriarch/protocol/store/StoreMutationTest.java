@@ -44,6 +44,11 @@ class StoreMutationTest {
       bench.store.revoke(leader.state.lease().orElseThrow().id());
     }
 
+    int timelineWonBy(StoreBench.Node node) {
+      bench.untilLeads(node);
+      return node.machine.view(node.state, bench.now).known().orElseThrow().timeline();
+    }
+
     boolean leasesOverlap() {
       bench.untilLeads(standby);
       return leader.leads();
@@ -124,6 +129,18 @@ class StoreMutationTest {
               it.bench.store.write(
                   new StoreWrite(List.of(), List.of(new StoreChange.PutStatus(status))));
           return it.standby.arrives().stream().anyMatch(StoreWrite.Outcome.Done.class::isInstance);
+        });
+  }
+
+  @Test
+  void theTimelineOfAWinnerThatFailedAtOnceIsNotUsedAgain() {
+    assertNeeded(
+        StoreRule.TOLD_TIMELINE,
+        it -> {
+          it.revokeLease();
+          var first = it.timelineWonBy(it.standby);
+          it.bench.nodes.remove(it.standby.id);
+          return it.timelineWonBy(it.bench.starts("c", it.standby.local)) == first;
         });
   }
 

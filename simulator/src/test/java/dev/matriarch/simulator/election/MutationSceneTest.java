@@ -165,6 +165,33 @@ class MutationSceneTest {
               fenced));
     }
 
+    Scene wins() {
+      var ballot = stands();
+      return isPromised(ballot, new Incarnation(C, 1))
+          .takes(new ElectionMessage.Accepted(C, store(C), new Version(ballot, 1)));
+    }
+
+    ElectionRole.Leading leading() {
+      return (ElectionRole.Leading) state.role();
+    }
+
+    /** Returns the number of the next heartbeat. */
+    long beats() {
+      now = now.plus(ElectionTiming.FAST.heartbeat());
+      for (var effect : takes(new ElectionInput.Tick(now, Duration.ZERO)).last.effects()) {
+        if (effect instanceof ElectionEffect.Send(_, ElectionMessage.Beat beat)) {
+          return beat.number();
+        }
+      }
+      throw new AssertionError("no heartbeat was sent");
+    }
+
+    Scene isGranted(long number, StoreId storeOfC) {
+      var version = leading().chosen().version();
+      return takes(
+          new ElectionMessage.Granted(C, storeOfC, version.ballot(), number, version, true));
+    }
+
     boolean sends(Predicate<ElectionMessage> what) {
       return last.effects().stream()
           .anyMatch(it -> it instanceof ElectionEffect.Send(_, var message) && what.test(message));
@@ -245,20 +272,33 @@ class MutationSceneTest {
   @Test
   void aLateAnswerDoesNotExtendTheLease() {
     assertThat(outlastsTheGrant(Mutation.NONE)).isFalse();
+
     assertThat(outlastsTheGrant(Mutation.LEASE_FROM_THE_ANSWER)).isTrue();
   }
 
   private static boolean outlastsTheGrant(Mutation mutation) {
     var scene = new Scene(mutation, withHistory(List.of()));
-    var version = new Version(scene.stands(), 1);
-    scene.isPromised(version.ballot(), new Incarnation(C, 1));
-    scene.takes(new ElectionMessage.Accepted(C, store(C), version));
-    scene.now = scene.now.plusMillis(100);
-    scene.takes(new ElectionInput.Tick(scene.now, Duration.ZERO));
+    var first = scene.wins().beats();
     var grantEnds = scene.now.plusMillis(TTL_MS);
     scene.now = scene.now.plusSeconds(1);
-    scene.takes(new ElectionMessage.Granted(C, store(C), version.ballot(), 1, version, true));
-    return ((ElectionRole.Leading) scene.state.role()).lease().until().compareTo(grantEnds) > 0;
+    return scene.isGranted(first, store(C)).leading().lease().until().compareTo(grantEnds) > 0;
+  }
+
+  @Test
+  void aDuplicateOfAnOldAnswerRenewsNoLease() {
+    assertThat(isRenewedByADuplicate(Mutation.NONE)).isFalse();
+    assertThat(isRenewedByADuplicate(Mutation.BEAT_NUMBERS_REPEAT)).isTrue();
+  }
+
+  private static boolean isRenewedByADuplicate(Mutation mutation) {
+    var scene = new Scene(mutation, withHistory(List.of())).wins();
+    var first = scene.beats();
+    scene.isGranted(first, store(C));
+    scene.isGranted(scene.beats(), store(C));
+    scene.isGranted(scene.beats(), store(C));
+    scene.beats();
+    var lease = scene.leading().lease();
+    return !scene.isGranted(first, store(C)).leading().lease().equals(lease);
   }
 
   @Test
@@ -298,6 +338,49 @@ class MutationSceneTest {
                 true,
                 false))
         .sends(ElectionMessage.Accept.class::isInstance);
+  }
+
+  @Test
+  void aGrantFromANodeWithoutAVoteRenewsNoLease() {
+    assertThat(isRenewedByAMinority(Mutation.NONE)).isFalse();
+    assertThat(isRenewedByAMinority(Mutation.LEASE_FROM_A_MINORITY)).isTrue();
+  }
+
+  private static boolean isRenewedByAMinority(Mutation mutation) {
+    var scene = new Scene(mutation, withHistory(List.of())).wins();
+    var lease = scene.leading().lease();
+    return !scene.isGranted(scene.beats(), new StoreId("c-2")).leading().lease().equals(lease);
+  }
+
+  @Test
+  void aNewVoterDoesNotChooseItsOwnVote() {
+    assertThat(isChosenByTheNewVoters(Mutation.NONE)).isFalse();
+    assertThat(isChosenByTheNewVoters(Mutation.OUTGOING_VOTERS_NOT_ASKED)).isTrue();
+  }
+
+  private static boolean isChosenByTheNewVoters(Mutation mutation) {
+    var scene = new Scene(mutation, withHistory(List.of())).wins();
+    var fresh = new StoreId("c-2");
+    scene.isGranted(scene.beats(), fresh).beats();
+    var version = scene.leading().proposal().orElseThrow().value().version();
+    return scene
+        .takes(new ElectionMessage.Accepted(C, fresh, version))
+        .leading()
+        .chosen()
+        .version()
+        .equals(version);
+  }
+
+  @Test
+  void aPausedVoterPromisesNothing() {
+    assertThat(promisesInAPause(Mutation.NONE)).isFalse();
+    assertThat(promisesInAPause(Mutation.PROMISED_IN_A_PAUSE)).isTrue();
+  }
+
+  private static boolean promisesInAPause(Mutation mutation) {
+    var paused = record().record().withConfig(Map.of("pause", true), TTL_MS);
+    var scene = new Scene(mutation, new VersionedRecord(record().version(), paused));
+    return scene.asks(ballot(6, C)).reports(Optional.of(ballot(6, C))).promisesFenced();
   }
 
   @Test

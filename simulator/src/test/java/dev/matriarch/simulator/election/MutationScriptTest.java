@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.world.Postgres;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -40,6 +41,37 @@ class MutationScriptTest {
           cluster.perform("mend %s - %s".formatted(old.id, forgetful.id));
           forgetful.loseStore();
           forgetful.restartAgent(1_000);
+        });
+  }
+
+  @Test
+  void aStandbyThatLagsDoesNotReplaceTheOneWithTheCommits() {
+    assertNeeded(
+        Mutation.NO_CATCH_UP,
+        cluster -> {
+          var leader = cluster.settle();
+          var lagging = cluster.others(leader).getFirst();
+          cluster.others(leader).getLast().tag("nofailover", true);
+          lagging.stalled = true;
+          cluster.pass(1_000_000);
+
+          cluster.perform("synchronise 2 of %s %s".formatted(leader.id, lagging.id));
+          cluster.pass(2_000_000);
+          cluster.perform("crash " + leader.id);
+        });
+  }
+
+  @Test
+  void aNewPrimaryAcknowledgesNothingAlone() {
+    assertNeeded(
+        Mutation.PROMOTED_WITHOUT_THE_SETTING,
+        cluster -> {
+          var old = cluster.settle();
+          old.crash(3_000_000);
+          var winner = cluster.await(it -> it.postgres.phase == Postgres.Phase.PROMOTING);
+
+          winner.agent.pause(10_000_000);
+          cluster.perform("cut off " + winner.id);
         });
   }
 

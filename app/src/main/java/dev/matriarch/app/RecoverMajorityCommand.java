@@ -1,5 +1,6 @@
 package dev.matriarch.app;
 
+import dev.matriarch.actors.link.AddressBook;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.Prompt;
@@ -105,7 +106,9 @@ final class RecoverMajorityCommand extends ClusterCommand {
     }
     var kept = path.resolveSibling(path.getFileName() + "." + Instant.now().getEpochSecond());
     Files.copy(path, kept);
-    store.save(store.stored().revision() + 1, MajorityRecovery.of(survivor));
+    store.save(
+        store.stored().revision() + 1,
+        MajorityRecovery.of(survivor, AddressBook.open(settings).known()));
     out()
         .println(
             ("Success: %s is the only voting member. Start its agent; the other members will follow"

@@ -59,6 +59,8 @@ public final class SimulationRun {
     } else if (world.mutation == Mutation.NONE) {
       world.remedies.begin(seed);
       world.memberChanges.begin(seed);
+    } else if (world.mutation == Mutation.RECOVERED_UNLISTED) {
+      world.memberChanges.begin(seed);
     }
     return run(
         seed,

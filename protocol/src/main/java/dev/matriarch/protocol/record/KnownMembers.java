@@ -60,12 +60,17 @@ public record KnownMembers(
     return new KnownMembers(self, file, chosen, recorded, elsewhere, voters, Map.copyOf(next));
   }
 
-  /** With this agent's current record. Only the leader knows that its record is chosen. */
+  /**
+   * With this agent's current record. Only the leader knows that its record is chosen, but the list
+   * of a majority recovery needs no vote.
+   */
   public KnownMembers withRecord(ClusterRecord record, boolean isChosen) {
     var next =
         new KnownMembers(
             self, file, chosen, record.memberList(), elsewhere, record.voterNodes(), heardAt);
-    return isChosen ? next.withChosen(record.memberList()) : next;
+    return isChosen || MajorityRecovery.isBegunBy(record.memberList())
+        ? next.withChosen(record.memberList())
+        : next;
   }
 
   /**
@@ -120,9 +125,22 @@ public record KnownMembers(
         && !inUse.containsValue(address);
   }
 
-  /** The members, including this one. */
+  /**
+   * The members, including this one. A survivor may have missed additions and moves, and must
+   * answer those members or they could elect a second leader. Until the next change after a
+   * majority recovery, agents therefore count at the address that they report.
+   */
   public SortedMap<NodeId, Endpoint> members() {
-    return list().merged(self, file);
+    var list = list();
+    var all = new TreeMap<>(list.merged(self, file));
+    if (MajorityRecovery.isBegunBy(list)) {
+      heardAt.forEach((node, address) -> {
+        if (!node.equals(self) && !list.hasRetired(node, address)) {
+          all.put(node, address);
+        }
+      });
+    }
+    return Collections.unmodifiableSortedMap(all);
   }
 
   /**

@@ -1,7 +1,9 @@
 package dev.matriarch.protocol.record;
 
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Recovers a cluster that has permanently lost a majority of its voters. One survivor becomes the
@@ -9,7 +11,8 @@ import java.util.Set;
  *
  * <p>Each recovery starts a new range of terms, far above all earlier ones. A node that has seen
  * such a term does not campaign until it has a record of the recovered cluster. Lost voters that
- * return therefore follow the new leader instead of reviving the old record.
+ * return therefore follow the new leader instead of reviving the old record. The revisions of the
+ * member list enter the same range, so that they also answer a survivor that they had removed.
  */
 public final class MajorityRecovery {
   private static final long TERMS_PER_RECOVERY = 1_000_000_000L;
@@ -32,6 +35,11 @@ public final class MajorityRecovery {
     return record.term() > 0 && record.term() % TERMS_PER_RECOVERY == 0;
   }
 
+  /** Whether a member list is the first of a recovered cluster. */
+  static boolean isBegunBy(MemberList list) {
+    return count(list.revision()) > 0 && list.revision() % TERMS_PER_RECOVERY == 1;
+  }
+
   /**
    * The record from which this member can recover the cluster. With neither data nor a recorded
    * system identifier it has none, because it would initialize an empty database.
@@ -43,14 +51,18 @@ public final class MajorityRecovery {
   /**
    * The survivor's new state: it is the only voter, and there is no synchronous set.
    *
+   * @param members as its agent would start with them
    * @throws IllegalArgumentException if it has no cluster record
    */
-  public static VoterState of(VoterState survivor) {
+  public static VoterState of(VoterState survivor, KnownMembers members) {
     var record =
         survivor
             .record()
             .orElseThrow(() -> new IllegalArgumentException("it has no cluster record"));
-    var newest = Math.max(survivor.promised().term(), record.term());
+    var list = members.withRecord(record, false).list();
+    var listed = new TreeMap<>(list.addresses());
+    listed.put(survivor.node(), Objects.requireNonNull(members.file().get(survivor.node())));
+    var newest = Math.max(Math.max(survivor.promised().term(), record.term()), list.revision());
     var ballot =
         new Ballot((count(newest) + 1) * TERMS_PER_RECOVERY, survivor.node(), survivor.store());
     var alone = VoterSet.withUnknownStores(Set.of()).with(survivor.voter());
@@ -61,11 +73,8 @@ public final class MajorityRecovery {
             .withVoters(alone, Optional.empty())
             .withSync(Optional.empty()) // the next leader builds a new set
             .withTimeline(record.timeline() + SKIPPED_TIMELINES)
+            .withMembers(list.next(listed, ballot.term()))
             .withoutLeader(ballot.term());
-    if (record.memberList().hasRemoved(survivor.node())) { // it could not be elected
-      recovered =
-          recovered.withMembers(record.memberList().readmitting(survivor.node(), ballot.term()));
-    }
     return survivor.accepting(new VersionedRecord(new Version(ballot, 1), recovered)).fenced(false);
   }
 }

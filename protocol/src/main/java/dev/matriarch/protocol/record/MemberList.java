@@ -5,7 +5,6 @@ import dev.matriarch.protocol.model.NodeId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -53,13 +52,6 @@ public record MemberList(
       }
     });
     return Collections.unmodifiableSortedMap(all);
-  }
-
-  /** The next list, with a removed member at its last address. */
-  MemberList readmitting(NodeId node, long term) {
-    var members = new TreeMap<>(addresses);
-    members.put(node, Objects.requireNonNull(former.get(node)).getLast());
-    return next(members, term);
   }
 
   /**

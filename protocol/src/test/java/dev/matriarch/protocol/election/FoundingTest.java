@@ -232,7 +232,8 @@ class FoundingTest {
     var first = new Bench(VoterState.fresh(A, Bench.store(A), 1)).reports(EMPTY).stands();
     first.hears(promise(B, first.ballot(), Optional.empty()));
     assertThat(first.state.voter().record().orElseThrow().systemIdentifier()).isEmpty();
-    var survivor = new Bench(MajorityRecovery.of(first.state.voter())).reports(standby(100));
+    var survivor =
+        new Bench(MajorityRecovery.of(first.state.voter(), Bench.known(A))).reports(standby(100));
     var round = round(survivor.ticksAfter(2 * Bench.TTL_MS));
 
     // c has missed the recovery, and so cannot campaign.

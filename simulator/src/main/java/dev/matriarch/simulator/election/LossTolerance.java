@@ -72,7 +72,7 @@ final class LossTolerance {
     var identifier = newest.systemIdentifier();
     var held =
         world.hosts().stream()
-            .filter(it -> it != host)
+            .filter(it -> it != host && !it.isKeptOff)
             .filter(it -> !it.postgres.foreign && newest.isOfGeneration(it.postgres.generation))
             .filter(it -> identifier.equals(it.postgres.wal.map(Wal::systemIdentifier)))
             .toList();

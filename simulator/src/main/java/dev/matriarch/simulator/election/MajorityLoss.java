@@ -4,18 +4,24 @@ import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.MajorityRecovery;
+import dev.matriarch.protocol.record.MemberList;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.Version;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterState;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * All hosts but one are down for so long that an operator recovers the cluster on the survivor. The
  * others then return, and must not continue as a cluster of their own.
  */
 final class MajorityLoss {
+  private static final long LOOK_EVERY_US = 200_000;
+
   private final ElectionWorld world;
 
   MajorityLoss(ElectionWorld world) {
@@ -29,21 +35,50 @@ final class MajorityLoss {
   }
 
   private void strike() {
-    var survivor = world.dice.of(world.hosts());
-    if (!world.injectsFaults || !canRecoverOn(survivor)) {
+    var removed = world.hosts().stream().filter(world.referee::isRemoved).toList();
+    var survivor =
+        world.dice.of(removed.isEmpty() || world.dice.hits(0.3) ? world.hosts() : removed);
+    var lost = world.hosts().stream().filter(it -> it != survivor).toList();
+    if (!world.injectsFaults
+        || !canRecoverOn(survivor)
+        || lost.stream().anyMatch(MajorityLoss::isOnlyVoter)) {
       return;
     }
-    world.injectsFaults = false; // the returning hosts must be able to reach the survivor
-    world.network.calm();
-    for (var host : world.hosts()) {
-      if (host != survivor) {
-        host.crash(world.dice.between(10_000_000, 15_000_000));
-      }
-    }
-    if (world.referee.isRemoved(survivor)) {
-      world.memberChanges.admitLostHosts(survivor);
-    }
+    lost.forEach(it -> it.crash(world.dice.between(10_000_000, 15_000_000)));
     recoverOn(survivor);
+    var list = survivor.disk.record().orElseThrow().memberList();
+    if (lost.stream().anyMatch(it -> list.hasRemoved(it.id))
+        || (world.mutation == Mutation.NONE && world.dice.hits(0.7))) {
+      lost.forEach(it -> it.isKeptOff = true);
+      survivor.lostDisk = Optional.empty();
+      world.time.after(world.dice.between(3_000_000, 6_000_000), () -> startInTurn(lost));
+    } else {
+      // A majority that returns at once and cannot reach the survivor sees an ordinary outage.
+      world.injectsFaults = false;
+      world.network.calm();
+    }
+  }
+
+  /** Such a host needs no other to become the leader, so the manual forbids its return. */
+  private static boolean isOnlyVoter(ElectionHost host) {
+    return host.disk.record().filter(it -> it.isQuorum(List.of(host.disk.voter()))).isPresent();
+  }
+
+  /** As in the manual: each host starts when the one before has rejoined. The faults continue. */
+  private void startInTurn(List<ElectionHost> lost) {
+    if (lost.isEmpty()) {
+      return;
+    }
+    var host = lost.getFirst();
+    if (host.isKeptOff) {
+      world.faults.note(host, "an operator starts the lost host");
+      host.isKeptOff = false;
+      host.lostDisk = Optional.empty();
+      host.crash(0);
+    }
+    var hasRejoined = MajorityRecovery.count(host.disk.version().ballot().term()) > 0;
+    world.time.after(
+        LOOK_EVERY_US, () -> startInTurn(hasRejoined ? lost.subList(1, lost.size()) : lost));
   }
 
   /** Runs {@code matriarch recover-majority}. */
@@ -54,21 +89,37 @@ final class MajorityLoss {
     // The command warns of these, and the manual says to remove them.
     survivor.fileTags =
         survivor.fileTags.with("nofailover", false).without("nostream").without(Tags.DELAY);
+    var recovered = MajorityRecovery.of(survivor.disk, world.memberChanges.saved(survivor.id));
     survivor.disk =
-        world.mutation == Mutation.RECOVERED_UNHEARD
-            ? inTheNextTerm(survivor.disk)
-            : MajorityRecovery.of(survivor.disk);
+        switch (world.mutation) {
+          case RECOVERED_UNHEARD -> inTheNextTerm(survivor.disk, recovered);
+          case RECOVERED_UNLISTED -> withTheOldList(survivor.disk, recovered);
+          default -> recovered;
+        };
     world.referee.recovered(survivor);
-    world.time.after(world.dice.between(1_000, 500_000), survivor.agent::start);
+    survivor.agent.unlessRestarted(world.dice.between(1_000, 500_000), survivor.agent::start);
   }
 
   /** The mutation: the recovery uses the next term, like an ordinary election. */
-  private static VoterState inTheNextTerm(VoterState survivor) {
-    var recovered = MajorityRecovery.of(survivor);
+  private static VoterState inTheNextTerm(VoterState survivor, VoterState recovered) {
     var term = survivor.promised().term() + 1;
     var ballot = new Ballot(term, survivor.node(), survivor.store());
     var record = recovered.record().orElseThrow().withoutLeader(term);
     return survivor.accepting(new VersionedRecord(new Version(ballot, 1), record)).fenced(false);
+  }
+
+  /** The mutation: the member list keeps its revision. */
+  private static VoterState withTheOldList(VoterState survivor, VoterState recovered) {
+    var record = recovered.record().orElseThrow();
+    var list =
+        new MemberList(
+            survivor.record().orElseThrow().memberList().revision(),
+            record.memberList().addresses(),
+            record.memberList().former());
+    return recovered.accepting(
+        new VersionedRecord(
+            recovered.version(),
+            new RecordChange.SetMember(survivor.node(), list, 0).apply(record)));
   }
 
   static boolean canRecoverOn(ElectionHost host) {

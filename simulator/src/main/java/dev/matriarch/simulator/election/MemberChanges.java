@@ -13,6 +13,7 @@ import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.MemberMark;
+import dev.matriarch.simulator.mutation.Mutation;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -33,7 +34,6 @@ import java.util.stream.Stream;
 public final class MemberChanges {
   private static final long RETRY_US = 500_000;
   private static final int RETRIES_MAX = 100;
-  private static final long RECOVERED_WITHIN_US = 6_000_000;
 
   private final ElectionWorld world;
   private final SortedMap<NodeId, Endpoint> addresses = new TreeMap<>();
@@ -48,7 +48,7 @@ public final class MemberChanges {
   /** Before the run. */
   public void begin(long seed) {
     var dice = new Dice(Long.rotateLeft(seed, 29));
-    if (!dice.hits(0.25) || world.setup.isOnlyDisturbed()) {
+    if ((world.mutation == Mutation.NONE && !dice.hits(0.25)) || world.setup.isOnlyDisturbed()) {
       return;
     }
     world.members().forEach(it -> addresses.put(it, newAddress(it)));
@@ -131,15 +131,12 @@ public final class MemberChanges {
     }
   }
 
-  /** The manual's step before lost hosts return to a survivor that they had removed. */
-  void admitLostHosts(ElectionHost survivor) {
-    var delayUs = RECOVERED_WITHIN_US;
-    for (var lost : world.hosts()) {
-      if (lost != survivor) {
-        delayUs += RETRY_US;
-        world.time.after(delayUs, () -> ask(lost.id, Optional.ofNullable(addresses.get(lost.id))));
-      }
-    }
+  /** What {@code recover-majority} reads from the files of this member. */
+  KnownMembers saved(NodeId node) {
+    return known.isEmpty()
+        ? KnownMembers.atStart(
+            node, new TreeMap<>(Map.of(node, world.host(node).address)), MemberList.NONE)
+        : KnownMembers.atStart(node, of(node).file(), of(node).chosen());
   }
 
   /** Gives each host the address that the cluster has for it, and changes that host's own file. */
@@ -184,20 +181,26 @@ public final class MemberChanges {
             world.members().stream()
                 .filter(it -> newest().hasRemoved(it) || world.referee.isRemoved(world.host(it)))
                 .findFirst()
-                .map(this::subjectToReadmit)
+                .or(this::unlisted)
+                .map(this::subjectToList)
                 .ifPresent(it -> ask(it, Optional.ofNullable(addresses.get(it))));
           });
     }
   }
 
-  /**
-   * A removed member leads only after a majority recovery. Its first change of any other member
-   * lists it again.
-   */
-  private NodeId subjectToReadmit(NodeId removed) {
-    return world.host(removed).lease().isEmpty()
-        ? removed
-        : world.members().stream().filter(it -> !it.equals(removed)).findFirst().orElseThrow();
+  /** A member whose move the survivor of a majority loss had missed. */
+  private Optional<NodeId> unlisted() {
+    return world.members().stream()
+        .filter(it -> !newest().addresses().containsKey(it))
+        .filter(it -> !world.members().stream().allMatch(from -> reaches(from, it)))
+        .findFirst();
+  }
+
+  /** The leader cannot change itself, but its change of any other member lists it too. */
+  private NodeId subjectToList(NodeId member) {
+    return world.host(member).lease().isEmpty()
+        ? member
+        : world.members().stream().filter(it -> !it.equals(member)).findFirst().orElseThrow();
   }
 
   /** The members for the election of this agent, which now has this view. */

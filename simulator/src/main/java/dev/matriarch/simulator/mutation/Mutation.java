@@ -117,6 +117,12 @@ public enum Mutation {
       "recovered-terms",
       "a recovered cluster uses higher terms than the lost majority"),
 
+  RECOVERED_UNLISTED(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "recovered-members",
+      "the member list of a recovered cluster replaces that of the lost majority"),
+
   // The record and its voters.
   FOUNDED_BESIDE_DATA(
       Needs.ASYNCHRONOUS,

@@ -59,7 +59,7 @@ public record Surroundings(
     if (mutation == Mutation.PROMISED_IN_A_PAUSE || mutation == Mutation.RESUMED_UNGUARDED) {
       return new Surroundings(Optional.empty(), 0, false, false, false, true, false);
     }
-    if (mutation == Mutation.RECOVERED_UNHEARD) {
+    if (mutation == Mutation.RECOVERED_UNHEARD || mutation == Mutation.RECOVERED_UNLISTED) {
       return new Surroundings(Optional.empty(), 0, false, false, false, false, true);
     }
     if (mutation == Mutation.SECOND_SITE_OPTIONAL || mutation == Mutation.DEMOTED_WITHOUT_WAITING) {

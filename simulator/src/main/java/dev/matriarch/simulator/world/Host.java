@@ -26,6 +26,10 @@ public abstract class Host {
   public HostClock clock;
   public boolean on;
   private int outages;
+
+  /** An operator keeps it switched off. */
+  public boolean isKeptOff;
+
   public Tags fileTags = Tags.NONE;
   public PrimaryDuties duties = PrimaryDuties.NONE;
 
@@ -100,7 +104,7 @@ public abstract class Host {
   }
 
   public final void start() {
-    if (!on) {
+    if (!on && !isKeptOff) {
       on = true;
       agent().start();
     }

@@ -133,7 +133,7 @@ public record ElectionMachine(
       }
       case ElectionInput.Propose(var now, var id, var change) -> {
         var turn = new Transition(this, state, now, Duration.ZERO);
-        ProposalRules.onPropose(turn, new ElectionRole.Request(id, change));
+        ProposalRules.onPropose(turn, new ElectionRole.Request(id, change, turn.now));
         yield turn.end();
       }
       case ElectionInput.Force(var now, var reason) -> {

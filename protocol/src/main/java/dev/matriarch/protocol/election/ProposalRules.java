@@ -90,11 +90,27 @@ final class ProposalRules {
       turn.decided(request.id(), new ElectionEffect.Verdict.Chosen(leading.chosen().version()));
       return next(turn, with(leading, Optional.empty(), List.copyOf(rest)));
     }
-    if (LeaderRules.hasLostQuorum(leading)) {
+    if (LeaderRules.hasLostQuorum(leading) || awaitsRemainingVoters(leading, request, record)) {
       return leading;
     }
     return with(
         leading, Optional.of(propose(turn, Optional.of(request), leading.chosen(), record)), rest);
+  }
+
+  /**
+   * A removal cannot be withdrawn, and blocks every later change until a majority of the remaining
+   * voters has stored it. They must therefore answer a heartbeat from after the request: a voter
+   * that was lost just before still counts as reachable.
+   */
+  private static boolean awaitsRemainingVoters(
+      ElectionRole.Leading leading, ElectionRole.Request request, ClusterRecord changed) {
+    var answered =
+        leading.heartbeats().values().stream()
+            .filter(it -> it.sentAt().compareTo(request.receivedAt()) >= 0)
+            .flatMap(it -> it.answeredBy().stream())
+            .toList();
+    return changed.voters().stores().size() < leading.chosen().record().voters().stores().size()
+        && !changed.voters().hasMajority(answered);
   }
 
   private static ElectionRole.Proposal propose(

@@ -75,6 +75,34 @@ class ChangeRulesTest {
   }
 
   @Test
+  void aRemovalWaitsUntilTheRemainingVotersHaveAnsweredAgain() {
+    answers(B);
+    leader.ticksAfter(1);
+    assertThat(refusal(new RecordChange.RemoveVoter(C))).isEmpty();
+    assertThat(leader.leader().proposal()).isEmpty();
+
+    answers(B);
+
+    assertThat(leader.ticksAfter(1).leader().proposal()).isPresent();
+  }
+
+  @Test
+  void aRemovalIsRefusedIfARemainingVoterWasLostJustBefore() {
+    answers(B);
+    leader.ticksAfter(1);
+    assertThat(refusal(new RecordChange.RemoveVoter(C))).isEmpty();
+
+    answers(C);
+    leader.ticksAfter(1_000);
+
+    assertThat(leader.decided())
+        .extracting(ElectionEffect.Decided::verdict)
+        .containsExactly(
+            new ElectionEffect.Verdict.Refused("the remaining members would have no quorum"));
+    assertThat(leader.state.voter().record().orElseThrow().voters()).isEqualTo(Bench.voters());
+  }
+
+  @Test
   void aMemberIsNotMovedWhileTheQuorumNeedsIt() {
     answers(B);
     var address = Optional.of(new Endpoint("elsewhere", 7400));

@@ -1,6 +1,8 @@
 package dev.matriarch.simulator.election;
 
+import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.simulator.basis.Wal;
 import java.util.ArrayList;
@@ -22,7 +24,33 @@ final class LossTolerance {
     return canRepairStore(host)
         && canSpareData(host)
         && world.referee.isQuorum(it -> it != host)
-        && unsavedRecordsKeepQuorum(host);
+        && unsavedRecordsKeepQuorum(host)
+        && requestedRemovalsKeepQuorum(host);
+  }
+
+  /**
+   * The operator gives up a vote with the request: the remaining voters may have answered already.
+   */
+  private boolean requestedRemovalsKeepQuorum(ElectionHost lost) {
+    var voters =
+        world.hosts().stream().filter(it -> it != lost).map(it -> it.disk.voter()).toList();
+    for (var host : world.hosts()) {
+      if (host.agent.isUp() && host.agent.state.role() instanceof ElectionRole.Leading leading) {
+        var remaining = host.agent.state.voter().record().orElseThrow().voters();
+        for (var request : leading.queue()) {
+          remaining =
+              switch (request.change()) {
+                case RecordChange.RemoveVoter(var node) -> remaining.without(node);
+                case RecordChange.SetMember it when it.removes() -> remaining.without(it.node());
+                default -> remaining;
+              };
+          if (!remaining.hasMajority(voters)) {
+            return false;
+          }
+        }
+      }
+    }
+    return true;
   }
 
   /** The referee learns of a proposal only after its save, which a suspended agent delays. */

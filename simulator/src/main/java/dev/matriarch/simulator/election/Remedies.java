@@ -51,7 +51,7 @@ public final class Remedies {
 
   /** After the faults. A cluster that has lost only what it can tolerate must elect by itself. */
   void apply(Recovery recovery) {
-    if (!hasLostTooMuch && !hasRemovedTooMuch()) {
+    if (!hasLostTooMuch) {
       return;
     }
     hasLostTooMuch = false;
@@ -67,23 +67,14 @@ public final class Remedies {
     }
   }
 
-  /**
-   * A loss that was tolerable has coincided with the removal of another member. {@link
-   * MemberChanges#stepped} checks the removal itself.
-   */
-  private boolean hasRemovedTooMuch() {
-    return world.hosts().stream().anyMatch(world.referee::isRemoved)
-        && !world.referee.isQuorum(_ -> true);
-  }
-
-  /** A leader keeps its lease while such a removal is pending, but can change nothing else. */
+  /** A leader keeps its lease while a removal lacks its quorum, but can change nothing else. */
   private boolean staysBlocked(Recovery recovery) {
     return recovery
         .await(
             LEADER_TIMEOUT_US,
             () ->
                 Optional.of("blocked")
-                    .filter(_ -> recovery.leader().isEmpty() || hasRemovedTooMuch()))
+                    .filter(_ -> recovery.leader().isEmpty() || !world.referee.isQuorum(_ -> true)))
         .isPresent();
   }
 

@@ -124,7 +124,7 @@ public sealed interface ElectionRole {
   }
 
   /** A requested change of the record; {@code id} identifies it in the outcome. */
-  record Request(long id, RecordChange change) {}
+  record Request(long id, RecordChange change, Duration receivedAt) {}
 
   /**
    * A record that has been sent to the voters and is not chosen yet.

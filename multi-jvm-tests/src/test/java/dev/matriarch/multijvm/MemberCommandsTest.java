@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.multijvm.cluster.Initialized;
+import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import java.util.List;
@@ -108,6 +109,34 @@ class MemberCommandsTest {
       leader.operate("restart-agent", leader.name(), "--force");
 
       assertThat(cluster.awaitHealthy(List.of(leader, standby))).isEqualTo(leader);
+    }
+  }
+
+  @Test
+  void lostHostsFollowASurvivorThatTheyHadRemoved() {
+    assumeTrue(Network.isPossible(), "network namespaces need root");
+    try (var cluster = TestCluster.initialized("removed-survivor", Network.Family.IPV4)) {
+      cluster.startAll();
+      var leader = cluster.awaitHealthy();
+      cluster.awaitQuorum(leader, 2);
+      var survivor = cluster.others(leader).getFirst();
+      survivor.stop(TIMEOUT);
+      leader.operate("member", "remove", survivor.name(), "--force");
+      cluster.others(survivor).forEach(JvmNode::crash);
+
+      survivor.operate("recover-majority", "--cluster", "trial");
+      survivor.start();
+      cluster.awaitPrimary(List.of(survivor), TIMEOUT);
+      survivor.execute("CREATE TABLE recovered AS SELECT 1");
+
+      for (var lost : cluster.others(survivor)) {
+        lost.start();
+        cluster.await(
+            "the new table on " + lost,
+            TIMEOUT,
+            () -> lost.tryQuery("TABLE recovered").isPresent());
+      }
+      assertThat(cluster.awaitHealthy()).isEqualTo(survivor);
     }
   }
 }

@@ -9,6 +9,7 @@ import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.Version;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterState;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
@@ -21,6 +22,7 @@ import java.util.Optional;
  */
 final class MajorityLoss {
   private static final long LOOK_EVERY_US = 200_000;
+  private static final long REJOINED_WITHIN_US = 18_000_000;
 
   private final ElectionWorld world;
 
@@ -29,15 +31,31 @@ final class MajorityLoss {
   }
 
   void begin() {
-    if (world.surroundings.majorityLost()) {
+    if (world.mutation == Mutation.RECOVERED_UNLISTED) {
+      world.repeatDuringFaults(LOOK_EVERY_US, this::strikeAfterARemoval);
+    } else if (world.surroundings.majorityLost()) {
       world.time.after(world.dice.between(15_000_000, 35_000_000), this::strike);
+    }
+  }
+
+  private void strikeAfterARemoval() {
+    if (world.marks.count(Mark.MAJORITY_RECOVERED) == 0) {
+      world.hosts().stream()
+          .filter(it ->
+              world.members().stream()
+                  .noneMatch(
+                      from -> !from.equals(it.id) && world.memberChanges.reaches(from, it.id)))
+          .findFirst()
+          .ifPresent(this::strike);
     }
   }
 
   private void strike() {
     var removed = world.hosts().stream().filter(world.referee::isRemoved).toList();
-    var survivor =
-        world.dice.of(removed.isEmpty() || world.dice.hits(0.3) ? world.hosts() : removed);
+    strike(world.dice.of(removed.isEmpty() || world.dice.hits(0.3) ? world.hosts() : removed));
+  }
+
+  private void strike(ElectionHost survivor) {
     var lost = world.hosts().stream().filter(it -> it != survivor).toList();
     if (!world.injectsFaults
         || !canRecoverOn(survivor)
@@ -47,7 +65,7 @@ final class MajorityLoss {
     lost.forEach(it -> it.crash(world.dice.between(10_000_000, 15_000_000)));
     recoverOn(survivor);
     var list = survivor.disk.record().orElseThrow().memberList();
-    if (lost.stream().anyMatch(it -> list.hasRemoved(it.id))
+    if (lost.stream().anyMatch(it -> list.hasRemoved(it.id) || !canMeet(survivor, it))
         || (world.mutation == Mutation.NONE && world.dice.hits(0.7))) {
       lost.forEach(it -> it.isKeptOff = true);
       survivor.lostDisk = Optional.empty();
@@ -56,7 +74,26 @@ final class MajorityLoss {
       // A majority that returns at once and cannot reach the survivor sees an ordinary outage.
       world.injectsFaults = false;
       world.network.calm();
+      if (world.mutation != Mutation.RECOVERED_UNHEARD) {
+        world.time.after(REJOINED_WITHIN_US, () -> requireRejoined(survivor, lost));
+      }
     }
+  }
+
+  private boolean canMeet(ElectionHost survivor, ElectionHost lost) {
+    return world.memberChanges.reaches(survivor.id, lost.id)
+        || world.memberChanges.reaches(lost.id, survivor.id);
+  }
+
+  private static void requireRejoined(ElectionHost survivor, List<ElectionHost> lost) {
+    if (survivor.lease().isPresent()
+        && lost.stream().allMatch(it -> it.agent.isUp() && !hasRejoined(it))) {
+      throw new LivenessFailure("the lost hosts ignore the survivor " + survivor.id);
+    }
+  }
+
+  private static boolean hasRejoined(ElectionHost host) {
+    return MajorityRecovery.count(host.disk.version().ballot().term()) > 0;
   }
 
   /** Such a host needs no other to become the leader, so the manual forbids its return. */
@@ -76,9 +113,9 @@ final class MajorityLoss {
       host.lostDisk = Optional.empty();
       host.crash(0);
     }
-    var hasRejoined = MajorityRecovery.count(host.disk.version().ballot().term()) > 0;
+
     world.time.after(
-        LOOK_EVERY_US, () -> startInTurn(hasRejoined ? lost.subList(1, lost.size()) : lost));
+        LOOK_EVERY_US, () -> startInTurn(hasRejoined(host) ? lost.subList(1, lost.size()) : lost));
   }
 
   /** Runs {@code matriarch recover-majority}. */

@@ -174,26 +174,27 @@ public final class MemberChanges {
   /** After the faults, the operator completes the moves and adds the removed members again. */
   void end() {
     for (var retry = 0; retry < RETRIES_MAX && !known.isEmpty(); retry++) {
-      world.time.after(
-          retry * RETRY_US,
-          () -> {
-            moveHosts();
-            world.members().stream()
-                .filter(it -> newest().hasRemoved(it) || world.referee.isRemoved(world.host(it)))
-                .findFirst()
-                .or(this::unlisted)
-                .map(this::subjectToList)
-                .ifPresent(it -> ask(it, Optional.ofNullable(addresses.get(it))));
-          });
+      var attempt = retry;
+      world.time.after(retry * RETRY_US, () -> listMissing(attempt));
     }
   }
 
-  /** A member whose move the survivor of a majority loss had missed. */
-  private Optional<NodeId> unlisted() {
-    return world.members().stream()
-        .filter(it -> !newest().addresses().containsKey(it))
-        .filter(it -> !world.members().stream().allMatch(from -> reaches(from, it)))
-        .findFirst();
+  /** It tries them in turn, because the quorum may need one before another can be changed. */
+  private void listMissing(int attempt) {
+    moveHosts();
+    var missing = world.members().stream().filter(this::isMissing).toList();
+    if (!missing.isEmpty()) {
+      var subject = subjectToList(missing.get(attempt % missing.size()));
+      ask(subject, Optional.ofNullable(addresses.get(subject)));
+    }
+  }
+
+  /** It was removed, or the survivor of a majority loss had missed its move. */
+  private boolean isMissing(NodeId member) {
+    return newest().hasRemoved(member)
+        || world.referee.isRemoved(world.host(member))
+        || (!newest().addresses().containsKey(member)
+            && !world.members().stream().allMatch(from -> reaches(from, member)));
   }
 
   /** The leader cannot change itself, but its change of any other member lists it too. */

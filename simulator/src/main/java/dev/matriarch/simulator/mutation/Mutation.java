@@ -119,7 +119,7 @@ public enum Mutation {
 
   RECOVERED_UNLISTED(
       Needs.ASYNCHRONOUS,
-      Shows.VIOLATION,
+      Shows.NOT_WELL,
       "recovered-members",
       "the member list of a recovered cluster replaces that of the lost majority"),
 

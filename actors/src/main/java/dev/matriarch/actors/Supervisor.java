@@ -293,7 +293,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         publisher.tags(node.dynamic()),
         server.filter(it -> it.writes().isConnected()).isPresent(),
         publisher.storeFailure(),
-        server.map(LocalServer::duties).orElse(PrimaryDuties.NONE));
+        server.map(LocalServer::duties).orElse(PrimaryDuties.NONE),
+        server.map(LocalServer::archivedTimeline).orElse(0));
   }
 
   private void tell(NodeEffect.OnElection request) {

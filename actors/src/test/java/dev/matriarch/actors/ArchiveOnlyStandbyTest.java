@@ -94,9 +94,60 @@ class ArchiveOnlyStandbyTest {
     awaitRows(c, "2");
     assertThat(c.host.postmaster()).isEqualTo(postmaster);
     assertThat(c.host.query("SHOW primary_conninfo")).isEmpty();
-    assertThat(c.view().self().replicationState()).contains("in archive recovery");
+    TestHost.eventually(
+        "the agent has observed it",
+        () -> c.view().self().replicationState().equals(Optional.of("in archive recovery")));
     assertThat(c.view().self().tags().isPassive()).isTrue();
     TestInstance.run(Optional.empty(), "rm", "-rf", archive.toString());
+  }
+
+  @Test
+  void noStandbyFollowsARestoredCopyThatWritesToTheArchive() throws Exception {
+    var root = TestPlace.directory("matriarch-actors");
+    var archive = Files.createDirectory(root.resolve("archive"));
+    Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("rwxrwxrwx"));
+    var parameters =
+        ", archive_mode: \"on\", archive_command: \"cp %%p %1$s/$$ && mv %1$s/$$ %1$s/%%f\", restore_command: \"cp %1$s/%%f %%p\""
+            .formatted(archive);
+    hosts.add(new TestHost("b", root, parameters));
+    var copy = new TestAgent(kit, hosts.getFirst(), hub);
+    var a = agent("a", parameters, "");
+    var identifier = Optional.of(bootstrap(a));
+    var c = agent("c", parameters, NOSTREAM);
+    var first = new LeaseView.Theirs(A, a.record(1, A, 1, identifier));
+    c.hears(first);
+    copy.hears(first);
+    copy.streams();
+    write(a, "CREATE TABLE t AS SELECT 1 AS n");
+    awaitRows(c, "1");
+
+    copy.leads(copy.record(2, B, 2, identifier));
+    var foreign = archive.resolve("00000002.history");
+    TestHost.eventually("the copy has archived its timeline", () -> Files.exists(foreign));
+    kit.stop(copy.supervisor);
+    copy.host.postgres.stop(true);
+    write(a, "INSERT INTO t VALUES (2)");
+    awaitRows(c, "2");
+
+    var b = agent("b", parameters, "");
+    b.hears(first);
+    b.streams();
+    awaitRows(b, "2");
+    TestHost.eventually(
+        "a reports it",
+        () -> a.view().self().problems().toString().contains("another server's 00000002.history"));
+
+    kit.stop(a.supervisor);
+    a.host.postgres.stop(false);
+    // As after an earlier election of the same leader, c needs no change of its upstream.
+    c.hears(new LeaseView.Theirs(A, a.record(2, A, 3, identifier)));
+    b.leads(b.record(2, B, 3, identifier));
+    b.isReady();
+    write(b, "INSERT INTO t VALUES (3)");
+    awaitRows(c, "3");
+    var status = b.host.dataDir().resolve("pg_wal/archive_status/00000002.history.done");
+    TestHost.eventually("the skipped number counts as archived", () -> Files.exists(status));
+    assertThat(foreign).isNotEmptyFile();
   }
 
   @Test

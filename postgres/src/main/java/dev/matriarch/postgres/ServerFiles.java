@@ -216,9 +216,10 @@ public record ServerFiles(
         var asked = asked(tools, conf);
         if (!parameters.containsKey(PgConf.RESTORE_COMMAND) && asked.mayBeOperators()) {
           var command = asked.operators();
-          // An empty result may mean that the lookup failed. Under a limit it is written anyway, to
+          // An empty result may mean that the lookup failed. In synchronous mode it is written
+          // anyway, to
           // override any unrestricted command.
-          if (!command.isEmpty() || !limit.equals(RestoreLimit.NONE)) {
+          if (!command.isEmpty() || limit.stopsAtForks()) {
             parameters.put(PgConf.RESTORE_COMMAND, command);
           }
         }
@@ -256,12 +257,11 @@ public record ServerFiles(
       }
       return configured;
     }
-    var ends = limit.endsFrom(control.newest().timeline());
-    if (!ends.isEmpty()) {
-      configured.computeIfPresent(
-          PgConf.RESTORE_COMMAND,
-          (_, it) -> RestoreCommand.limited(it, ends, control.walSegmentBytes()));
-    }
+    configured.computeIfPresent(
+        PgConf.RESTORE_COMMAND,
+        (_, it) ->
+            RestoreCommand.within(
+                it, limit, control.newest().timeline(), control.walSegmentBytes()));
     return configured;
   }
 

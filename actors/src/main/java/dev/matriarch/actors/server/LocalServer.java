@@ -12,6 +12,7 @@ import dev.matriarch.actors.replacement.NewData;
 import dev.matriarch.actors.upgrade.PreparedData;
 import dev.matriarch.actors.upkeep.ArchiveWatch;
 import dev.matriarch.actors.upkeep.ConfigurationWatch;
+import dev.matriarch.actors.upkeep.ForeignTimelines;
 import dev.matriarch.actors.upkeep.GuardianKeeper;
 import dev.matriarch.actors.upkeep.JobReport;
 import dev.matriarch.actors.upkeep.PrimaryChores;
@@ -82,6 +83,7 @@ public final class LocalServer {
   private final RehearsalWatch rehearsals;
   private final RewindLoginWatch rewindLogin;
   private final Problems problems = new Problems();
+  private final ForeignTimelines foreignTimelines;
   private final ArchiveWatch archive;
   private final ArchiveAccessWatch archiveAccess;
   private final Backups backups;
@@ -116,7 +118,8 @@ public final class LocalServer {
     writes = new WriteAttempts(host, inbox);
     stalls = new StallWatch(host, inbox);
     chores = new PrimaryChores(host, inbox, reports, problems, now);
-    archive = new ArchiveWatch(host, problems);
+    foreignTimelines = new ForeignTimelines(host, problems);
+    archive = new ArchiveWatch(host, problems, foreignTimelines);
     archiveAccess = new ArchiveAccessWatch(host);
     backups = new Backups(host, problems);
     configuration = new ConfigurationWatch(host, problems);
@@ -130,6 +133,7 @@ public final class LocalServer {
     addresses.close();
     backups.close();
     archiveAccess.close();
+    foreignTimelines.close();
   }
 
   public PreparedData upgrade() {
@@ -170,6 +174,10 @@ public final class LocalServer {
 
   public PrimaryDuties duties() {
     return new PrimaryDuties(addresses.hasAny(), addresses.failure(), archiveAccess.failure());
+  }
+
+  public int archivedTimeline() {
+    return foreignTimelines.highest();
   }
 
   public Duration stopTimeout() {
@@ -261,6 +269,7 @@ public final class LocalServer {
     stalls.look(node, now);
     operations.turn(node, now);
     var backup = backups.look(node, now);
+    foreignTimelines.look(node);
     archive.look(node, now);
     archiveAccess.look(node, now);
     configuration.look(node, now);

@@ -44,6 +44,7 @@ public final class ArchiveWatch {
 
   private final PostgresHost host;
   private final Problems problems;
+  private final ForeignTimelines foreign;
   private final Latest<Optional<Server>> server = new Latest<>(Optional.empty());
   private final Latest<Optional<ArchiveBacklog>> own = new Latest<>(Optional.empty());
   private volatile Optional<Integer> unarchivedTimeline = Optional.empty();
@@ -54,9 +55,10 @@ public final class ArchiveWatch {
   private Optional<ArchiveBacklog> backlog = Optional.empty();
   private Optional<Long> generation = Optional.empty();
 
-  public ArchiveWatch(PostgresHost host, Problems problems) {
+  public ArchiveWatch(PostgresHost host, Problems problems, ForeignTimelines foreign) {
     this.host = host;
     this.problems = problems;
+    this.foreign = foreign;
   }
 
   /** What the most recent primary, this node or another, had not archived; empty if unknown. */
@@ -158,7 +160,7 @@ public final class ArchiveWatch {
     var current = queue.backlog(primary.flushed(), settings.segmentBytes());
     own.set(Optional.of(current));
     var queued = !defers && queue.queueDeferred();
-    if (queue.queueHistoryFiles(timeline)
+    if (queue.queueHistoryFiles(timeline, foreign.numbers())
         || queued
         || (queue.hasInheritedFiles(timeline, current) && skipDuplicate(queue, timeline))) {
       RunningPostmaster.find(host.dataDir())

@@ -120,7 +120,9 @@ final class ChecksTest {
                 checks.configured(
                     Map.of(
                         "archive_mode", "on",
-                        "restore_command", "trap 'exit 1' USR1; no-such-program %f %p")),
+                        "restore_command",
+                            "trap 'exit 1' USR1; case %f in *.history) exit 1;; esac;"
+                                + " no-such-program %f %p")),
                 Status.ERROR))
         .satisfiesExactly(
             it -> assertThat(it).contains("archive_command is empty"),

@@ -1,27 +1,92 @@
 package dev.matriarch.postgres.conf;
 
+import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.Locale;
+import java.util.Map;
 import java.util.SortedMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Restricts a standby's {@code restore_command} to WAL that is in the leader's history. */
 public final class RestoreCommand {
+  private static final Pattern PLACEHOLDER = Pattern.compile("%[fpr%]");
+  private static final String NO_SEGMENT = "0".repeat(24);
+
+  /**
+   * Before version 16, PostgreSQL truncates the expanded command at 1,023 bytes. The rest is for
+   * the agent's trap.
+   */
+  private static final int BYTES_MAX = 990;
+
   private RestoreCommand() {}
+
+  /**
+   * The command for a standby that is on timeline {@code own}; an empty command stays empty.
+   *
+   * <p>PostgreSQL tries the history files number by number, and follows the last one that it finds.
+   * Those above the leader's are therefore reported as missing. A skipped number may be another
+   * server's timeline, so its file passes only if the search will continue beyond it.
+   */
+  public static String within(String command, RestoreLimit limit, int own, long segmentBytes) {
+    if (command.isBlank() || limit.timeline() == 0) {
+      return command;
+    }
+    var ends = limit.endsFrom(own);
+    var head =
+        "case %%f in *.history) [ %%f \\< %08X ] || exit 1"
+            .formatted(Math.max(own, limit.timeline()) + 1);
+    var tail = ";; esac; " + (ends.isEmpty() ? command : limited(command, ends, segmentBytes));
+    return limit
+        .lastGap(own)
+        .map(it -> head + gapCheck(command, it) + tail)
+        .filter(RestoreCommand::fits)
+        .orElse(head + tail);
+  }
+
+  private static String gapCheck(String command, RestoreLimit.Gap gap) {
+    var fetchChild = expanded(command, Map.of("%f", TimelineFiles.name(gap.child())));
+    return "; [ %%f \\< %08X ] || [ %%f \\> %08X ] || { (eval '%s') && rm %%p; } || exit 1"
+        .formatted(gap.parent() + 1, gap.child(), fetchChild.replace("'", "'\\''"));
+  }
+
+  private static boolean fits(String command) {
+    return PLACEHOLDER
+            .matcher(command)
+            .replaceAll(NO_SEGMENT)
+            .getBytes(StandardCharsets.UTF_8)
+            .length
+        <= BYTES_MAX;
+  }
+
+  /** The shell command with which PostgreSQL would restore a history file to {@code target}. */
+  public static String forHistory(String command, int timeline, Path target) {
+    return expanded(
+        command,
+        Map.of(
+            "%f",
+            TimelineFiles.name(timeline), "%p", target.toString(), "%r", NO_SEGMENT, "%%", "%"));
+  }
+
+  private static String expanded(String command, Map<String, String> values) {
+    return PLACEHOLDER
+        .matcher(command)
+        .replaceAll(it -> Matcher.quoteReplacement(values.getOrDefault(it.group(), it.group())));
+  }
 
   /**
    * Prefixes the command with a check of the segment name, whose first eight hexadecimal digits are
    * the timeline. A forbidden segment is reported as missing, by exit status 1 (PostgreSQL
    * documentation, "restore_command").
    *
-   * @param command an empty command stays empty
    * @param ends the last allowed position of each timeline; a segment that extends beyond it is
    *     forbidden
    * @param segmentBytes the WAL segment size
    */
-  public static String limited(String command, SortedMap<Integer, Lsn> ends, long segmentBytes) {
-    if (command.isBlank()) {
-      return "";
-    }
+  static String limited(String command, SortedMap<Integer, Lsn> ends, long segmentBytes) {
     var text = new StringBuilder(String.format(Locale.ROOT, "case %%f in"));
     ends.forEach((timeline, end) ->
         text.append(

@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -119,9 +120,16 @@ public record ArchiveQueue(Path dataDir) {
    * recovery looks for the latest timeline number by number, and stops at the first missing file.
    * The current one goes first, so that its success shows that the archive works.
    *
+   * @param foreign timelines for which the archive has a history file already, which an empty one
+   *     must not replace
    * @return whether any was queued
    */
-  public boolean queueHistoryFiles(int timeline) throws IOException {
+  public boolean queueHistoryFiles(int timeline, Set<Integer> foreign) throws IOException {
+    for (var number : foreign) {
+      if (number < timeline && hasNoStatus(history(number))) {
+        DurableFiles.createFor(FileOwner.like(wal()), status().resolve(history(number) + DONE), "");
+      }
+    }
     var current = history(timeline);
     var isArchived = has(current, DONE);
     return addAll(

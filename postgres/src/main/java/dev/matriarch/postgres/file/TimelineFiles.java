@@ -12,10 +12,13 @@ import java.util.Optional;
 public final class TimelineFiles {
   private TimelineFiles() {}
 
+  public static String name(int timeline) {
+    return String.format(Locale.ROOT, "%08X.history", timeline);
+  }
+
   /** Empty if the file is missing or damaged. */
   public static Optional<TimelineHistory> history(Path dataDir, int timeline) {
-    var file =
-        dataDir.resolve("pg_wal").resolve(String.format(Locale.ROOT, "%08X.history", timeline));
+    var file = dataDir.resolve("pg_wal").resolve(name(timeline));
     try {
       return Optional.of(TimelineHistory.parse(Files.readString(file)));
     } catch (IOException | IllegalArgumentException _) {

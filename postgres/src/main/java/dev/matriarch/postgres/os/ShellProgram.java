@@ -11,11 +11,13 @@ public final class ShellProgram {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * Matches the program after the trap that the agent prepends. Other shell syntax, such as a
-   * variable, is not checked.
+   * Matches the program after the trap and the checks that the agent prepends. Other shell syntax,
+   * such as a variable, is not checked.
    */
   private static final Pattern PROGRAM =
-      Pattern.compile("\\s*(?:trap '[^']*' USR1; )?(/[\\w./+-]+|[\\w.+-]+)(?:\\s|$)");
+      Pattern.compile(
+          "\\s*(?:trap '[^']*' USR1; (?:case %f in .*?;; esac;"
+              + " )*)?(/[\\w./+-]+|[\\w.+-]+)(?:\\s|$)");
 
   private ShellProgram() {}
 

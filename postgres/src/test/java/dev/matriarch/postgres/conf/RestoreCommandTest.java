@@ -3,13 +3,18 @@ package dev.matriarch.postgres.conf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.TestInstance;
+import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -41,6 +46,32 @@ class RestoreCommandTest {
   void onlyFilesThatEndBeforeItComeFromTheArchive(String file, boolean comes) throws Exception {
     var shell = new ProcessBuilder("/bin/sh", "-c", COMMAND.replace("%f", file)).start();
     assertThat(shell.waitFor()).isEqualTo(comes ? DONE : 1);
+  }
+
+  /** The standby is on timeline 9, and the leader on 12. */
+  @ParameterizedTest
+  @CsvSource({
+    "9, false, true",
+    "10, false, false",
+    "11, false, false",
+    "10, true, true",
+    "12, true, true",
+    "13, true, false"
+  })
+  void theSearchForTheLatestTimelineEndsOnlyInTheLeadersHistory(
+      int timeline, boolean hasLeaders, boolean comes, @TempDir Path archive) throws Exception {
+    Files.writeString(archive.resolve(TimelineFiles.name(timeline)), "");
+    if (hasLeaders) {
+      Files.writeString(archive.resolve(TimelineFiles.name(12)), "");
+    }
+    var command =
+        RestoreCommand.within(
+            "ln '%f' \"%p\" # 100%%", new RestoreLimit(12, List.of(), false), 9, SEGMENT_BYTES);
+    var script = RestoreCommand.forHistory(command, timeline, Path.of("restored"));
+
+    var shell = new ProcessBuilder("/bin/sh", "-c", script).directory(archive.toFile()).start();
+
+    assertThat(shell.waitFor()).isEqualTo(comes ? 0 : 1);
   }
 
   /** A value that the agent wrote for a fence or for an earlier leader is ignored. */

@@ -184,7 +184,7 @@ final class FirstRecord {
     }
     // The record assigns the number: an earlier winner may have started a timeline that this
     // PostgreSQL has never seen. A primary that bootstraps the cluster keeps its own.
-    var timeline = local.primaryOn().orElse(Math.max(adopted.timeline(), localTimeline) + 1);
+    var timeline = local.primaryOn().orElse(local.timelineAfter(adopted.timeline()));
     var entry =
         new HistoryEntry(
             ballot.term(),

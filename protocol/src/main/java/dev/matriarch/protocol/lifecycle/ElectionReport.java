@@ -60,7 +60,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
         node.orders().guardFor().filter(_ -> primaryOn.isEmpty() || endsWithLease()),
         node.isOnLeadersSite(),
         node.postgres().generation(),
-        node.data() instanceof KnownData.Disowned);
+        node.data() instanceof KnownData.Disowned,
+        node.readings().archivedTimeline());
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
@@ -44,6 +45,10 @@ final class LeadershipRules {
     }
     if (!config(node).equals(config(before))) {
       turn.dynamic = turn.machine.settings().apply(config(node));
+    }
+    // Its restore_command hides later timelines, and the same leader may begin one.
+    if (node.readings().tags().noStream() && before.timeline() != node.timeline()) {
+      turn.tasks = turn.tasks.ask(NodeTask.CONFIGURE);
     }
     // Only the record shows that a stopped directory was promoted manually, and a start would
     // remove the evidence. An operator may have replaced a directory that was left to them.

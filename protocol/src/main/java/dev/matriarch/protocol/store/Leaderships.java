@@ -37,7 +37,7 @@ final class Leaderships {
       return new StoreRole.Tenure(
           0, lease, TimelineReservation.next(memory.timeline(), own), Optional.empty());
     }
-    var timeline = turn.local.hasNoData() ? 1 : Math.max(memory.timeline(), own) + 1;
+    var timeline = turn.local.hasNoData() ? 1 : turn.local.timelineAfter(memory.timeline());
     var entry =
         new HistoryEntry(
             0,

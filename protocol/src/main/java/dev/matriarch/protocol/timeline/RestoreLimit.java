@@ -9,31 +9,36 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Limits what a standby restores from the WAL archive: nothing of an earlier timeline past the
- * point where the leader's history forks from it.
+ * Limits what a standby restores from the WAL archive: no timeline that the cluster has not begun,
+ * and nothing of an earlier timeline past the point where the leader's history forks from it.
  *
  * <p>A partitioned old primary may keep archiving, and a standby reads the archive before it
  * connects to the leader. It then reports its replay position, which would acknowledge commits that
  * it does not have (decision 0027).
  *
- * @param timeline the leader's timeline
+ * @param timeline the leader's timeline; 0 if any timeline may be followed
  * @param history the timeline history, oldest first
+ * @param stopsAtForks false in asynchronous mode: no commit waits for the standby, and the winner
+ *     may have received more WAL after the record was written
  */
-public record RestoreLimit(int timeline, List<HistoryEntry> history) {
-  public static final RestoreLimit NONE = new RestoreLimit(0, List.of());
+public record RestoreLimit(int timeline, List<HistoryEntry> history, boolean stopsAtForks) {
+  public static final RestoreLimit NONE = new RestoreLimit(0, List.of(), false);
+
+  /** The numbers between two successive timelines of the leader's history. */
+  public record Gap(int parent, int child) {}
 
   public RestoreLimit {
     history = List.copyOf(history);
   }
 
   /**
-   * The limit for a standby of the record's leader. Asynchronous mode has none: no commit waits for
-   * the standby, and the winner may have received more WAL after the record was written.
+   * The limit for a standby of the record's leader. A standby cluster has none, because its source
+   * begins the timelines.
    */
   public static RestoreLimit behind(Optional<ClusterRecord> known) {
     return known
-        .filter(it -> it.sync().isPresent())
-        .map(it -> new RestoreLimit(it.timeline(), it.history()))
+        .filter(it -> !it.followsSource())
+        .map(it -> new RestoreLimit(it.timeline(), it.history(), it.sync().isPresent()))
         .orElse(NONE);
   }
 
@@ -44,10 +49,28 @@ public record RestoreLimit(int timeline, List<HistoryEntry> history) {
    */
   public SortedMap<Integer, Lsn> endsFrom(int own) {
     var ends = new TreeMap<Integer, Lsn>();
-    for (var earlier = own; earlier < timeline; earlier++) {
+    for (var earlier = own; stopsAtForks && earlier < timeline; earlier++) {
       var left = earlier;
       WalLoss.fork(left, timeline, history).ifPresent(end -> ends.put(left, end));
     }
     return ends;
+  }
+
+  /**
+   * The newest numbers above {@code own} that the leader's history skips, as far as it is known.
+   */
+  public Optional<Gap> lastGap(int own) {
+    var child = timeline;
+    // With etcd, the leader's timeline enters the history only after the promotion.
+    var known = history.isEmpty() ? timeline : history.getLast().timeline();
+    for (var number = timeline - 1; number >= own; number--) {
+      if (number == own || number == known || WalLoss.fork(number, known, history).isPresent()) {
+        if (number < child - 1) {
+          return Optional.of(new Gap(number, child));
+        }
+        child = number;
+      }
+    }
+    return Optional.empty();
   }
 }

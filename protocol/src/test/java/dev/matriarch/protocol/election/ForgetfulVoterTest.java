@@ -73,7 +73,8 @@ class ForgetfulVoterTest {
               Optional.empty(),
               false,
               0,
-              hasRemains));
+              hasRemains,
+              0));
       assertThat(promised().forgetful()).isEqualTo(hasRemains);
     }
   }

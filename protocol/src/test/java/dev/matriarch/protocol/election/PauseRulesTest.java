@@ -112,7 +112,8 @@ class PauseRulesTest {
         Optional.of(change),
         false,
         Generation.NONE,
-        false);
+        false,
+        0);
   }
 
   @Test

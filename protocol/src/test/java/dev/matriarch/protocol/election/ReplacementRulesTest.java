@@ -63,7 +63,8 @@ class ReplacementRulesTest {
         Optional.empty(),
         false,
         generation,
-        false);
+        false,
+        0);
   }
 
   private static Bench proposes(Bench node, RecordChange change) {

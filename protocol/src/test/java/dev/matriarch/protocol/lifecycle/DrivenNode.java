@@ -145,7 +145,8 @@ public final class DrivenNode {
   public void decide() {
     take(
         new NodeInput.Decide(
-            now, new Readings(guardian, sync, tags, false, Optional.empty(), PrimaryDuties.NONE)));
+            now,
+            new Readings(guardian, sync, tags, false, Optional.empty(), PrimaryDuties.NONE, 0)));
   }
 
   /** The effects of this type since the last call for it. */

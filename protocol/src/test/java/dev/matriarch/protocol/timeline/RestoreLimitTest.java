@@ -35,10 +35,19 @@ class RestoreLimitTest {
   }
 
   @Test
-  void withoutSynchronousReplicationThereIsNone() {
-    assertThat(RestoreLimit.behind(Optional.of(record(false)))).isEqualTo(RestoreLimit.NONE);
+  void withoutSynchronousReplicationNoTimelineHasAnEnd() {
+    assertThat(RestoreLimit.behind(Optional.of(record(false))).endsFrom(1)).isEmpty();
     assertThat(RestoreLimit.behind(Optional.empty())).isEqualTo(RestoreLimit.NONE);
     assertThat(RestoreLimit.NONE.endsFrom(1)).isEmpty();
+  }
+
+  @Test
+  void anAbandonedTimelineIsAGap() {
+    assertThat(limit.lastGap(1)).contains(new RestoreLimit.Gap(2, 4));
+    assertThat(limit.lastGap(4)).isEmpty();
+    assertThat(new RestoreLimit(5, limit.history(), false).lastGap(1)).isEqualTo(limit.lastGap(1));
+    assertThat(new RestoreLimit(6, limit.history(), false).lastGap(1))
+        .contains(new RestoreLimit.Gap(4, 6));
   }
 
   private static ClusterRecord record(boolean synchronous) {

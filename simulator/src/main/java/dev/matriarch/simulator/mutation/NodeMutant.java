@@ -61,6 +61,7 @@ public final class NodeMutant {
         it.guardedFor(),
         it.onLeadersSite(),
         it.generation(),
-        it.hasRemains());
+        it.hasRemains(),
+        it.archivedTimeline());
   }
 }

@@ -81,10 +81,17 @@ final class Archive {
     }
   }
 
-  /** The startup process of a standby, as long as this standby runs. */
+  /**
+   * The startup process of a standby, as long as it runs. Its agent may find a foreign timeline.
+   */
   void feed(Host host) {
     if (isUsed()) {
       feed(host, host.postgres.run());
+      if (world.injectsFaults
+          && world.numbersTimelines()
+          && world.dice.stream("foreign timelines").hits(0.1)) {
+        host.archivedTimeline = host.postgres.timeline() + 1;
+      }
     }
   }
 
@@ -119,6 +126,8 @@ final class Archive {
   private Optional<Wal> next(Wal own, RestoreLimit limit) {
     return kept.values().stream()
         .filter(own::isPrefixOf)
+        .filter(it ->
+            limit.timeline() == 0 || it.timeline() <= Math.max(own.timeline(), limit.timeline()))
         .map(it -> within(limit.endsFrom(own.timeline()), it))
         .filter(it -> it.position().compareTo(own.position()) > 0)
         .max(Comparator.comparingInt(Wal::timeline));

@@ -33,6 +33,9 @@ public abstract class Host {
   public Tags fileTags = Tags.NONE;
   public PrimaryDuties duties = PrimaryDuties.NONE;
 
+  /** The highest foreign timeline that its agent has found in the archive. */
+  public int archivedTimeline;
+
   /** A fence of its standby takes at least this long. */
   public long fenceMinUs;
 

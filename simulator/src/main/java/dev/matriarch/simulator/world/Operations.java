@@ -132,7 +132,7 @@ final class Operations {
                 postgres.numbered(id);
                 current.end(true, new OperationResult.Learned.DataIdAssigned(id));
               });
-      case Decision.Configure _ -> current.after(10_000, () -> current.end(true));
+      case Decision.Configure _ -> current.after(10_000, () -> rejoining.configure(node));
       case Decision.Restore _,
           Decision.CloneFromBackup _,
           Decision.Stop _,

@@ -33,12 +33,21 @@ final class Rejoining {
     postgres = host.postgres;
   }
 
+  /** Writing the settings renews the limit of {@code restore_command}. */
+  void configure(NodeState node) {
+    postgres.replication.limit = limit(node);
+    current.end(true);
+  }
+
+  private RestoreLimit limit(NodeState node) {
+    return world.mutation == Mutation.RESTORED_PAST_THE_FORK
+        ? RestoreLimit.NONE
+        : RestoreLimit.behind(node.record());
+  }
+
   void follow(NodeId upstream, String name, NodeState node) {
     postgres.tail.abandonPartialRecord();
-    var limit =
-        world.mutation == Mutation.RESTORED_PAST_THE_FORK
-            ? RestoreLimit.NONE
-            : RestoreLimit.behind(node.record());
+    var limit = limit(node);
     var parent = host.tags().replicateFrom().map(world::host);
     if (world.server(upstream) instanceof SourceCluster source) {
       postgres.replication.follow(

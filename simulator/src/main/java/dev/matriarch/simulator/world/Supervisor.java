@@ -289,7 +289,14 @@ public final class Supervisor {
             .scriptedSync()
             .map(it -> new Readings.Sync(it, true, true, List.of()))
             .orElseGet(sync::read);
-    return new Readings(guardian.read(), setting, host.tags(), true, Optional.empty(), host.duties);
+    return new Readings(
+        guardian.read(),
+        setting,
+        host.tags(),
+        true,
+        Optional.empty(),
+        host.duties,
+        host.archivedTimeline);
   }
 
   private void note(Decision decision) {

@@ -92,7 +92,8 @@ class PauseTest {
             guardFor(node),
             false,
             Generation.NONE,
-            false));
+            false,
+            0));
     bench.passes(SECOND.multipliedBy(2));
   }
 

@@ -28,6 +28,8 @@ import java.util.Set;
  * @param generation the ID in the data directory, or {@link Generation#NONE}
  * @param hasRemains whether the directory has files that do not count as data, such as those of a
  *     manually promoted server or an unfinished clone
+ * @param archivedTimeline the highest timeline that another server has begun in the WAL archive, or
+ *     0
  */
 public record LocalPostgres(
     boolean promotable,
@@ -41,7 +43,8 @@ public record LocalPostgres(
     Optional<Long> guardedFor,
     boolean onLeadersSite,
     long generation,
-    boolean hasRemains) {
+    boolean hasRemains,
+    int archivedTimeline) {
 
   /** Nothing is known yet. */
   public static final LocalPostgres UNKNOWN =
@@ -77,7 +80,8 @@ public record LocalPostgres(
         Optional.empty(),
         false,
         Generation.NONE,
-        false);
+        false,
+        0);
   }
 
   /**
@@ -130,6 +134,12 @@ public record LocalPostgres(
   /** Whether the data is of the record's cluster, and of its current generation. */
   public boolean hasDataOf(ClusterRecord record) {
     return systemIdentifier.equals(record.systemIdentifier()) && record.isOfGeneration(generation);
+  }
+
+  /** The timeline of a promotion, if {@code last} is the highest that the cluster has assigned. */
+  public int timelineAfter(int last) {
+    var used = position.map(it -> Math.max(it.timeline(), archivedTimeline)).orElse(0);
+    return Math.max(last, used) + 1;
   }
 
   /** Whether this node is known to have no data. */

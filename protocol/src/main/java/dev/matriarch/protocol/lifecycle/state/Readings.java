@@ -15,6 +15,8 @@ import java.util.Optional;
  * @param commitConnected whether the current commit attempt has opened its connection
  * @param storeFailure why calls to etcd fail, if they do
  * @param duties the last results of the checks of this host
+ * @param archivedTimeline the highest timeline that another server has begun in the WAL archive, or
+ *     0
  */
 public record Readings(
     Guardian guardian,
@@ -22,10 +24,11 @@ public record Readings(
     Tags tags,
     boolean commitConnected,
     Optional<String> storeFailure,
-    PrimaryDuties duties) {
+    PrimaryDuties duties,
+    int archivedTimeline) {
   static final Readings NONE =
       new Readings(
-          Guardian.ABSENT, Sync.UNKNOWN, Tags.NONE, false, Optional.empty(), PrimaryDuties.NONE);
+          Guardian.ABSENT, Sync.UNKNOWN, Tags.NONE, false, Optional.empty(), PrimaryDuties.NONE, 0);
 
   /**
    * The guardian process.

@@ -235,7 +235,8 @@ public record LeavingMachine(NodeId self) {
         it.guardedFor(),
         it.onLeadersSite(),
         Generation.NONE,
-        false);
+        false,
+        it.archivedTimeline());
   }
 
   private void show(LeavingTurn turn) {

@@ -80,6 +80,7 @@ public record HostChecks(
         .postgresql()
         .ifPresent(it -> {
           findings.addAll(LoginChecks.of(it, dynamic, peers));
+          findings.addAll(CommitChecks.of(it, dynamic.synchronous().mode()));
           findings.addAll(new ServiceChecks(Path.of("/etc")).run(it));
           findings.add(watchdog(account));
           CertificateChecks.served(it).ifPresent(findings::add);

@@ -73,6 +73,7 @@ final class Rolling {
    */
   private static final Duration SWITCHOVER_OUTAGE = Bounds.LEASE.minusMillis(500);
 
+  private static final Duration FAILOVER_OUTAGE = Bounds.LEASE.multipliedBy(2);
   private static final Duration PATIENCE = Duration.ofSeconds(40);
 
   /** The number of acknowledged writes to wait for after each stage. */
@@ -113,6 +114,29 @@ final class Rolling {
     }
     switchOver(leader);
     restart(part, leader, prepare);
+  }
+
+  /**
+   * Upgrades one standby, and then crashes the leader twice. The first vote is between versions.
+   */
+  void failOverWhileMixed(Consumer<JvmNode> upgrade) {
+    restart(Part.AGENT, cluster.others(cluster.awaitPrimary()).getFirst(), upgrade);
+    failOver();
+    failOver();
+  }
+
+  private void failOver() {
+    var leader = cluster.awaitPrimary();
+    stage(
+        "crash of " + leader,
+        FAILOVER_OUTAGE,
+        true,
+        () -> {
+          leader.crash();
+          cluster.awaitPrimary(cluster.others(leader), Bounds.scaled(PATIENCE));
+          leader.start();
+        });
+    awaitReaders(cluster.awaitPrimary());
   }
 
   private void restart(Part part, JvmNode node, Consumer<JvmNode> prepare) {
@@ -158,6 +182,10 @@ final class Rolling {
         });
     var next = cluster.awaitPrimary();
     expect("%s does not lead any more".formatted(leader), !next.equals(leader));
+    awaitReaders(next);
+  }
+
+  private void awaitReaders(JvmNode next) {
     // HAProxy keeps the new leader in the replica pool for a while, and then closes its readers'
     // sessions.
     Await.until(

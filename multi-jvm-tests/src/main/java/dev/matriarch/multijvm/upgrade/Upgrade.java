@@ -49,6 +49,9 @@ final class Upgrade extends ClusterProgram {
       description = "then restart agents together with PostgreSQL, one node after the other")
   private boolean servers;
 
+  @Option(names = "--failover", description = "crash the leader twice while the versions are mixed")
+  private boolean failover;
+
   private Upgrade() {}
 
   public static void main(String[] words) {
@@ -68,7 +71,8 @@ final class Upgrade extends ClusterProgram {
             members,
             older(new OlderBuild(reports.resolve("../../..").normalize(), reports, this::sayNow)),
             Distribution.program(),
-            servers);
+            servers,
+            failover);
     var folder = reports.resolve(LocalDateTime.now(ZoneId.systemDefault()).format(STAMP));
     var result = UpgradeRun.run(plan, folder, this::sayNow);
     result.problems().forEach(it -> say("PROBLEM: " + it));

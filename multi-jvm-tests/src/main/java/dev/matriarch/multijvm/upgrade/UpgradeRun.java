@@ -32,9 +32,16 @@ public final class UpgradeRun {
    * @param from the launcher before the upgrade; empty for the current build
    * @param to the launcher after the upgrade
    * @param servers whether a second pass also restarts PostgreSQL
+   * @param failover whether leaders crash while the versions are mixed
    */
   record Plan(
-      long seed, Mode mode, Members members, Optional<Path> from, Path to, boolean servers) {}
+      long seed,
+      Mode mode,
+      Members members,
+      Optional<Path> from,
+      Path to,
+      boolean servers,
+      boolean failover) {}
 
   /**
    * The result of a run.
@@ -107,6 +114,9 @@ public final class UpgradeRun {
 
   private void work(TestCluster cluster, Rolling rolling) {
     try (var workloads = Workloads.start(cluster, plan.seed(), history)) {
+      if (plan.failover()) {
+        rolling.failOverWhileMixed(it -> it.setProgram(plan.to()));
+      }
       rolling.restartAll(Rolling.Part.AGENT, it -> it.setProgram(plan.to()));
       if (plan.servers()) {
         rolling.restartAll(Rolling.Part.NODE, _ -> {});

@@ -21,7 +21,13 @@ class RollingRestartTest {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
     var plan =
         new UpgradeRun.Plan(
-            1, Mode.QUORUM, new Members(3, 0), Optional.empty(), Distribution.program(), false);
+            1,
+            Mode.QUORUM,
+            new Members(3, 0),
+            Optional.empty(),
+            Distribution.program(),
+            false,
+            false);
     var folder = Path.of(System.getProperty("basedir", ""), "target/upgrade/test");
     var result = UpgradeRun.run(plan, folder, System.out::println);
     assertThat(result.problems()).as("problems; see %s", folder).isEmpty();

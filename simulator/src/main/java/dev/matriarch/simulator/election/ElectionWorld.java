@@ -130,7 +130,7 @@ public final class ElectionWorld extends World<ElectionHost> {
     } else {
       upgrades.drill(new Recovery(this));
     }
-    walFaults.loseLeaderForGood(new Recovery(this));
+    walFaults.drill(new Recovery(this));
   }
 
   /** A randomly chosen synchronous set may never have enough members for a demotion. */

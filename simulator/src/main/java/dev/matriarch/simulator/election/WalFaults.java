@@ -1,13 +1,10 @@
 package dev.matriarch.simulator.election;
 
 import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.mutation.Mutation;
-import java.util.Optional;
 
 /** Leaves WAL in the states that a failure at the worst moment leaves it in. */
 final class WalFaults {
-  private static final long FAILS_OVER_WITHIN_US = 15_000_000;
 
   private final ElectionWorld world;
   private final Dice dice;
@@ -42,7 +39,7 @@ final class WalFaults {
             world.hosts().stream()
                 .filter(it -> it.postgres.isManagedPrimary())
                 .forEach(it -> {
-                  cutRecord(it);
+                  it.postgres.tail.beginLargeRecord();
                   cutPower(it, "inside a large record");
                 }));
     world.repeatDuringFaults(30_000_000, this::overflowSnapshot);
@@ -57,14 +54,6 @@ final class WalFaults {
       world.faults.note(host, "loses power " + when);
       host.crash(dice.between(500_000, 3_000_000));
     }
-  }
-
-  /** The primary has begun a record that it will never finish. */
-  private void cutRecord(ElectionHost primary) {
-    world.hosts().stream()
-        .filter(it -> it == primary || it.postgres.replication.follows(primary))
-        .filter(it -> it.postgres.wal.equals(primary.postgres.wal))
-        .forEach(it -> it.postgres.tail.cut(1));
   }
 
   private void overflowSnapshot() {
@@ -84,43 +73,9 @@ final class WalFaults {
     }
   }
 
-  /** A healthy cluster must fail over during a bulk load without the help of the dead host. */
-  void loseLeaderForGood(Recovery recovery) {
-    if (!isOn
-        || !world.layout.isFlat()
-        || world.syncConfig.policy().isEmpty()
-        || !world.syncConfig.isSynchronous()) {
-      return;
+  void drill(Recovery recovery) {
+    if (isOn) {
+      new DeadLeaderDrill(world, recovery, dice).run();
     }
-    recovery.awaitHealthy("the last checks");
-    var leader = recovery.leader().orElseThrow();
-    var standbys = world.sites.eligible(leader).toList();
-    if (standbys.isEmpty()) {
-      return;
-    }
-    var slow = dice.of(standbys);
-    if (standbys.stream().noneMatch(it -> it != slow && it.tags().mayLead())) {
-      return;
-    }
-    var tags = slow.fileTags;
-    slow.tag("nofailover", true);
-    world.time.runUntil(world.time.nowUs() + SyncRecovery.AFTERMATH_US, world.referee::check);
-    slow.postgres.tail.delayReplay(2_000_000);
-    cutRecord(leader);
-    world.faults.note(leader, "loses power during a bulk load, and stays down");
-    leader.crash(2 * FAILS_OVER_WITHIN_US);
-    recovery
-        .await(
-            FAILS_OVER_WITHIN_US,
-            () ->
-                Optional.of("there is no primary without the dead leader")
-                    .filter(_ ->
-                        recovery.leader().filter(it -> it.postgres.isManagedPrimary()).isEmpty()))
-        .ifPresent(it -> {
-          throw new LivenessFailure(it);
-        });
-    slow.fileTags = tags;
-    leader.crash(1); // ends the outage
-    recovery.await();
   }
 }

@@ -57,9 +57,17 @@ public final class WalTail {
     return partial().map(Partial::bytes).orElse(0L);
   }
 
-  /** The WAL ends with this many bytes of an incomplete record. */
-  public void cut(long bytes) {
-    partial = postgres.wal.map(it -> new Partial(it, bytes, dice.hits(0.5)));
+  private void cut(boolean endsWithSegment) {
+    partial = postgres.wal.map(it -> new Partial(it, 1, endsWithSegment));
+  }
+
+  /** This primary writes and sends the beginning of a record. */
+  public void beginLargeRecord() {
+    var endsWithSegment = dice.hits(0.5);
+    postgres.replication.sendRest();
+    world.hosts().stream()
+        .filter(it -> it.postgres.runs() && it.postgres.wal.equals(postgres.wal))
+        .forEach(it -> it.postgres.tail.cut(endsWithSegment));
   }
 
   /**
@@ -87,7 +95,7 @@ public final class WalTail {
     }
     postgres.wal = Optional.of(offered);
     if (isInterrupted && offered.end() + 1 < from.postgres.wal.orElseThrow().end()) {
-      cut(1);
+      cut(dice.hits(0.5));
     }
     hasOverflowedSnapshot = from.postgres.tail.hasOverflowedSnapshot;
     awaitsSnapshot &= hasOverflowedSnapshot;

@@ -1,0 +1,89 @@
+package dev.matriarch.simulator.election;
+
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.simulator.basis.LivenessFailure;
+import dev.matriarch.simulator.basis.Violation;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * A healthy synchronous cluster loses its leader at a bad moment, and must fail over without it.
+ */
+record DeadLeaderDrill(ElectionWorld world, Recovery recovery, Dice dice) {
+  private static final long WITHIN_US = 15_000_000;
+
+  void run() {
+    if (!world.layout.isFlat()
+        || world.syncConfig.policy().isEmpty()
+        || !world.syncConfig.isSynchronous()) {
+      return;
+    }
+    recovery.awaitHealthy("the last checks");
+    var leader = recovery.leader().orElseThrow();
+    var standbys = world.sites.eligible(leader).filter(it -> it.tags().mayLead()).toList();
+    if (standbys.size() < 2) {
+      return;
+    }
+    var other = dice.of(standbys);
+    var tags = other.fileTags;
+    var dying = dice.hits(0.5) ? duringBulkLoad(leader, other) : afterSwitchover(leader);
+    world.faults.note(dying, "loses power, and stays down");
+    dying.crash(2 * WITHIN_US);
+    recovery
+        .await(
+            WITHIN_US,
+            () ->
+                Optional.of("there is no primary without the dead leader")
+                    .filter(_ ->
+                        recovery.leader().filter(it -> it.postgres.isManagedPrimary()).isEmpty()))
+        .ifPresent(it -> {
+          throw new LivenessFailure(it);
+        });
+    other.fileTags = tags;
+    dying.crash(1); // ends the outage
+    recovery.awaitHealthy("the return of the dead leader");
+    world
+        .commits
+        .lackedBy(recovery.leader().orElseThrow())
+        .ifPresent(it -> {
+          throw new Violation("after the loss of a leader " + it);
+        });
+  }
+
+  /** A standby that must not lead is behind in replay, and all WAL ends inside a record. */
+  private ElectionHost duringBulkLoad(ElectionHost leader, ElectionHost slow) {
+    slow.tag("nofailover", true);
+    pass(SyncRecovery.AFTERMATH_US);
+    slow.postgres.tail.delayReplay(2_000_000);
+    leader.postgres.tail.beginLargeRecord();
+    return leader;
+  }
+
+  /** No standby has received the whole first segment of the new timeline. */
+  private ElectionHost afterSwitchover(ElectionHost leader) {
+    pass(SyncRecovery.AFTERMATH_US);
+    var segments = new AtomicInteger();
+    for (var host : world.hosts()) {
+      host.postgres.tail.interruptions = 1;
+      host.postgres.tail.onUnfinished = _ -> segments.incrementAndGet();
+    }
+    leader
+        .agent
+        .supervisor()
+        .switchOver(
+            new SwitchoverRequest(
+                SwitchoverRequest.Kind.SWITCHOVER, Optional.empty(), Optional.empty()),
+            _ -> {});
+    var _ =
+        recovery.await(
+            3_000_000,
+            () -> Optional.of("not yet").filter(_ -> segments.get() < 2 * world.hosts().size()));
+    world.hosts().forEach(it -> it.postgres.tail.interruptions = 0);
+    return recovery.leader().orElse(leader);
+  }
+
+  private void pass(long us) {
+    world.time.runUntil(world.time.nowUs() + us, world.referee::check);
+  }
+}

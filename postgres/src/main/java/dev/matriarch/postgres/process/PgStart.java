@@ -8,7 +8,6 @@ import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.postgres.os.ProcessExit;
-import dev.matriarch.postgres.wal.IdleReplay;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,6 @@
-package dev.matriarch.postgres.wal;
+package dev.matriarch.postgres.process;
 
 import dev.matriarch.postgres.os.ProcessId;
-import dev.matriarch.postgres.process.ServerProcesses;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;

@@ -276,6 +276,15 @@ public final class PrimaryChores {
   public Optional<RecordChange> fork(int timeline, Optional<Lsn> planned) {
     var forks = forks(timeline);
     var fork = forks.isEmpty() ? planned : Optional.of(forks.lastEntry().getValue());
+    planned
+        .flatMap(elected -> fork.map(it -> it.bytesBehind(elected)))
+        .filter(it -> it > 0)
+        .ifPresent(it ->
+            LOG.warn(
+                "timeline {} begins {} bytes before the position with which this member was"
+                    + " elected; that WAL was incomplete or has been lost",
+                timeline,
+                it));
     var at = OffsetDateTime.now(ZoneOffset.UTC).format(TIMESTAMP);
     return fork.map(it -> new RecordChange.Forked(timeline, it, at, forks));
   }

@@ -80,6 +80,7 @@ public final class RehearsalWatch {
     } else if (running.isEmpty()
         && schedule.isDue(now)
         && isStandby(instance)
+        && node.reported().state() != PgState.STARTING
         && !node.isForeign(instance)) {
       start(node, standbys, now);
     }

@@ -78,6 +78,14 @@ class FenceRulesTest {
   }
 
   @Test
+  void aMeasurementBelowTheSampleOfAnUnfencedPromiseIsNoRollback() {
+    voter.reports(streaming(new WalSource(B, 3)));
+    voter.hears(new ElectionMessage.Prepare(ballot(6, B), Optional.of(3), false));
+    voter.reports(held(99, Optional.empty()));
+    assertThat(voter.orders().incarnation()).isEmpty();
+  }
+
+  @Test
   void whoStreamsFromAnotherTimelineOfItDoesNot() {
     voter.reports(streaming(new WalSource(B, 2)));
     voter.hears(new ElectionMessage.Prepare(ballot(6, B), Optional.of(3), false));

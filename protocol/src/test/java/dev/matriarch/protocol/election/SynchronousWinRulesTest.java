@@ -85,6 +85,24 @@ class SynchronousWinRulesTest {
   }
 
   @Test
+  void aVotersPositionInsideARecordCountsOnceItsBytesAreFetched() {
+    stands(100).hears(promise(C, 1, 101, false));
+    var fenced = Optional.of(node.ballot());
+    node.reports(
+        Bench.with(
+            held(100, fenced),
+            new LocalPostgres.Replication(
+                Optional.of(1L),
+                fenced,
+                Optional.empty(),
+                false,
+                Set.of(),
+                Optional.empty(),
+                Optional.of(at(101)))));
+    assertThat(accepting().history().getLast().fork()).isEqualTo(at(100).lsn());
+  }
+
+  @Test
   void nothingIsFetchedUnderANewerPromise() {
     stands(100).hears(promise(C, 1, 101, false));
     var newer = Bench.ballot(node.ballot().term() + 1, B);

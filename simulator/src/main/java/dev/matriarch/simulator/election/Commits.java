@@ -3,10 +3,8 @@ package dev.matriarch.simulator.election;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 
 /** Tracks the commits acknowledged in synchronous mode, and checks that no winner lacks one. */
@@ -23,8 +21,8 @@ final class Commits {
   /** The term of the newest leadership on each timeline. */
   private final Map<Integer, Long> terms = new TreeMap<>();
 
-  /** Timelines whose leaders had a synchronous set chosen. */
-  private final Set<Integer> guaranteed = new HashSet<>();
+  /** The copies that the last chosen synchronous set of each timeline requires. */
+  private final Map<Integer, Integer> guaranteed = new TreeMap<>();
 
   private Optional<Winner> newest = Optional.empty();
   private long count;
@@ -56,7 +54,7 @@ final class Commits {
 
   void chosen(ClusterRecord record) {
     if (record.sync().isPresent()) {
-      guaranteed.add(record.timeline());
+      guaranteed.put(record.timeline(), record.sync().get().copies());
     }
   }
 
@@ -92,9 +90,15 @@ final class Commits {
     }
     var timeline = host.postgres.timeline();
     var end = upTo.get();
-    if (!guaranteed.contains(timeline) || end <= newestOn(timeline)) {
+    if (!guaranteed.containsKey(timeline) || end <= newestOn(timeline)) {
       return;
     }
+    var copies = 1 + host.postgres.replication.confirming(end).count();
+    Violation.require(
+        copies >= guaranteed.getOrDefault(timeline, 1),
+        () ->
+            "on %s, %d was acknowledged with %d of %d copies"
+                .formatted(host.id, end, copies, guaranteed.get(timeline)));
     count++;
     acknowledged
         .computeIfAbsent(timeline, _ -> new TreeMap<>())

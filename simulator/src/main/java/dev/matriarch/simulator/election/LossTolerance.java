@@ -91,7 +91,7 @@ final class LossTolerance {
   boolean canRepairData(ElectionHost host) {
     var chosen = world.referee.newestChosen();
     if (chosen.isEmpty()
-        || host.postgres.primaryOn().isPresent()
+        || (host.postgres.primaryOn().isPresent() && !world.referee.guaranteesCommits())
         || isOnlyInData(host)
         || world.replacements.protects(host)) {
       return false;

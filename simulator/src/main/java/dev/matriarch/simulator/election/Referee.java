@@ -65,6 +65,7 @@ final class Referee {
   }
 
   void check() {
+    mode.requireDeposedPrimariesToStop();
     if (!mode.leasesDecide()) {
       return; // Commits checks the acknowledgments instead
     }

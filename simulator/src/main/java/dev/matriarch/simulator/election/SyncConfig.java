@@ -4,7 +4,9 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.stage.Surroundings;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -47,12 +49,25 @@ final class SyncConfig {
 
   /** The setting of a new cluster. */
   SyncPolicy first() {
-    return first.orElseGet(this::scripted);
+    return mutated(first.orElseGet(this::scripted));
   }
 
   /** The setting that the next change of the configuration contains. */
   SyncPolicy configured() {
-    return policy.orElseGet(this::scripted);
+    return mutated(policy.orElseGet(this::scripted));
+  }
+
+  private SyncPolicy mutated(SyncPolicy it) {
+    return world.mutation == Mutation.SLOW_STANDBY_GIVEN_UP
+        ? new SyncPolicy(
+            it.mode(),
+            it.strict(),
+            it.nodeCount(),
+            it.lagMaxBytes(),
+            it.gracePeriod(),
+            it.placement(),
+            Duration.ZERO)
+        : it;
   }
 
   private SyncPolicy scripted() {

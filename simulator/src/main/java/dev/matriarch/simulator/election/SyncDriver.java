@@ -134,6 +134,9 @@ final class SyncDriver {
       }
       return;
     }
+    if (hasDivergedFollower()) {
+      return; // this driver asks for no proofs, and would name it
+    }
     if (target.isPresent()) {
       settle(record, target.get());
     } else if (!replication.inForce.names().equals(namesFor(record.sync()))) {
@@ -141,6 +144,14 @@ final class SyncDriver {
     } else if (replication.inForce.values().size() == 1) {
       next(record).ifPresent(it -> begin(record, it.set()));
     }
+  }
+
+  private boolean hasDivergedFollower() {
+    var own = host.postgres.wal.orElseThrow();
+    return world.hosts().stream()
+        .filter(it -> it.postgres.replication.follows(host))
+        .flatMap(it -> it.postgres.wal.stream())
+        .anyMatch(it -> it.isServedBy(own) && !it.isPrefixOf(own));
   }
 
   /** An unknown outcome is settled only by the first record of the next ballot. */

@@ -9,6 +9,7 @@ import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.LivenessFailure;
+import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.Mark;
 import java.util.HashSet;
 import java.util.List;
@@ -27,6 +28,7 @@ final class SyncRecovery {
   private static final long LEAVES_WITHIN_US = 1_500_000;
 
   static final long AFTERMATH_US = 5_000_000;
+  private static final long BACKLOG_US = 3_000_000;
   private static final long DEAD_US = 5_000_000;
 
   private final ElectionWorld world;
@@ -55,6 +57,7 @@ final class SyncRecovery {
       return;
     }
     commitsAreAcknowledged();
+    slowStandbysAreAwaited(policy.get());
     var victim = record().sync().flatMap(this::otherMember);
     if (victim.isPresent()) {
       deadMemberLeaves(policy.get(), victim.get());
@@ -81,6 +84,31 @@ final class SyncRecovery {
         });
     commitsAreAcknowledged();
     world.sites.awaited(policy, recovery, this::commitsAreAcknowledged);
+  }
+
+  /** All standbys lose their connections, and reconnect only after replaying their backlogs. */
+  private void slowStandbysAreAwaited(SyncPolicy policy) {
+    var leader = recovery.leader().orElseThrow();
+    var standbys = usable();
+    if (policy.strict() || standbys.isEmpty()) {
+      return;
+    }
+    world.trace.note(leader.id, () -> "*** its standbys fall behind in replay, and disconnect");
+    var caughtUpUs = world.time.nowUs() + BACKLOG_US;
+    standbys.forEach(it -> it.postgres.tail.delayReplay(BACKLOG_US));
+    commitsAreAcknowledged();
+    standbys.forEach(it -> it.postgres.replication.disconnect());
+    world.time.runUntil(
+        Math.max(caughtUpUs, world.time.nowUs()),
+        () -> {
+          world.referee.check();
+          Violation.require(
+              leader.postgres.replication.inForce.names().count() > 0,
+              () -> leader.id + " commits alone while a standby is catching up");
+        });
+    commitsAreAcknowledged();
+    world.time.runUntil(world.time.nowUs() + LEAVES_WITHIN_US, world.referee::check);
+    settled(policy);
   }
 
   private void commitsAreAcknowledged() {

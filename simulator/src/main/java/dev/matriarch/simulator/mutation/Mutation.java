@@ -260,6 +260,11 @@ public enum Mutation {
       Shows.RARELY,
       "chosen-only",
       "a leader that seeks reelection uses the committed record, not its last proposal"),
+  SLOW_STANDBY_GIVEN_UP(
+      Needs.SYNCHRONOUS,
+      Shows.NOT_WELL,
+      "slow-standby",
+      "the primary does not commit alone while a standby is catching up"),
   NAMED_WITHOUT_A_PROOF(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,

@@ -62,7 +62,9 @@ public record Surroundings(
     if (mutation == Mutation.RECOVERED_UNHEARD || mutation == Mutation.RECOVERED_UNLISTED) {
       return new Surroundings(Optional.empty(), 0, false, false, false, false, true);
     }
-    if (mutation == Mutation.SECOND_SITE_OPTIONAL || mutation == Mutation.DEMOTED_WITHOUT_WAITING) {
+    if (mutation == Mutation.SECOND_SITE_OPTIONAL
+        || mutation == Mutation.SLOW_STANDBY_GIVEN_UP
+        || mutation == Mutation.DEMOTED_WITHOUT_WAITING) {
       return new Surroundings(Optional.of(policy(dice)), 0, false, false, false, false, false);
     }
     if (mutation != Mutation.NONE) {

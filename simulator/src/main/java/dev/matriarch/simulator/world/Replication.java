@@ -110,7 +110,7 @@ public final class Replication {
   }
 
   /** Its WAL sender is terminated. The standby reconnects by itself. */
-  void disconnect() {
+  public void disconnect() {
     heardUs = NEVER;
   }
 

@@ -69,7 +69,7 @@ final class MajorityLoss {
         || (world.mutation == Mutation.NONE && world.dice.hits(0.7))) {
       lost.forEach(it -> it.isKeptOff = true);
       survivor.lostDisk = Optional.empty();
-      world.time.after(world.dice.between(3_000_000, 6_000_000), () -> startInTurn(lost));
+      world.time.after(world.dice.between(3_000_000, 6_000_000), () -> startInTurn(survivor, lost));
     } else {
       // A majority that returns at once and cannot reach the survivor sees an ordinary outage.
       world.injectsFaults = false;
@@ -96,15 +96,20 @@ final class MajorityLoss {
     return MajorityRecovery.count(host.disk.version().ballot().term()) > 0;
   }
 
-  /** Such a host needs no other to become the leader, so the manual forbids its return. */
+  /**
+   * Such a host needs no other to become the leader, so the manual forbids it to return if lost.
+   */
   private static boolean isOnlyVoter(ElectionHost host) {
     return host.disk.record().filter(it -> it.isQuorum(List.of(host.disk.voter()))).isPresent();
   }
 
   /** As in the manual: each host starts when the one before has rejoined. The faults continue. */
-  private void startInTurn(List<ElectionHost> lost) {
+  private void startInTurn(ElectionHost survivor, List<ElectionHost> lost) {
     if (lost.isEmpty()) {
       return;
+    }
+    if (isOnlyVoter(survivor)) {
+      survivor.tag("nofailover", false); // no other member can be the leader yet
     }
     var host = lost.getFirst();
     if (host.isKeptOff) {
@@ -115,7 +120,8 @@ final class MajorityLoss {
     }
 
     world.time.after(
-        LOOK_EVERY_US, () -> startInTurn(hasRejoined(host) ? lost.subList(1, lost.size()) : lost));
+        LOOK_EVERY_US,
+        () -> startInTurn(survivor, hasRejoined(host) ? lost.subList(1, lost.size()) : lost));
   }
 
   /** Runs {@code matriarch recover-majority}. */

@@ -165,6 +165,17 @@ public final class TestAgent {
         .orElseThrow();
   }
 
+  /** Orders a fetch behind the fence, and waits until the agent reports exactly its end. */
+  public void fetches(Ballot ballot, ClusterRecord known, ElectionOrders.Fetch fetch) {
+    var orders = new ElectionOrders(Optional.of(ballot), Optional.of(fetch), Optional.empty());
+    hears(new LeaseView.Vacant(Optional.of(known)), orders, Set.of());
+    toldLocal(
+        "the fetched position",
+        it ->
+            it.replication().fencedFor().equals(orders.fenceFor())
+                && it.position().equals(Optional.of(fetch.upTo())));
+  }
+
   private void hears(LeaseView lease, ElectionOrders orders, Set<NodeId> reachableVoters) {
     supervisor.tell(
         new Supervisor.Leadership(

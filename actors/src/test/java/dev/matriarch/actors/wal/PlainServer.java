@@ -54,10 +54,14 @@ record PlainServer(TestHost host) {
         "start");
   }
 
+  void startStandby(String... more) throws Exception {
+    touch("standby.signal");
+    start(more);
+  }
+
   /** Starts a standby without an upstream, promotes it, and returns its new timeline. */
   int promote(String targetTimeline) throws Exception {
-    touch("standby.signal");
-    start("hot_standby=off", "recovery_target_timeline=" + targetTimeline);
+    startStandby("hot_standby=off", "recovery_target_timeline=" + targetTimeline);
     // pg_ctl refuses to promote a former primary that is still in crash recovery.
     touch("promote");
     host.signal("USR1");

@@ -41,6 +41,8 @@ record WalCase(WalState state, Server server, Election election, Leader leader) 
   enum Leader {
     /** The member itself is promoted. */
     SELF,
+    /** It first fetches the rest of the WAL from another standby. */
+    SELF_AFTER_FETCH,
     /** Another server is promoted with the same complete records. */
     EQUAL,
     AHEAD,
@@ -96,6 +98,7 @@ record WalCase(WalState state, Server server, Election election, Leader leader) 
   private boolean leaderIsPossible() {
     return switch (leader) {
       case SELF -> election != Election.MISSED;
+      case SELF_AFTER_FETCH -> votes();
       case EQUAL, AHEAD, BEHIND -> true;
       case UNCHANGED ->
           server != Server.CRASHED_PRIMARY && state != WalState.HISTORY_FILE_PAST_FORK;

@@ -11,6 +11,8 @@ import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PgStop;
+import dev.matriarch.postgres.process.PgVersion;
+import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -23,6 +25,7 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.StatusBuilder;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -37,6 +40,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 /** Plays the election for the member's agent, and compares what it does with PostgreSQL. */
 final class WalCheck {
   private static final String ROWS = "SELECT count(*) FROM t";
+  private static final String PREPARED = "SELECT count(*) FROM pg_prepared_xacts";
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");
   private static final NodeId C = new NodeId("c");
@@ -49,11 +53,16 @@ final class WalCheck {
   private final TestAgent agent;
   private final String identifier;
   private final List<HistoryEntry> history = new ArrayList<>();
+  private int term = 1;
+
+  /** The number of prepared transactions that must survive. */
+  private String prepared;
 
   WalCheck(ActorTestKit kit, WalCase walCase, WalScene scene) throws Exception {
     this.walCase = walCase;
     this.scene = scene;
     written = scene.prepare();
+    prepared = walCase.state() == WalState.PREPARED_TRANSACTION ? "1" : "0";
     member = scene.member.host();
     identifier = ControlFile.read(member.dataDir()).orElseThrow().systemIdentifier();
     hub = new TestAgent.Hub(kit);
@@ -68,59 +77,58 @@ final class WalCheck {
     scene.releaseReplay();
     var position = written.cut().complete();
     if (walCase.votes()) {
-      position = vote(record(former));
-      assertThatARestartReaches(position);
+      position = vote(position, written.rowsUpTo(position));
     }
-    if (walCase.leader() == Leader.SELF) {
-      lead(position);
-    } else {
-      follow(scene.startLeader(written));
+    switch (walCase.leader()) {
+      case SELF -> lead(position);
+      case SELF_AFTER_FETCH -> lead(fetch());
+      case EQUAL, AHEAD, BEHIND, UNCHANGED, RESTARTED -> follow(scene.startLeader(written));
     }
-    assertThat(scene.memberLog().lines())
-        .as("panics")
-        .filteredOn(it -> it.contains("PANIC"))
-        .isEmpty();
-    // Only an old copy of a primary has less WAL than its successor.
-    var mayBeCloned = former.equals(C) && walCase.leader() == Leader.AHEAD;
-    try (var files = Files.newDirectoryStream(member.root(), "data.*")) {
-      assertThat(files.iterator().hasNext() && !mayBeCloned).as("the member was cloned").isFalse();
-    }
+    assertThat(scene.memberLog().lines().filter(it -> it.contains("PANIC"))).as("panics").isEmpty();
+    assertThat(wasCloned() && !mayBeCloned()).as("the member was cloned needlessly").isFalse();
   }
 
-  private Position vote(ClusterRecord known) {
-    var candidate = walCase.leader() == Leader.SELF ? C : B;
-    return agent.votes(new Ballot(known.term() + 1, candidate, new StoreId("test")), known);
-  }
-
-  private void assertThatARestartReaches(Position position) throws Exception {
-    // The background writer may have added a record to those of the workload.
-    assertThat(position).as("the fenced position").isGreaterThanOrEqualTo(written.cut().complete());
+  /**
+   * Returns the position that the member votes with, after comparing it with a promoted copy.
+   *
+   * @param complete a lower bound, because the background writer may have added a record
+   */
+  private Position vote(Position complete, long rows) throws Exception {
+    var position = agent.votes(ballot(), record());
+    assertThat(position).as("the fenced position").isGreaterThanOrEqualTo(complete);
+    assertThat(position.timeline()).as("its timeline").isEqualTo(complete.timeline());
     var copy = scene.copyOfMember();
     var forks = copy.wal().forks(copy.promote("latest"));
-    assertThat(forks.getLast().lsn()).as("the end after a restart").isEqualTo(position.lsn());
-    assertThat(position.timeline()).isEqualTo(written.cut().complete().timeline());
-    assertThatCommitsAreOn(copy.host());
+    assertThat(forks.getLast()).as("the end after a restart").isEqualTo(position);
+    assertThatCommitsAreOn(copy.host(), rows);
     copy.stop(PgStop.Mode.IMMEDIATE);
+    return position;
+  }
+
+  private Position fetch() throws Exception {
+    var end = written.last();
+    var standby = scene.startStandby(end);
+    announce(standby, PgRole.REPLICA, end.timeline());
+    agent.fetches(ballot(), record(), new ElectionOrders.Fetch(standby.name(), end));
+    return end;
   }
 
   private void lead(Position position) throws Exception {
     elect(C, position);
-    agent.leads(record(C));
+    agent.leads(record());
     await("the member is promoted", () -> member.answers("SELECT pg_is_in_recovery()", "f"));
-    assertThatCommitsAreOn(member);
-    var forks = scene.member.wal().forks(history.size());
-    // Other members decide by this file whether they have diverged.
-    var ends = forks.stream().filter(it -> it.timeline() >= position.timeline()).map(Position::lsn);
-    assertThat(ends)
-        .as("the forks in the new history file")
-        .containsOnly(walCase.votes() ? position.lsn() : forks.getLast().lsn());
+    assertThatCommitsAreOn(member, written.rowsUpTo(position));
+    // Other members decide by the history file whether they have diverged.
+    var fork = scene.member.wal().forks(history.size()).getLast();
+    assertThat(fork.timeline()).as("the parent timeline").isEqualTo(position.timeline());
+    if (walCase.votes()) {
+      assertThat(fork).as("the fork").isEqualTo(position);
+    }
   }
 
-  private void assertThatCommitsAreOn(TestHost promoted) throws SQLException {
-    assertThat(promoted.query(ROWS)).as("committed rows").asLong().isEqualTo(written.rows());
-    assertThat(promoted.query("SELECT count(*) FROM pg_prepared_xacts"))
-        .as("prepared transactions")
-        .isEqualTo(walCase.state() == WalState.PREPARED_TRANSACTION ? "1" : "0");
+  private void assertThatCommitsAreOn(TestHost promoted, long rows) throws SQLException {
+    assertThat(promoted.query(ROWS)).as("committed rows").asLong().isEqualTo(rows);
+    assertThat(promoted.query(PREPARED)).as("prepared transactions").isEqualTo(prepared);
   }
 
   /** A commit is already waiting when the member connects, so its first reply counts. */
@@ -128,26 +136,55 @@ final class WalCheck {
     var host = leader.host();
     if (walCase.leader() != Leader.UNCHANGED && walCase.leader() != Leader.RESTARTED) {
       elect(host.name(), leader.wal().forks(history.size() + 1).getLast());
+    } else {
+      term++;
     }
     if (walCase.server() == Server.PAUSED_STANDBY && member.postgres.isConsistent()) {
       member.execute("SELECT pg_wal_replay_resume()");
     }
     var confirmed = commitOn(leader);
-    hub.ref.tell(
-        new Members.Publish(
-            new StatusBuilder(host.name())
-                .running(PgRole.PRIMARY, history.size())
-                .postgres(Optional.of(host.endpoint()))
-                .ready(true)
-                .build()));
-    agent.hears(new LeaseView.Theirs(host.name(), record(host.name())));
+    announce(host, PgRole.PRIMARY, history.size());
+    agent.hears(
+        new LeaseView.Theirs(host.name(), record().ledBy(term, host.name(), history.size())));
     await("the member confirms a commit", confirmed::isDone);
-    if (walCase.election() != Election.ASYNCHRONOUS) {
+    if (isSynchronous() && !wasCloned()) {
       assertThat(confirmed.get()).as("the member has the commit that it confirmed").isTrue();
     }
+    // A clone sees the commit only once a snapshot no longer lists it as running.
+    host.execute("CHECKPOINT");
     var content = "SELECT count(*) || ' rows with the sum ' || sum(n) FROM t";
     var expected = host.query(content);
     await("the member has " + expected, () -> member.answers(content, expected));
+    if (isSynchronous()) {
+      voteAfterCrashOf(leader);
+    }
+  }
+
+  /** What a repair has left in {@code pg_wal} must not mislead the next election. */
+  private void voteAfterCrashOf(PlainServer leader) throws Exception {
+    var replayed = Lsn.parse(member.query("SELECT pg_last_wal_replay_lsn()"));
+    var rows = Long.parseLong(leader.host().query(ROWS));
+    prepared = leader.host().query(PREPARED);
+    leader.stop(PgStop.Mode.IMMEDIATE);
+    vote(new Position(history.size(), replayed), rows);
+  }
+
+  private boolean wasCloned() throws IOException {
+    try (var files = Files.newDirectoryStream(member.root(), "data.*")) {
+      return files.iterator().hasNext();
+    }
+  }
+
+  /** Before version 16, pg_rewind reads only the timeline of the last restartpoint. */
+  private boolean mayBeCloned() {
+    return walCase.leader() == Leader.BEHIND
+        && written.cut().complete().timeline() > 1
+        && PgVersion.majorOf(member.dataDir()).orElseThrow() < 16;
+  }
+
+  private void announce(TestHost host, PgRole role, int timeline) {
+    var status = new StatusBuilder(host.name()).running(role, timeline).ready(true);
+    hub.ref.tell(new Members.Publish(status.postgres(Optional.of(host.endpoint())).build()));
   }
 
   /** Starts a synchronous commit, whose result says whether the member had its WAL in time. */
@@ -188,7 +225,7 @@ final class WalCheck {
     var timeline = history.size() + 1;
     history.add(
         new HistoryEntry(
-            timeline,
+            ++term,
             timeline,
             fork.lsn(),
             leader,
@@ -197,13 +234,20 @@ final class WalCheck {
             Optional.of(fork.timeline())));
   }
 
-  private ClusterRecord record(NodeId leader) {
+  private boolean isSynchronous() {
+    return walCase.election() != Election.ASYNCHRONOUS;
+  }
+
+  private Ballot ballot() {
+    var stands = walCase.leader() == Leader.SELF || walCase.leader() == Leader.SELF_AFTER_FETCH;
+    return new Ballot(term + 1, stands ? C : B, new StoreId("test"));
+  }
+
+  private ClusterRecord record() {
     var all = Set.of(new Incarnation(A, 1), new Incarnation(B, 1), new Incarnation(C, 1));
     return agent
-        .record(history.size(), leader, history.size(), Optional.of(identifier))
+        .record(term, history.getLast().leader(), history.size(), Optional.of(identifier))
         .withHistory(history)
-        .withSync(
-            Optional.of(new SyncSet(all, 2))
-                .filter(_ -> walCase.election() != Election.ASYNCHRONOUS));
+        .withSync(Optional.of(new SyncSet(all, 2)).filter(_ -> isSynchronous()));
   }
 }

@@ -8,13 +8,13 @@ import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.Upstream;
-import dev.matriarch.postgres.file.LogOffset;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
@@ -37,12 +37,19 @@ final class WalScene implements AutoCloseable {
    * What the primary has written.
    *
    * @param early the end of a commit well before the cut
-   * @param last the end of a commit after the cut
-   * @param rows the number of rows whose commit is complete on the member
+   * @param commits the ends of all commits, each of one row
    * @param forks where the timelines from 2 on begin
    */
-  record Written(
-      Position early, WalState.Cut cut, Position last, long rows, List<Position> forks) {}
+  record Written(Position early, WalState.Cut cut, List<Position> commits, List<Position> forks) {
+    /** The end of a commit after the cut. */
+    Position last() {
+      return commits.getLast();
+    }
+
+    long rowsUpTo(Position end) {
+      return commits.stream().filter(it -> it.compareTo(end) <= 0).count();
+    }
+  }
 
   WalScene(PlainServer template, WalCase walCase, Random random) throws IOException {
     this.template = template;
@@ -108,11 +115,10 @@ final class WalScene implements AutoCloseable {
       }
       wal.commits();
       var cut = walCase.state().write(wal);
-      var last = wal.at(wal.commits());
+      wal.commits();
       var forks = wal.timeline() == 1 ? List.<Position>of() : source.wal().forks(wal.timeline());
       var isPastFork = walCase.state() == WalState.HISTORY_FILE_PAST_FORK;
-      return new Written(
-          early, cut, last, wal.rowsUpTo(cut.complete()), isPastFork ? List.of(early) : forks);
+      return new Written(early, cut, wal.committed(), isPastFork ? List.of(early) : forks);
     }
   }
 
@@ -142,8 +148,7 @@ final class WalScene implements AutoCloseable {
                 && (walCase.state() == WalState.HISTORY_FILE_AT_FORK
                     || member.wal().holds(cut.received(), source.wal())));
     if (!walCase.server().hasBacklog()) {
-      var replayed = "SELECT pg_last_wal_replay_lsn() >= '%s'".formatted(cut.complete().lsn());
-      TestHost.eventually(replayed, () -> host.answers(replayed, "t"));
+      awaitReplay(host, cut.complete());
       host.execute("CHECKPOINT");
     }
     // A primary that crashes closes the connection; one that loses power does not.
@@ -170,7 +175,8 @@ final class WalScene implements AutoCloseable {
   /** Starts the leader of the case, and makes it ready to be followed. */
   PlainServer startLeader(Written written) throws Exception {
     switch (walCase.leader()) {
-      case SELF -> throw new IllegalStateException("the agent promotes the member");
+      case SELF, SELF_AFTER_FETCH ->
+          throw new IllegalStateException("the agent promotes the member");
       case EQUAL -> promoteAt(successor, written.cut().complete());
       case AHEAD -> promoteAt(successor, written.last());
       case BEHIND -> promoteAt(successor, written.early());
@@ -187,6 +193,21 @@ final class WalScene implements AutoCloseable {
     createSlot(leader);
     leader.host().execute("CHECKPOINT");
     return leader;
+  }
+
+  /** Starts a standby without an upstream, whose WAL ends at {@code end}. */
+  TestHost startStandby(Position end) throws Exception {
+    template.copyTo(successor);
+    copyWal(successor, end);
+    successor.startStandby("recovery_target_timeline=" + end.timeline());
+    createSlot(successor);
+    awaitReplay(successor.host(), end);
+    return successor.host();
+  }
+
+  private static void awaitReplay(TestHost standby, Position end) throws Exception {
+    var replayed = "SELECT pg_last_wal_replay_lsn() >= '%s'".formatted(end.lsn());
+    TestHost.eventually(replayed, () -> standby.answers(replayed, "t"));
   }
 
   private void promoteAt(PlainServer server, Position end) throws Exception {
@@ -208,17 +229,17 @@ final class WalScene implements AutoCloseable {
                 + " pg_replication_slots)");
   }
 
-  String memberLog() {
+  String memberLog() throws IOException {
     return read(member.host().postgres.resources().guardian().serverLog());
   }
 
-  String logs() {
+  String logs() throws IOException {
     return "---- member%n%s---- its copy%n%s---- primary%n%s---- successor%n%s"
         .formatted(memberLog(), read(reference.log()), read(source.log()), read(successor.log()));
   }
 
-  private static String read(Path log) {
-    return new LogOffset(log, 0).read().orElse("");
+  private static String read(Path log) throws IOException {
+    return Files.exists(log) ? Files.readString(log) : "";
   }
 
   @Override

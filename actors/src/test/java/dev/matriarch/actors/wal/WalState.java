@@ -70,7 +70,11 @@ enum WalState {
       case IN_HEADER_AT_PAGE_END -> atEndOf(PAGE, wal, wal.between(1, 3));
       case IN_HEADER_AT_SEGMENT_END -> atEndOf(SEGMENT, wal, wal.between(1, 3));
       case IN_RECORD -> inside(wal, wal.commits(), wal.between(64, 3 * PAGE));
-      case IN_RECORD_AT_PAGE_END, BEFORE_LOST_PAGE -> atEndOf(PAGE, wal, wal.between(3, 900));
+      case IN_RECORD_AT_PAGE_END -> {
+        var end = wal.commits();
+        yield inside(wal, end, next(PAGE, end) - end + PAGE * wal.between(0, 50));
+      }
+      case BEFORE_LOST_PAGE -> atEndOf(PAGE, wal, wal.between(3, 900));
       case IN_RECORD_AT_SEGMENT_END -> {
         var end = wal.commits();
         yield inside(wal, end, next(SEGMENT, end) - end);

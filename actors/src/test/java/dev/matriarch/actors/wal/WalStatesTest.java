@@ -34,6 +34,20 @@ import org.junit.jupiter.api.TestFactory;
 class WalStatesTest {
   private static final long SEED = Long.parseLong(System.getProperty("wal.seed", "1"));
 
+  /** These run with every seed, because each stands for a fault of version 0.4.0. */
+  private static final List<String> REGRESSIONS =
+      List.of(
+          "first_segment_unfinished/standby/voted/self",
+          "in_record_at_page_end/lagging_standby/voted/self",
+          "in_record_at_segment_end/standby/voted/equal",
+          "in_record_at_segment_end/crashed_primary/voted/equal",
+          "overflowed_transaction/crashed_standby/voted/self",
+          "after_commit/crashed_primary/missed/ahead",
+          "after_commit/base_backup/missed/ahead",
+          "in_record_at_segment_end/base_backup/asynchronous/equal",
+          "history_file_before_fork/standby/asynchronous/self",
+          "overflowed_transaction/crashed_standby/asynchronous/behind");
+
   private final List<PlainServer> templates = new ArrayList<>();
 
   @TestFactory
@@ -67,7 +81,7 @@ class WalStatesTest {
         .map(it -> DynamicTest.dynamicTest(it.toString(), () -> run(template, version, it)));
   }
 
-  private static void initialize(PlainServer template) throws Exception {
+  static void initialize(PlainServer template) throws Exception {
     var host = template.host();
     PgFixture.assertDone(
         host.postgres.initialise(
@@ -82,8 +96,10 @@ class WalStatesTest {
   private static List<WalCase> cases(Random random) {
     var wanted = System.getProperty("wal.cases", "");
     return wanted.isEmpty()
-        ? WalCase.sample(random).stream()
-            .filter(it -> it.state() == WalState.OPEN_TRANSACTION && it.votes())
+        ? Stream.concat(
+                REGRESSIONS.stream().flatMap(it -> matching(it).stream()),
+                WalCase.sample(random).stream())
+            .distinct()
             .toList()
         : matching(wanted);
   }

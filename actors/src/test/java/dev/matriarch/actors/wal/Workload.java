@@ -54,9 +54,9 @@ final class Workload implements AutoCloseable {
     return random.nextLong(from, until);
   }
 
-  /** The number of rows that the WAL up to {@code end} has committed. */
-  long rowsUpTo(Position end) {
-    return commits.stream().filter(it -> it.compareTo(end) <= 0).count();
+  /** The ends of the commits, each of one row. */
+  List<Position> committed() {
+    return List.copyOf(commits);
   }
 
   /** Commits rows over several pages, and returns the end of the last commit. */

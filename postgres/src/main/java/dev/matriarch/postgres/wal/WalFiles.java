@@ -97,6 +97,11 @@ public record WalFiles(Path dataDir) {
     }
   }
 
+  /** Reads on from the checkpoint in the control file, also if the data is not consistent there. */
+  Optional<Scan> scanBackup() throws IOException {
+    return furthest(control(), Optional.empty());
+  }
+
   ControlData control() throws IOException {
     for (var n = 0; n < READS_MAX; n++) {
       var control = ControlFile.read(dataDir);

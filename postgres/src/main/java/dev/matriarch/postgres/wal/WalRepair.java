@@ -49,7 +49,21 @@ public record WalRepair(Path dataDir) {
    * @param record describes the upstream's history, if that is known
    */
   public Outcome beforeStreaming(Optional<ClusterRecord> record) {
-    return repair(end -> end.maySkipSegment(record));
+    var repaired = repair(end -> end.maySkipSegment(record));
+    if (repaired instanceof Outcome.Done
+        && record.isPresent()
+        && ControlFile.awaitsBackupEnd(dataDir)) {
+      // A base backup gets only this repair, which takes no WAL away.
+      try {
+        var scan = new WalFiles(dataDir).scanBackup();
+        if (scan.isPresent() && scan.get().end().maySkipSegment(record)) {
+          abandon(scan.get());
+        }
+      } catch (IOException e) {
+        LOG.warn("could not check the end of the WAL: {}", e.getMessage());
+      }
+    }
+    return repaired;
   }
 
   /**

@@ -47,7 +47,8 @@ public final class StatusQuery implements AutoCloseable {
    *
    * <p>A WAL receiver reports "streaming" from its start, even if the sender rejects it at once.
    * Until the first message its two message times are equal, so it then counts as starting. An idle
-   * upstream may send nothing for long, so a receiver that survives a second counts as streaming.
+   * upstream may send nothing for long, so a receiver that survives a second counts as streaming,
+   * unless it has asked for the rest of a record: version 18 waits if the upstream lacks that.
    */
   private static final String SQL =
       """
@@ -70,7 +71,8 @@ public final class StatusQuery implements AutoCloseable {
              CASE WHEN r.standby THEN pg_is_wal_replay_paused() END,
              current_setting('primary_conninfo', true),
              CASE WHEN w.last_msg_send_time = w.last_msg_receipt_time
-                   AND clock_timestamp() - w.last_msg_receipt_time < interval '1 s'
+                   AND (clock_timestamp() - w.last_msg_receipt_time < interval '1 s'
+                        OR w.receive_start_lsn > pg_last_wal_replay_lsn())
                THEN 'starting' ELSE w.status END,
              w.received_tli, w.flushed_lsn::text, w.latest_end_lsn::text,
              w.sender_host, w.sender_port, w.slot_name,

@@ -294,7 +294,7 @@ public enum Mutation {
       "the unfinished first segment of a timeline is set aside before a start or a promotion"),
   PARTIAL_RECORD_AWAITED(
       Needs.WAL_FAULTS,
-      Shows.VIOLATION,
+      Shows.NOT_WELL,
       "partial-record",
       "a standby follows from the end of its last complete record"),
   LAST_BYTE_REPORTED(

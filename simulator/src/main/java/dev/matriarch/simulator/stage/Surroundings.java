@@ -50,6 +50,11 @@ public record Surroundings(
     if (mutation == Mutation.FULL_REPLAY_NOT_AWAITED) {
       return new Surroundings(Optional.empty(), REPLAY_MAX_US, false, false, false, false, false);
     }
+    if (mutation.needsWalFaults()) {
+      var quorum =
+          new SyncPolicy(SyncMode.QUORUM, true, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD);
+      return new Surroundings(Optional.of(quorum), 0, false, false, false, false, false);
+    }
     if (mutation == Mutation.BACKLOG_NOT_ARCHIVED) {
       return new Surroundings(Optional.empty(), 0, true, false, false, false, false);
     }

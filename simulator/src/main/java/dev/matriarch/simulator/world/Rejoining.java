@@ -97,6 +97,8 @@ final class Rejoining {
             node.followsSource() && !(leader instanceof SourceCluster));
     switch (verdict) {
       case RejoinRules.Verdict.Fit _ -> {
+        // Its upstream may have changed timelines since it was followed.
+        postgres.tail.abandonPartialRecord();
         var own = postgres.wal.orElseThrow();
         var follows = own.isPrefixOf(theirs) || (node.followsSource() && theirs.isPrefixOf(own));
         Violation.require(

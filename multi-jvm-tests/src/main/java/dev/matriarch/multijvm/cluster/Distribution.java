@@ -42,7 +42,7 @@ public final class Distribution {
       var builder = new ProcessBuilder(PROGRAM.toString(), "prepare").inheritIO();
       builder.environment().put("MATRIARCH_CACHE_DIR", CACHE.toString());
       var process = builder.start();
-      if (!process.waitFor(3, TimeUnit.MINUTES)) {
+      if (!process.waitFor(10, TimeUnit.MINUTES)) {
         process.descendants().forEach(ProcessHandle::destroyForcibly);
         process.destroyForcibly();
       }

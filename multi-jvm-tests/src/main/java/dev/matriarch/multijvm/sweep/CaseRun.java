@@ -31,7 +31,7 @@ final class CaseRun {
   /** The step counts as missed once the running members have been healthy for this long. */
   private static final Duration QUIET = LEASE.plusSeconds(4);
 
-  /** Replay stays slow for the election that follows the cut. */
+  /** Links and replay stay slow for the election that follows the cut. */
   private static final Duration SLOW_AFTER_CUT = Duration.ofSeconds(6);
 
   /** The limit for a commit without the dead host, which may need a rewind or a clone first. */
@@ -107,10 +107,17 @@ final class CaseRun {
             throw new AssertionError(
                 "PostgreSQL on %s panicked: %s".formatted(it.node(), it.text()));
           });
+      var replaced = swept.tidy();
+      if (replaced > 0) {
+        details.add("data directories replaced: " + replaced);
+      }
       if (strike.filter(it -> it.delay().compareTo(DELAY_MAX) <= 0).isEmpty()) {
         return Result.Status.MISSED;
       }
-      return hasPrimary ? Result.Status.PASSED : Result.Status.WAITED;
+      if (!hasPrimary) {
+        return Result.Status.WAITED;
+      }
+      return replaced > 0 ? Result.Status.CLONED : Result.Status.PASSED;
     }
   }
 
@@ -163,6 +170,7 @@ final class CaseRun {
         () -> {
           if (since(cut).compareTo(SLOW_AFTER_CUT) > 0) {
             endSlowReplay();
+            swept.unthrottle();
           }
           // A member that must not be promoted gets the time to do so anyway.
           var isExcused = since(cut).compareTo(QUIET) > 0 && needsDeadHost();
@@ -217,10 +225,6 @@ final class CaseRun {
       requireRows(rows, node);
     }
     details.add(acknowledged.all().size() + " rows on all members");
-    var replaced = swept.tidy();
-    if (replaced > 0) {
-      details.add("data directories replaced: " + replaced);
-    }
   }
 
   private void requireRows(WriteLog rows, JvmNode node) {

@@ -12,6 +12,8 @@ import java.util.stream.Stream;
 record Result(String name, Status status, long seconds, String detail) {
   enum Status implements Choice {
     PASSED,
+    /** Passed, but a data directory was replaced. */
+    CLONED,
     /** Passed, but no primary was guaranteed until the dead host returned. */
     WAITED,
     /** No check failed, but the step was not seen, or the cut came too late. */
@@ -20,7 +22,7 @@ record Result(String name, Status status, long seconds, String detail) {
   }
 
   boolean isDone() {
-    return status == Status.PASSED || status == Status.WAITED;
+    return status != Status.MISSED && status != Status.FAILED;
   }
 
   String line() {

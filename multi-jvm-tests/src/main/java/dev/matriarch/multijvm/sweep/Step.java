@@ -20,8 +20,9 @@ enum Step implements Choice {
   FIRST_BYTES(Role.STANDBY, Sign.State.SEGMENT_BEGUN),
   FIRST_COMMIT(Role.NEW_PRIMARY, Sign.State.COMMITTED),
   OLD_PRIMARY_FOLLOWS(Role.OLD_PRIMARY, Sign.State.SEGMENT_BEGUN),
-  CRASH_RECOVERY(Role.JOINER, "running crash recovery"),
-  CRASH_RECOVERED(Role.JOINER, "crash recovery completed"),
+  /** In single-user mode, or as a standby if the agent does not know the leader yet. */
+  CRASH_RECOVERY(Role.JOINER, "running crash recovery|automatic recovery in progress"),
+  CRASH_RECOVERED(Role.JOINER, "crash recovery completed|startup as standby completed"),
   REWIND_STARTED(Role.JOINER, "running pg_rewind"),
   REWIND_COPYING(Role.JOINER, Sign.State.HISTORY_FILE),
   REWIND_ENDING(Role.JOINER, new Sign.Created("backup_label")),

@@ -38,6 +38,10 @@ final class StepWatch implements AutoCloseable {
   private final Worker worker = new Worker("step-watch", this::watch);
   private final long started = System.nanoTime();
   private Cast cast;
+
+  /** A former primary can also start as a standby before its rewind, with the same log lines. */
+  private boolean awaitsRewind;
+
   private volatile boolean watching;
   private volatile boolean begun;
   private volatile Optional<Strike> strike = Optional.empty();
@@ -54,6 +58,8 @@ final class StepWatch implements AutoCloseable {
     this.log = log;
     this.rows = rows;
     this.power = power;
+    awaitsRewind =
+        plan.procedure() == Procedure.REJOIN && plan.step().compareTo(Step.REWIND_STARTED) > 0;
     log.read();
     worker.start();
     Await.until("the watch for the step", TestCluster.TIMEOUT, () -> watching);
@@ -86,6 +92,10 @@ final class StepWatch implements AutoCloseable {
   }
 
   private boolean isReached(List<CaseLog.Line> lines) {
+    if (awaitsRewind) {
+      awaitsRewind = !shows(cast.subject(), Step.REWIND_STARTED.sign(), lines);
+      return false;
+    }
     if (plan.procedure().changesPrimary() && shows(cast.standby(), Step.ELECTED.sign(), lines)) {
       cast = cast.swapped();
     }

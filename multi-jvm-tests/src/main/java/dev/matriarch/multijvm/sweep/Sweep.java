@@ -9,6 +9,7 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -138,7 +139,7 @@ public final class Sweep {
   /** The cases that did not simply pass, the missed steps, and the totals. */
   public List<String> report() {
     var lines = new ArrayList<String>();
-    for (var status : List.of(Result.Status.WAITED, Result.Status.MISSED, Result.Status.FAILED)) {
+    for (var status : EnumSet.complementOf(EnumSet.of(Result.Status.PASSED))) {
       for (var result : results.with(status, selected)) {
         lines.add("%s %s: %s".formatted(status, result.name(), result.detail()));
         if (!result.isDone()) {

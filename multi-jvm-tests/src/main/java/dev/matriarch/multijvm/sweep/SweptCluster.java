@@ -29,7 +29,7 @@ final class SweptCluster implements AutoCloseable {
   private static final Members MEMBERS = new Members(3, 0);
   private static final int ETCD_HOST = 4;
 
-  /** Twice {@code max_wal_size}, which reaches back to any checkpoint that a rewind needs. */
+  /** Four times {@code max_wal_size}, which reaches back to any checkpoint that a rewind needs. */
   private static final int ARCHIVED_SEGMENTS = 32;
 
   private final String kind;
@@ -71,7 +71,7 @@ final class SweptCluster implements AutoCloseable {
             .with("ttl", Long.toString(CaseRun.LEASE.toSeconds()))
             .with("primary_start_timeout", "0")
             .with("postgresql.parameters.log_checkpoints", "'on'")
-            .with("postgresql.parameters.max_wal_size", "256MB");
+            .with("postgresql.parameters.max_wal_size", "128MB");
     // PostgreSQL runs these commands in the data directory.
     return first.has(Condition.ARCHIVE)
         ? settings

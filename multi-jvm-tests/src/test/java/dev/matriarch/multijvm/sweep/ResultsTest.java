@@ -28,7 +28,7 @@ class ResultsTest {
     var resumed = new Results(file);
     assertThat(resumed.remaining(cases)).containsExactly(cases.get(3), cases.get(0));
     assertThat(resumed.summary(cases))
-        .isEqualTo("1 passed, 1 waited, 0 missed, 1 failed, 1 not run");
+        .isEqualTo("1 passed, 0 cloned, 1 waited, 0 missed, 1 failed, 1 not run");
   }
 
   @Test

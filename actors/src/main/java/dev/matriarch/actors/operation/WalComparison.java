@@ -56,8 +56,14 @@ record WalComparison(PostgresHost host) {
                   .or(() -> withoutSession(node))
                   .orElseGet(() -> stopped(control));
           var isStandbyLeader = node.followsSource() && upstream.source().isEmpty();
-          var result =
-              result(compared(local, upstream, timeline, canRewind, isStandbyLeader), against);
+          var verdict = compared(local, upstream, timeline, canRewind, isStandbyLeader);
+          if (verdict instanceof RejoinRules.Verdict.Unfit && measured.isEmpty()) {
+            verdict =
+                withoutIncompleteRecord(local, node)
+                    .map(it -> compared(it, upstream, timeline, canRewind, isStandbyLeader))
+                    .orElse(verdict);
+          }
+          var result = result(verdict, against);
           var follows =
               result.learned() instanceof Learned.WalCompared walCompared
                   && walCompared.rejoin() == Rejoin.FOLLOW;
@@ -88,6 +94,24 @@ record WalComparison(PostgresHost host) {
       return new LocalWal(Origin.REPLICA, server.identifySystem().position());
     } catch (SQLException e) {
       return new LocalWal(Origin.REPLICA, new Position(0, shown.lsn())); // judged as unknown
+    }
+  }
+
+  /** A running standby's sample may end beyond the fork, in a record that is never replayed. */
+  private Optional<LocalWal> withoutIncompleteRecord(LocalWal sample, NodeState node) {
+    var replayed =
+        node.postgres()
+            .standby()
+            .flatMap(InstanceStatus.Standby::replayed)
+            .map(it -> new Position(sample.end().timeline(), it))
+            .filter(it -> it.compareTo(sample.end()) < 0);
+    try {
+      return replayed.isPresent()
+          ? Optional.of(
+              new LocalWal(Origin.REPLICA, new WalFiles(host.dataDir()).end(replayed).position()))
+          : Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty();
     }
   }
 

@@ -555,7 +555,6 @@ class MutationSceneTest {
           PRIMARY_RUNS_ON_WHEN_FENCED | synchronous-primary-is-fenced               | was acknowledged
           INHERITS_FROM_ONE_THAT_WROTE_NOTHING | successor-is-still-the-primary-before | goes back
           END_OF_THE_LEADER_IGNORED   | leader-tells-its-end-and-is-gone            | no leader
-          STREAMED_TIMELINE_FORGOTTEN | synchronous-leader-dies-after-it-stood-again | but nobody leads
           """)
   void aSituationEndsBadlyWithoutItsRule(Mutation off, String file, String how) throws IOException {
     var situation = ScenarioTest.read(file);

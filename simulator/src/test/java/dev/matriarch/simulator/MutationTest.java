@@ -48,6 +48,7 @@ class MutationTest {
       EnumSet.of(
           StoreRule.DRIFT,
           StoreRule.FIRST_READING,
+          StoreRule.HEARD_WITHOUT_STORE,
           StoreRule.HEIRS_WAIT,
           StoreRule.RENEWAL_CONFIRMED,
           StoreRule.STATUS_UNCHANGED,

@@ -9,6 +9,7 @@ import dev.matriarch.simulator.etcd.mutation.Mutant;
 import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -141,6 +142,21 @@ class StoreMutationTest {
           var first = it.timelineWonBy(it.standby);
           it.bench.nodes.remove(it.standby.id);
           return it.timelineWonBy(it.bench.starts("c", it.standby.local)) == first;
+        });
+  }
+
+  @Test
+  void aSuccessorWaitsForALeaderThatWasRunningWithoutEtcd() {
+    assertNeeded(
+        StoreRule.HEARD_WITHOUT_STORE,
+        it -> {
+          it.leader.asks(
+              new RecordChange.Configure(Map.of("failsafe_mode", true), StoreBench.TTL.toMillis()));
+          it.bench.passes(StoreBench.TTL);
+          it.leader.cutOff = true;
+          it.bench.passes(StoreBench.TTL.multipliedBy(2));
+          it.bench.nodes.remove(it.leader.id);
+          return it.leasesOverlap();
         });
   }
 

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.WalFence;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.node.writepath.WritePathRules;
+import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.timeline.Rejoin;
@@ -40,6 +41,10 @@ final class OperationResultRules {
     switch (result.outcome()) {
       case Outcome.Done _ -> done(turn, result.operation());
       case Outcome.Failed(var reason) -> failed(turn, result.operation(), reason, postmasterRuns);
+    }
+    // Without a session, an outdated upstream setting cannot be seen, so it is written again.
+    if (result.operation() == Operation.JUDGE && turn.instance() instanceof Instance.Starting) {
+      turn.walFence = turn.walFence.withUnknownUpstream();
     }
     turn.postgres = turn.postgres.changed();
     if (!result.operation().keepsPosition()) {

@@ -92,6 +92,10 @@ public record WalFence(
     return new WalFence(isClosed, Optional.empty(), false, upstream, gate);
   }
 
+  public WalFence withUnknownUpstream() {
+    return new WalFence(isClosed, least, atRecordBoundary, Optional.empty(), gate);
+  }
+
   public WalFence opened() {
     return new WalFence(false, least, false, upstream, gate);
   }

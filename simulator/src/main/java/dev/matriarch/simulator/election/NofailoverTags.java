@@ -38,10 +38,11 @@ record NofailoverTags(ElectionWorld world) {
       return false;
     }
     var own = host.postgres.wal.orElseThrow();
+    var isSynchronous = world.referee.newestChosen().flatMap(ClusterRecord::sync).isPresent();
+    // A known limitation: WAL is fetched by streaming, which such a server refuses.
     var mayBeBehind =
         isIdentified()
-            && (toleratesAnyLag()
-                || world.referee.newestChosen().flatMap(ClusterRecord::sync).isPresent());
+            && (isSynchronous ? !host.postgres.tail.refusesConnections() : toleratesAnyLag());
     return other
         .postgres
         .wal

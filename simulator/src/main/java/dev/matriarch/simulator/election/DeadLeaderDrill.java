@@ -4,8 +4,9 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
+import dev.matriarch.simulator.world.Host;
+import java.util.ArrayList;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A healthy synchronous cluster loses its leader at a bad moment, and must fail over without it.
@@ -63,10 +64,10 @@ record DeadLeaderDrill(ElectionWorld world, Recovery recovery, Dice dice) {
   /** No standby has received the whole first segment of the new timeline. */
   private ElectionHost afterSwitchover(ElectionHost leader) {
     pass(SyncRecovery.AFTERMATH_US);
-    var segments = new AtomicInteger();
+    var segments = new ArrayList<Host>();
     for (var host : world.hosts()) {
       host.postgres.tail.interruptions = 1;
-      host.postgres.tail.onUnfinished = _ -> segments.incrementAndGet();
+      host.postgres.tail.onUnfinished = segments::add;
     }
     leader
         .agent
@@ -78,7 +79,7 @@ record DeadLeaderDrill(ElectionWorld world, Recovery recovery, Dice dice) {
     var _ =
         recovery.await(
             3_000_000,
-            () -> Optional.of("not yet").filter(_ -> segments.get() < 2 * world.hosts().size()));
+            () -> Optional.of("not yet").filter(_ -> segments.size() < 2 * world.hosts().size()));
     world.hosts().forEach(it -> it.postgres.tail.interruptions = 0);
     return recovery.leader().orElse(leader);
   }

@@ -12,6 +12,8 @@
   <name>Matriarch: Node, Election and Supervisor</name>
 
   <properties>
+    <!-- The suite wal runs about 250 cases in one JVM. -->
+    <tests.hang.seconds>3600</tests.hang.seconds>
     <!-- So the longest ones come early, and none of them is waited for in the end. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>

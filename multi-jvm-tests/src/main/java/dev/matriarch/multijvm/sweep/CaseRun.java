@@ -8,7 +8,6 @@ import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.report.Report;
 import dev.matriarch.multijvm.report.RoundReport;
-import dev.matriarch.testkit.AcknowledgedRow;
 import dev.matriarch.testkit.WriteLog;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Runs one case, and checks the cluster first without the dead host and then with it. */
@@ -161,7 +161,9 @@ final class CaseRun {
 
   /** Returns whether there is a primary. It must have all rows, and acknowledge new ones. */
   private boolean checkSurvivors(WriteLog rows, long cut) {
-    Supplier<Optional<AcknowledgedRow>> first = () -> rows.firstSince(cut, it -> it.begun() > cut);
+    // Until a lease has expired, the survivors may not have reacted to the loss.
+    var noticed = cut + LEASE.toNanos();
+    BooleanSupplier commits = () -> rows.firstSince(noticed, _ -> true).isPresent();
     await(
         dead().isEmpty()
             ? "no primary with all hosts back"
@@ -175,9 +177,9 @@ final class CaseRun {
           // A member that must not be promoted gets the time to do so anyway.
           var isExcused = since(cut).compareTo(QUIET) > 0 && needsDeadHost();
           return Optional.of("a commit is acknowledged")
-              .filter(_ -> first.get().isEmpty() && !isExcused);
+              .filter(_ -> !commits.getAsBoolean() && !isExcused);
         });
-    var commit = first.get();
+    var commit = rows.firstSince(cut, it -> it.begun() > cut).filter(_ -> commits.getAsBoolean());
     if (commit.isEmpty()) {
       details.add(
           "no promotable survivor in the synchronous set " + Set.copyOf(swept.synchronousSets()));
@@ -202,6 +204,7 @@ final class CaseRun {
   }
 
   private void checkReturn(Clients clients) {
+    clients.endTransactions();
     endSlowReplay();
     swept.unthrottle();
     dead().forEach(this::powerOn);

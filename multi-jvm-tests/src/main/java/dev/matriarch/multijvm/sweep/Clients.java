@@ -229,11 +229,16 @@ final class Clients implements AutoCloseable {
         "could not prepare the load on %s: %s".formatted(node, cause.getMessage()), cause);
   }
 
+  /** A standby that has started accepts no connections while an overflowed transaction is open. */
+  void endTransactions() {
+    ends.forEach(Runnable::run);
+  }
+
   /** No row is acknowledged after this returns. */
   void stop() {
     largeWrites.ifPresent(Worker::close);
     writer.ifPresent(RowWriter::close);
-    ends.forEach(Runnable::run);
+    endTransactions();
   }
 
   @Override

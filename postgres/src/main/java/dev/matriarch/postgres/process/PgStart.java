@@ -153,7 +153,8 @@ public record PgStart(
         return new Readiness.Accepting();
       }
       if (System.nanoTime() >= until) {
-        return new Readiness.NotYet("PostgreSQL is not accepting connections after " + timeout);
+        return new Readiness.NotYet(
+            "PostgreSQL is not accepting connections after %d s".formatted(timeout.toSeconds()));
       }
       if (System.nanoTime() - replayingAt > LOOK_FOR_IDLE_REPLAY.toNanos()) {
         if (exists(STANDBY_SIGNAL)

@@ -106,6 +106,7 @@ public final class MemberReport {
                 Stream.of(
                         agent.problems().stream(),
                         FeedRules.problem(node).stream(),
+                        WriteRules.diskProblem(node).stream(),
                         DutyRules.problems(node),
                         SlotRules.problem(node).stream())
                     .flatMap(it -> it)

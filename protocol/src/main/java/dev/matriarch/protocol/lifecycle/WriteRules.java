@@ -165,6 +165,15 @@ public final class WriteRules {
     return node.commits().health().isCalm() && endingFor(node, now).isEmpty();
   }
 
+  /** The leader reports a full disk through {@link #status}, once its commits fail. */
+  static Optional<String> diskProblem(NodeState node) {
+    return node.writes()
+        .disk()
+        .space()
+        .filter(it -> it.isFull() && !node.holdsLease())
+        .map(_ -> "the WAL disk is full. Enlarge it, or free some space on it.");
+  }
+
   /** What operators are shown about the leader's commits. */
   public static WritePathStatus status(NodeState node, Duration now) {
     var isCalm = isCalm(node, now);

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.VoterSet;
@@ -89,6 +91,15 @@ class ObservationRulesTest {
                 5_000,
                 Optional.empty(),
                 Map.of())));
+  }
+
+  @Test
+  void aStandbyReportsItsFullDiskUntilThereIsSpace() {
+    var node = DrivenNode.undecided();
+    node.take(new NodeInput.SpaceMeasured(node.now, Optional.of(new WalSpace(0, 1 << 24))));
+    assertThat(WriteRules.diskProblem(node.state).orElseThrow()).contains("WAL disk is full");
+    node.take(new NodeInput.SpaceMeasured(node.now, Optional.of(new WalSpace(1 << 30, 1 << 24))));
+    assertThat(WriteRules.diskProblem(node.state)).isEmpty();
   }
 
   @Test

@@ -60,6 +60,7 @@ record NofailoverTags(ElectionWorld world) {
         && !world.referee.isRemoved(host)
         && host.disk
             .record()
+            .filter(it -> !it.memberList().hasRemoved(host.id)) // it may have missed its return
             .filter(it -> !isIdentified() || it.systemIdentifier().isPresent())
             .isPresent();
   }

@@ -8,6 +8,7 @@ import dev.matriarch.postgres.fence.FollowRepair;
 import dev.matriarch.postgres.fence.StandbyFence;
 import dev.matriarch.postgres.file.PgPass;
 import dev.matriarch.postgres.guardian.Guardian;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.postgres.process.PgStart;
 import dev.matriarch.postgres.process.PostgresInstallation;
@@ -39,6 +40,8 @@ import java.util.function.Supplier;
 final class FenceWork {
   /** A fetch fails after this time without progress. Its source was reachable a moment ago. */
   private static final Duration FETCH_STANDSTILL = Duration.ofSeconds(10);
+
+  private static final Duration STALLED_AFTER = Duration.ofSeconds(2);
 
   private final PostgresHost host;
   private final Consumer<Guardian> watching;
@@ -152,11 +155,19 @@ final class FenceWork {
    * decision sets again.
    */
   OperationResult afterComparison(NodeState node, OperationResult compared) {
+    // A fence would interrupt a standby that is catching up from the archive.
+    var isAdvancing =
+        node.rejoining()
+            .stall()
+            .filter(it -> !it.hasLasted(STALLED_AFTER, HostClock.now()))
+            .isPresent();
     return compared.learned() instanceof Learned.WalCompared found
+            && !isAdvancing
+            && found.obstacle().isEmpty()
             && found.rejoin() == Rejoin.FOLLOW
             && node.postgres().standby().filter(it -> !it.upstream().isEmpty()).isPresent()
             && FollowRepair.needed(host.dataDir(), reached(node), node.record()).isPresent()
-        ? OperationResult.of(Operation.JUDGE, repairToFollow(node))
+        ? new OperationResult(Operation.JUDGE, repairToFollow(node), new Learned.Repaired(found))
         : compared;
   }
 

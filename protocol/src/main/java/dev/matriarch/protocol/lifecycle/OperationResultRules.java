@@ -79,6 +79,9 @@ final class OperationResultRules {
       NodeTurn turn, Operation operation, String reason, boolean postmasterRuns) {
     turn.failures = turn.failures.failed(operation, reason);
     turn.tasks = turn.tasks.failed(operation);
+    if (operation == Operation.FOLLOW) {
+      turn.walFence = turn.walFence.withUnknownUpstream();
+    }
     if (operation == Operation.STOP) {
       ProcedureRules.stopFailed(turn, reason);
     }
@@ -133,6 +136,10 @@ final class OperationResultRules {
   private static void learn(NodeTurn turn, OperationResult.Learned learned) {
     switch (learned) {
       case OperationResult.Learned.Nothing() -> {}
+      case OperationResult.Learned.Repaired(var compared) -> {
+        turn.walFence = turn.walFence.withUnknownUpstream();
+        learn(turn, compared);
+      }
       case OperationResult.Learned.WalCompared walCompared ->
           turn.rejoining = turn.rejoining.judged(walCompared, turn.now);
       case OperationResult.Learned.NeedsArchive found -> learn(turn, StallRules.judge(turn, found));

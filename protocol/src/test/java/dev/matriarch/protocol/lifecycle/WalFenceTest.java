@@ -6,6 +6,7 @@ import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -21,6 +22,7 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
+import dev.matriarch.protocol.timeline.Rejoin;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -223,6 +225,24 @@ class WalFenceTest {
     node.end();
     node.begin(new Decision.Clone(OTHER, "test"));
     assertThat(mayFollow()).isTrue();
+  }
+
+  /** A standby leader sets its source again only if that is not the configured upstream. */
+  @Test
+  void aRepairOrAFailedChangeLeavesNoConfiguredUpstream() {
+    node.begin(new Decision.Follow(OTHER, "test"));
+    node.fail("could not repair the end of the WAL");
+    assertThat(node.view().configuredUpstream()).isEmpty();
+
+    node.begin(new Decision.Follow(OTHER, "test"));
+    node.end();
+    assertThat(node.view().configuredUpstream()).contains(OTHER);
+    var against = new OperationResult.Against(OTHER, 4);
+    node.begin(new Decision.CompareWal(OTHER, "test"));
+    node.end(
+        new Learned.Repaired(new Learned.WalCompared(Rejoin.FOLLOW, against, Optional.empty())));
+    assertThat(node.view().configuredUpstream()).isEmpty();
+    assertThat(node.state.rejoining().against(against, node.now)).contains(Rejoin.FOLLOW);
   }
 
   private boolean mayFollow() {

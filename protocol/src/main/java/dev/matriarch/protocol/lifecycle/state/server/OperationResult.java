@@ -31,6 +31,9 @@ public record OperationResult(Operation operation, Outcome outcome, Learned lear
     record WalCompared(Rejoin rejoin, Against against, Optional<String> obstacle)
         implements Learned {}
 
+    /** The standby can follow after a repair of its WAL, which has removed its upstream. */
+    record Repaired(WalCompared compared) implements Learned {}
+
     /** WAL may arrive. */
     record Open() implements Learned {}
 

@@ -130,6 +130,8 @@ class SupervisorTest {
     var b = new TestAgent(kit, hostB, hub);
     b.hears(new LeaseView.Theirs(A, first));
     b.streams();
+    // It reports no timeline for a moment after the reload that follows a clone.
+    b.decides("a secondary, and following");
     hostA.execute("CREATE TABLE t AS SELECT 1 AS x");
     try (var hostC = new TestHost("c")) {
       var c = new TestAgent(kit, hostC, hub);

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.MajorityRecovery;
 import dev.matriarch.protocol.record.RecordChange;
 import java.util.Optional;
 import java.util.Set;
@@ -130,7 +131,7 @@ final class PauseRules {
     return preparing.purpose() instanceof ElectionRole.Purpose.Caretaker(var request)
         ? paused(turn)
             .filter(it -> isEndedBy(it, request.change()))
-            .flatMap(ClusterRecord::elected)
+            .flatMap(MajorityRecovery::lastLeader)
             .filter(it -> !preparing.promises().containsKey(it))
             .map(it ->
                 "%s was the last leader, and its PostgreSQL may still be running as primary. Start its agent, or fail over to another member."
@@ -143,6 +144,8 @@ final class PauseRules {
       Transition turn, ClusterRecord adopted, RecordChange change, Set<NodeId> promised) {
     return isEndedBy(adopted, change)
         && (CandidateRules.isIncumbent(turn, Optional.of(adopted))
-            || adopted.elected().filter(it -> !promised.contains(it)).isPresent());
+            || MajorityRecovery.lastLeader(adopted)
+                .filter(it -> !promised.contains(it))
+                .isPresent());
   }
 }

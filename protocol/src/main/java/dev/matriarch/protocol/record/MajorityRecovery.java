@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.record;
 
+import dev.matriarch.protocol.model.NodeId;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -33,6 +34,14 @@ public final class MajorityRecovery {
   /** Whether a record is the first of a recovered cluster. */
   public static boolean isBegunBy(ClusterRecord record) {
     return record.term() > 0 && record.term() % TERMS_PER_RECOVERY == 0;
+  }
+
+  /** The last elected leader, unless a recovery has since declared it lost. */
+  public static Optional<NodeId> lastLeader(ClusterRecord record) {
+    var isBeforeRecovery =
+        !record.history().isEmpty()
+            && count(record.history().getLast().term()) < count(record.term());
+    return record.elected().filter(it -> !isBeforeRecovery || record.voterNodes().contains(it));
   }
 
   /** Whether a member list is the first of a recovered cluster. */

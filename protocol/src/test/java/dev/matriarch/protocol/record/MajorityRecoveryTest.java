@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.matriarch.protocol.election.Bench;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +66,18 @@ class MajorityRecoveryTest {
     assertThat(MajorityRecovery.usableRecord(unidentified, true)).isPresent();
     assertThat(MajorityRecovery.usableRecord(survivor(), false)).isPresent();
     assertThat(MajorityRecovery.usableRecord(FRESH, true)).isEmpty();
+  }
+
+  @Test
+  void aResumeDoesNotWaitForALeaderThatTheRecoveryHasDeclaredLost() {
+    var history = List.of(new HistoryEntry(4, 3, Lsn.ZERO, B, Optional.empty(), "test"));
+    var before = survivor().record().orElseThrow().withHistory(history);
+    var after =
+        MajorityRecovery.of(survivor(), Bench.known(A)).record().orElseThrow().withHistory(history);
+    assertThat(MajorityRecovery.lastLeader(before)).contains(B);
+    assertThat(MajorityRecovery.lastLeader(after)).isEmpty();
+    assertThat(MajorityRecovery.lastLeader(after.ledBy(after.term() + 1, A, after.timeline())))
+        .contains(A);
   }
 
   @Test

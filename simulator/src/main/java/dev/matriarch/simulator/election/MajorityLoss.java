@@ -121,28 +121,7 @@ final class MajorityLoss {
 
     world.time.after(
         LOOK_EVERY_US,
-        () ->
-            startInTurn(
-                survivor,
-                hasRejoined(host) || awaitsLostLeader(survivor, host)
-                    ? lost.subList(1, lost.size())
-                    : lost));
-  }
-
-  /**
-   * The survivor was paused again before its election, and refuses to resume until the last
-   * leader's agent is started. The host that is already running has learned of the recovery.
-   */
-  private boolean awaitsLostLeader(ElectionHost survivor, ElectionHost started) {
-    return !world.injectsFaults
-        && MajorityRecovery.count(started.disk.promised().term()) > 0
-        && survivor
-            .disk
-            .record()
-            .filter(ClusterRecord::isPaused)
-            .flatMap(ClusterRecord::elected)
-            .filter(it -> world.host(it).isKeptOff)
-            .isPresent();
+        () -> startInTurn(survivor, hasRejoined(host) ? lost.subList(1, lost.size()) : lost));
   }
 
   /** Runs {@code matriarch recover-majority}. */

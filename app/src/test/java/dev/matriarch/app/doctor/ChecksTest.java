@@ -119,10 +119,11 @@ final class ChecksTest {
             texts(
                 checks.configured(
                     Map.of(
-                        "archive_mode", "on",
+                        "archive_mode",
+                        "on",
                         "restore_command",
-                            "trap 'exit 1' USR1; case %f in *.history) exit 1;; esac;"
-                                + " no-such-program %f %p")),
+                        "trap 'exit 1' USR1; case %f in *.history) exit 1;; esac;"
+                            + " no-such-program %f %p")),
                 Status.ERROR))
         .satisfiesExactly(
             it -> assertThat(it).contains("archive_command is empty"),

@@ -148,7 +148,9 @@ final class FollowerRules {
     if (view.rejoin().get() != Rejoin.FOLLOW) {
       return new Stop(false, "the data directory cannot follow the leader");
     }
-    return view.hasDataId() && !view.configuredUpstream().equals(Optional.of(source))
+    return view.hasDataId()
+            && goal.source().addressed()
+            && !view.configuredUpstream().equals(Optional.of(source))
         ? new Decision.Follow(source, goal.record().sync().isEmpty(), whoLeads(goal))
         : startingBehind(view, goal);
   }

@@ -137,7 +137,7 @@ final class SyncWorld {
       assertThat(inUse)
           .as("the machine would refuse " + set)
           .isNotEmpty()
-          .allMatch(it -> SyncGuarantee.holds(leader.node(), it.waitsFor(), set));
+          .allMatch(it -> SyncGuarantee.holds(leader.node(), it.asSet(record), set));
       assertThat(SyncRoute.recordFirst(leader.node(), record, set.get()) || proven.equals(set))
           .as("earlier commits are on %s", set)
           .isTrue();

@@ -11,12 +11,9 @@ import dev.matriarch.postgres.guardian.Guardian;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.os.NodeInbox;
-import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
-import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.PromotionRules;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -36,7 +33,6 @@ import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.timeline.Rejoin;
 import dev.matriarch.protocol.timeline.RestoreLimit;
-import dev.matriarch.protocol.timeline.TimelineOwnership;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -155,7 +151,8 @@ public final class Operations {
       case Decision.Initialise _ ->
           plain(Operation.INITIALISE, () -> host.initialise(dynamic, deadlineMs::get, watching));
       case Decision.Restore _ -> plain(Operation.RESTORE, () -> host.restore(dynamic));
-      case Decision.StartPrimary(var timeline, _) -> () -> startPrimary(timeline, node);
+      case Decision.StartPrimary(var timeline, _) ->
+          () -> new PrimaryStart(host, deadlineMs::get, watching).run(timeline, node);
       case Decision.StartStandby(var upstream, _) when upstream.isEmpty() && node.isSynchronous() ->
           () -> fence.start(dynamic);
       case Decision.StartStandby(var upstream, _) -> {
@@ -241,38 +238,6 @@ public final class Operations {
           Decision.Resign _ ->
           throw new IllegalStateException("no operation: " + decision);
     };
-  }
-
-  private OperationResult startPrimary(int timeline, NodeState node) {
-    if (ControlFile.read(host.dataDir())
-        .filter(it ->
-            !TimelineOwnership.mayStart(
-                timeline, it.systemIdentifier(), it.newest().timeline(), node.record()))
-        .isPresent()) {
-      return OperationResult.of(
-          Operation.START_PRIMARY, new Outcome.Failed("the data directory has been replaced"));
-    }
-    var lost = PromotionRules.requiredWal(node).filter(new WalFiles(host.dataDir())::endsBefore);
-    if (lost.isPresent()) {
-      var unnumbered = host.incarnationFile().write(PromotionRules.idAfterLoss(node));
-      return unnumbered instanceof Outcome.Failed
-          ? OperationResult.of(Operation.START_PRIMARY, unnumbered)
-          : new OperationResult(
-              Operation.START_PRIMARY,
-              new Outcome.Failed(
-                  "the WAL no longer reaches %s; the data directory may be an older copy"
-                      .formatted(lost.get())),
-              new Learned.Refused(PromotionRules.LOST_WAL));
-    }
-    var names =
-        host.resources()
-            .syncSetting()
-            .forConfiguration()
-            .map(StandbyProvisions.atRestart(node))
-            .orElse(StandbyProvisions.standbyNames(node));
-    return OperationResult.of(
-        Operation.START_PRIMARY,
-        host.startPrimary(node.dynamic(), names, deadlineMs::get, watching));
   }
 
   public Supplier<OperationResult> stop(StopMode mode, NodeState node) {

@@ -26,6 +26,7 @@ final class IncarnationRules {
     var wasRecreated = found.isPresent() && found.get() != known && !found.equals(before);
     var wasRolledBack =
         found.filter(it -> it == known).isPresent()
+            && !turn.local.replication().mayHaveMore()
             && turn.local.position().filter(turn::isLessThanReported).isPresent();
     if (wasRecreated || wasRolledBack) {
       turn.voter = turn.voter.withIncarnation(new Incarnation(turn.self(), next(turn)));

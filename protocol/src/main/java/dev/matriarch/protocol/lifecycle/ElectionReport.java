@@ -109,7 +109,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
         work.isIdle() && receives(),
         settings,
         waitsFor.flatMap(SyncView.Postgres::proven),
-        node.data() instanceof KnownData.Measured it ? it.covers() : Optional.empty());
+        node.data() instanceof KnownData.Measured it ? it.covers() : Optional.empty(),
+        node.data() instanceof KnownData.Sampled sampled && !sampled.coversDisk());
   }
 
   /** Messages from the leader's PostgreSQL distinguish a dead agent from a dead host. */

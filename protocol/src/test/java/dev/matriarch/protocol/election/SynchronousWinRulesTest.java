@@ -98,7 +98,8 @@ class SynchronousWinRulesTest {
                 false,
                 Set.of(),
                 Optional.empty(),
-                Optional.of(at(101)))));
+                Optional.of(at(101)),
+                false)));
     assertThat(accepting().history().getLast().fork()).isEqualTo(at(100).lsn());
   }
 
@@ -226,6 +227,23 @@ class SynchronousWinRulesTest {
     stands(100);
     node.reports(held(99, Optional.of(node.ballot())));
     assertThat(node.orders().incarnation()).isPresent();
+  }
+
+  @Test
+  void aReplayPositionWithWalLeftOnDiskIsNoRollback() {
+    stands(100);
+    var replaying =
+        new LocalPostgres.Replication(
+            Optional.of(1L),
+            Optional.empty(),
+            Optional.empty(),
+            false,
+            Set.of(),
+            Optional.empty(),
+            Optional.empty(),
+            true);
+    node.reports(Bench.with(held(99, Optional.empty()), replaying));
+    assertThat(node.orders().incarnation()).isEmpty();
   }
 
   private Bench stands(long lsn) {

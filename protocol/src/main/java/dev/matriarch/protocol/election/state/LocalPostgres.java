@@ -98,6 +98,7 @@ public record LocalPostgres(
    * @param proven the setting that all processes use, once all earlier WAL is on as many members as
    *     it requires
    * @param covers a later position than its own, up to which no further WAL record is complete
+   * @param mayHaveMore whether the position is that of replay, with more WAL possibly on disk
    */
   public record Replication(
       Optional<Long> incarnation,
@@ -106,7 +107,8 @@ public record LocalPostgres(
       boolean receives,
       Set<Optional<SyncSet>> settings,
       Optional<SyncSet> proven,
-      Optional<Position> covers) {
+      Optional<Position> covers,
+      boolean mayHaveMore) {
     public static final Replication NONE =
         new Replication(
             Optional.empty(),
@@ -127,7 +129,8 @@ public record LocalPostgres(
         boolean receives,
         Set<Optional<SyncSet>> settings,
         Optional<SyncSet> proven) {
-      this(incarnation, fencedFor, streamsFrom, receives, settings, proven, Optional.empty());
+      this(
+          incarnation, fencedFor, streamsFrom, receives, settings, proven, Optional.empty(), false);
     }
   }
 

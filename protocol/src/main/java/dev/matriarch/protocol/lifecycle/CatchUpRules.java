@@ -76,7 +76,15 @@ final class CatchUpRules {
 
   private static boolean isEligible(NodeState node, MemberStatus member) {
     return member.rebuilding().isEmpty()
+        && node.record().filter(it -> isOutsider(member, it)).isEmpty()
         && StandbyRules.tags(node, member.node()).syncPriority() > 0;
+  }
+
+  /** Such a member never follows, although its server may be starting indefinitely. */
+  private static boolean isOutsider(MemberStatus member, ClusterRecord record) {
+    return record.memberList().hasRemoved(member.node())
+        || (member.systemIdentifier().isPresent()
+            && !member.systemIdentifier().equals(record.systemIdentifier()));
   }
 
   private static Optional<CatchUp> progress(NodeState node, MemberStatus member, Duration now) {

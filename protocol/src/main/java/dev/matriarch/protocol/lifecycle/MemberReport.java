@@ -79,7 +79,12 @@ public final class MemberReport {
         standby.map(it -> it.position().lsn()).filter(it -> !it.equals(Lsn.ZERO)),
         standby.flatMap(InstanceStatus.Standby::replayed),
         standby.flatMap(it -> replicationState(node, it)),
-        status.map(InstanceStatus::systemIdentifier),
+        status
+            .map(InstanceStatus::systemIdentifier)
+            .or(() ->
+                node.data()
+                    .systemIdentifier()
+                    .filter(_ -> node.reported().state() == PgState.STARTING)),
         node.record().flatMap(ClusterRecord::systemIdentifier),
         status.map(InstanceStatus::serverVersion),
         tags(node),

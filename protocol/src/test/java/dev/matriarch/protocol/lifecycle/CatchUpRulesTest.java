@@ -73,6 +73,11 @@ class CatchUpRulesTest {
     assertThat(secondsUntilAlone(second -> replaying(C, second).tags(nosync))).isEqualTo(1);
   }
 
+  @Test
+  void aServerThatStartsOnAnotherClustersDataIsNotAwaited() {
+    assertThat(secondsUntilAlone(_ -> new StatusBuilder(C).starting("another"))).isEqualTo(1);
+  }
+
   private static StatusBuilder replaying(NodeId standby, long replayed) {
     return StatusBuilder.standby(standby, 1000)
         .running(PgRole.REPLICA, Samples.TIMELINE)

@@ -25,6 +25,7 @@ public final class StatusBuilder {
   private Optional<String> replication = Optional.empty();
   private Optional<Lsn> leaderEnd = Optional.empty();
   private Tags tags = Tags.NONE;
+  private Optional<String> startingOn = Optional.empty();
   private boolean paused;
   private boolean ready;
   private String transport = "";
@@ -43,6 +44,13 @@ public final class StatusBuilder {
         .incarnation(1)
         .received(end)
         .replayed(end);
+  }
+
+  /** Its server accepts no connections yet. */
+  public StatusBuilder starting(String systemIdentifier) {
+    role = PgRole.REPLICA;
+    startingOn = Optional.of(systemIdentifier);
+    return this;
   }
 
   public StatusBuilder streaming() {
@@ -142,7 +150,7 @@ public final class StatusBuilder {
         "0.1.0",
         "http://10.0.0.1:8008/patroni",
         postgres,
-        runs ? PgState.RUNNING : PgState.STOPPED,
+        startingOn.isPresent() ? PgState.STARTING : runs ? PgState.RUNNING : PgState.STOPPED,
         role,
         rebuilding,
         timeline,
@@ -150,7 +158,7 @@ public final class StatusBuilder {
         received,
         replayed,
         replication,
-        Optional.empty(),
+        startingOn,
         Optional.empty(),
         Optional.of(150_000).filter(_ -> runs),
         tags,

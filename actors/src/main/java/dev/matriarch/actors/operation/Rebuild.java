@@ -13,6 +13,7 @@ import dev.matriarch.postgres.data.Rewind;
 import dev.matriarch.postgres.data.SourceWatch;
 import dev.matriarch.postgres.guardian.Guardian;
 import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.process.RunningPostmaster;
@@ -44,9 +45,12 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
   private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
 
   Outcome recoverCrash() {
-    return host.withTools(tools ->
-        new CrashRecovery(tools.binaries(), tools.user(), host.dataDir(), PostgresHost.LOCAL_WORK)
-            .run());
+    return host.withTools(tools -> recovery(tools).run());
+  }
+
+  private CrashRecovery recovery(Tools tools) {
+    return new CrashRecovery(
+        tools.binaries(), tools.user(), host.dataDir(), PostgresHost.LOCAL_WORK);
   }
 
   /**
@@ -78,7 +82,8 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                 host.agentDir(),
                 host.resources().mark(),
                 Optional.empty(),
-                host.openArchive(tools, dynamic));
+                host.openArchive(tools, dynamic),
+                recovery(tools));
         var role = host.settings().rewind().orElse(host.settings().superuser());
         var source =
             new Rewind.Source(
@@ -239,7 +244,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
    * Starts the rebuilt standby. Its application name has no incarnation number until the election
    * assigns one.
    *
-   * <p>The rebuild marker is removed once PostgreSQL is consistent. It is also removed if a
+   * <p>The marker of a clone is removed once PostgreSQL is consistent. It is also removed if a
    * complete copy fails to start: that has no position to be elected with, and another copy would
    * fail too. Rewound data needs the leader's WAL to become consistent, so the wait ends if the
    * leader is lost.
@@ -258,7 +263,9 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
             .during(() -> host.standby(tools, dynamic, upstream, name, watching));
     try {
       new PartialTablespaces(host.agentDir()).markComplete();
-      if (started instanceof Outcome.Failed || host.isConsistent()) {
+      if (started instanceof Outcome.Failed
+          || host.isConsistent()
+          || ControlFile.hasPassedBackupEnd(host.dataDir())) {
         host.resources().mark().clear();
       }
       return started;

@@ -248,6 +248,9 @@ public final class Probe {
 
   private Seen starting(RunningPostmaster postmaster) {
     var asPrimary = isPrimaryByFiles();
+    if (!asPrimary && ControlFile.hasPassedBackupEnd(host.dataDir())) {
+      consistent();
+    }
     var awaitsWal =
         !asPrimary
             && postmaster.file().status() != PidFile.Status.STOPPING

@@ -52,7 +52,8 @@ public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Dura
 
   /**
    * Archiving stays on, with a command that never succeeds: switched off, the checkpoint at the end
-   * would remove log files that still wait to be archived.
+   * would remove log files that still wait to be archived. It removes no others either, because
+   * pg_rewind reads them.
    */
   private PgCommand command() {
     var argv =
@@ -65,6 +66,8 @@ public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Dura
             "archive_mode=on",
             "-c",
             "archive_command=false",
+            "-c",
+            "wal_keep_size=1000TB",
             "-c",
             "synchronous_standby_names=",
             "template1");

@@ -10,10 +10,13 @@ import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.sql.Checkpoint;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,8 +35,8 @@ import java.util.stream.Collectors;
  * stopped cleanly.
  *
  * @param agentDir the agent's own directory, for the file with the password
- * @param mark set before anything changes. After {@link Result.Done} and {@link Result.Broken} it
- *     stays until the caller has seen PostgreSQL consistent or has replaced the directory
+ * @param mark set before anything changes. After {@link Result.Broken} it stays until the caller
+ *     has replaced the directory
  * @param configFile {@code postgresql.conf} if it is not in the data directory
  * @param restoreCommand whether missing WAL can be fetched from the archive
  */
@@ -44,7 +47,8 @@ public record Rewind(
     Path agentDir,
     RebuildMark mark,
     Optional<Path> configFile,
-    boolean restoreCommand) {
+    boolean restoreCommand,
+    CrashRecovery recovery) {
   /** A checkpoint may take long; {@link SourceWatch} detects a lost source. */
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofDays(1);
 
@@ -90,6 +94,9 @@ public record Rewind(
     if (running.isPresent()) {
       return new Result.TryAgain(running.get());
     }
+    if (stoppedStandby().isPresent() && ControlFile.awaitsBackupEnd(dataDir)) {
+      return new Result.Cannot("the data has not become consistent since it was copied or rewound");
+    }
     var unready = watch.during(() -> checkpointOf(source));
     if (unready.isPresent()) {
       return watch.ended().<Result>map(Result.TryAgain::new).orElse(unready.get());
@@ -97,6 +104,10 @@ public record Rewind(
     try (var passFile = SecretFile.passFile(agentDir, source.server(), source.role(), osUser)) {
       mark.set(RebuildMark.Work.REWIND, dataDir);
       var incarnation = IncarnationFile.contentOf(dataDir);
+      var writesWal = hidesTimeline();
+      if (writesWal && recovery.run() instanceof Outcome.Failed(var reason)) {
+        return new Result.Broken(reason);
+      }
       // pg_rewind starts a single-user server if crash recovery is needed.
       var environment = RunningPostmaster.ignoringStaleFile(dataDir);
       var command = new PgCommand(osUser, argv(source, passFile.path()), environment);
@@ -106,15 +117,45 @@ public record Rewind(
         // pg_rewind has replaced the data directory's ID with the source's, or removed it.
         IncarnationFile.restore(dataDir, incarnation);
       }
-      switch (result) {
-        case Result.NotRequired _, Result.TryAgain _, Result.Refused _, Result.Cannot _ ->
-            mark.clear();
-        case Result.Done _, Result.Broken _ -> {}
+      if (writesWal && !(result instanceof Result.Done)) {
+        // No leader wrote that checkpoint, so this WAL must not count in an election.
+        return new Result.Broken(reason(result));
+      }
+      // Rewound data has no position until it is consistent, and its recovery can be repeated.
+      if (!(result instanceof Result.Broken)) {
+        mark.clear();
       }
       return result;
     } catch (IOException e) {
       return new Result.TryAgain("could not prepare the rewind of %s: %s".formatted(dataDir, e));
     }
+  }
+
+  /**
+   * Before version 16, pg_rewind takes the target's timeline from its last checkpoint. A standby
+   * that has replayed none on its newest timeline needs one, which crash recovery writes.
+   */
+  private boolean hidesTimeline() {
+    return PgVersion.majorOf(dataDir).orElse(ServerTraits.OLDEST) < 16
+        && stoppedStandby()
+            .filter(it -> it.newest().timeline() > it.checkpoint().timeline())
+            .isPresent();
+  }
+
+  private Optional<ControlData> stoppedStandby() {
+    return ControlFile.read(dataDir)
+        .filter(it -> it.state() == ControlData.State.SHUT_DOWN_IN_RECOVERY);
+  }
+
+  private static String reason(Result result) {
+    return switch (result) {
+      case Result.NotRequired() -> "pg_rewind has found nothing to undo";
+      case Result.Done(var detail) -> detail;
+      case Result.TryAgain(var why) -> why;
+      case Result.Refused(var why) -> why;
+      case Result.Cannot(var why) -> why;
+      case Result.Broken(var why) -> why;
+    };
   }
 
   /**

@@ -13,7 +13,7 @@ import java.util.Locale;
  * count in an election nor start as primary.
  *
  * <p>The marker is on disk before the directory changes, and is removed once PostgreSQL has reached
- * a consistent state in it.
+ * a consistent state in it, or pg_rewind has finished.
  *
  * @param controlDir the agent's own directory, outside the data directory
  */

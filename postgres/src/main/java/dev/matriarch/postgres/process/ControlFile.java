@@ -72,6 +72,12 @@ public final class ControlFile {
             .isPresent();
   }
 
+  /** Whether a standby has replayed its base backup, even if it accepts no connections yet. */
+  public static boolean hasPassedBackupEnd(Path dataDir) {
+    return read(dataDir).filter(it -> it.state() == State.IN_ARCHIVE_RECOVERY).isPresent()
+        && !awaitsBackupEnd(dataDir);
+  }
+
   private static Optional<ControlFile> open(Path dataDir) {
     byte[] content;
     try (var file = Files.newInputStream(dataDir.resolve("global/pg_control"))) {

@@ -5,6 +5,7 @@ import static dev.matriarch.postgres.PgFixture.OS_USER;
 import static dev.matriarch.postgres.PgFixture.awaitStreaming;
 import static dev.matriarch.postgres.PgFixture.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.PgFixture.Node;
@@ -12,13 +13,16 @@ import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.postgres.data.Rewind.Result;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.file.PidFile;
+import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PosixCalls;
+import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -81,12 +85,13 @@ class RewindTest {
 
     assertThat(rewind(a, BIN, false, b, 4)).isInstanceOf(Result.Done.class);
     assertThat(own.read()).isEqualTo(new IncarnationFile.Reading.Found(7));
-    assertThat(a.mark().isSet()).isTrue();
+    assertThat(a.mark().isSet()).isFalse();
+    assertThatIOException().isThrownBy(() -> new WalFiles(a.dataDir()).end(Optional.empty()));
     a.configure();
     a.follow(b);
     a.start();
     awaitStreaming(a, b);
-    a.mark().clear();
+
     eventually(() -> a.query("SELECT count(*) FROM t").equals("1"));
     assertThat(a.query("SELECT sum(n) FROM t")).isEqualTo("1");
   }
@@ -238,7 +243,18 @@ class RewindTest {
   private static Result rewind(
       Node target, Path bin, boolean restore, Node source, int timeline, SourceWatch watch) {
     return new Rewind(
-            bin, OS_USER, target.dataDir(), target.home(), target.mark(), Optional.empty(), restore)
+            bin,
+            OS_USER,
+            target.dataDir(),
+            target.home(),
+            target.mark(),
+            Optional.empty(),
+            restore,
+            new CrashRecovery(
+                TestPrograms.BINARIES,
+                OsUser.of(target.dataDir()),
+                target.dataDir(),
+                Duration.ofMinutes(1)))
         .from(new Rewind.Source(source.endpoint(), PgFixture.REWIND, timeline, false), watch);
   }
 }

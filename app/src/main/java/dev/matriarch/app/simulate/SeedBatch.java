@@ -7,6 +7,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -15,7 +17,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Simulates consecutive seeds, optionally on several threads, until one fails. */
+/** Simulates consecutive seeds, optionally on several threads. */
 final class SeedBatch {
   private static final long PROGRESS_EVERY_NS = 10_000_000_000L;
 
@@ -26,7 +28,13 @@ final class SeedBatch {
    * @param maxSeeds the maximum number of seeds
    * @param limit no further run begins after this time
    */
-  record Plan(long first, int maxSeeds, Optional<Duration> limit, Simulated cluster, int jobs) {}
+  record Plan(
+      long first,
+      int maxSeeds,
+      Optional<Duration> limit,
+      Simulated cluster,
+      int jobs,
+      boolean stopsAtFailure) {}
 
   /**
    * The totals of all runs.
@@ -35,7 +43,7 @@ final class SeedBatch {
    * @param notRecovered the runs that failed in a way that does not count as detecting the disabled
    *     rule
    * @param small the times of the three-member clusters alone
-   * @param failure the report of the lowest seed that failed
+   * @param failures the reports of the failed seeds, lowest first
    */
   record Result(
       Simulated cluster,
@@ -45,7 +53,7 @@ final class SeedBatch {
       long wallNs,
       Marks marks,
       Share small,
-      Optional<RunReport> failure) {
+      List<RunReport> failures) {
 
     String render() {
       var minutes = virtualMs / 60_000.0;
@@ -100,7 +108,7 @@ final class SeedBatch {
   private long virtualMs;
   private Share small = new Share(0, 0);
   private long progressNs;
-  private Optional<RunReport> failure = Optional.empty();
+  private final SortedMap<Long, RunReport> failures = new TreeMap<>();
 
   /**
    * @param progress gets a line each ten seconds
@@ -124,7 +132,14 @@ final class SeedBatch {
     synchronized (this) {
       var wallNs = Math.max(1, clockNs.getAsLong() - beganNs);
       return new Result(
-          plan.cluster(), completed, notRecovered, virtualMs, wallNs, marks, small, failure);
+          plan.cluster(),
+          completed,
+          notRecovered,
+          virtualMs,
+          wallNs,
+          marks,
+          small,
+          List.copyOf(failures.values()));
     }
   }
 
@@ -150,7 +165,7 @@ final class SeedBatch {
   private synchronized Optional<Long> next() {
     var elapsed = Duration.ofNanos(clockNs.getAsLong() - beganNs);
     var isOver = started > 0 && plan.limit().filter(it -> elapsed.compareTo(it) >= 0).isPresent();
-    return isOver || started == plan.maxSeeds() || failure.isPresent()
+    return isOver || started == plan.maxSeeds() || (plan.stopsAtFailure() && !failures.isEmpty())
         ? Optional.empty()
         : Optional.of(plan.first() + started++);
   }
@@ -161,8 +176,9 @@ final class SeedBatch {
     virtualMs += report.virtualMs();
     marks.add(report.marks());
     if (SimulateCommand.counts(plan.cluster(), report)) {
-      if (failure.filter(it -> it.seed() < report.seed()).isEmpty()) {
-        failure = Optional.of(report);
+      failures.put(report.seed(), report);
+      if (!plan.stopsAtFailure()) {
+        progress.accept(FailureSummary.line(report));
       }
     } else if (report.failure().isPresent()) {
       notRecovered++;
@@ -178,7 +194,9 @@ final class SeedBatch {
                       .formatted(
                           completed, Duration.ofNanos(now - beganNs).toSeconds(), it.toSeconds()))
               .orElseGet(() -> "%d of %d seeds".formatted(completed, plan.maxSeeds()));
-      progress.accept("%s, %.0f cluster-minutes per second".formatted(done, perSecond));
+      progress.accept(
+          "%s, %d failed, %.0f cluster-minutes per second"
+              .formatted(done, failures.size(), perSecond));
     }
   }
 

@@ -28,7 +28,8 @@ import picocli.CommandLine.Spec;
           + " partitions, frozen agents, lost voter state and operator requests, followed by"
           + " recovery. The election and all decisions about PostgreSQL are the agent's own code;"
           + " PostgreSQL, the network and the clocks are modeled. The same seed always gives the"
-          + " same run.",
+          + " same run. The search continues after a failure, and groups the failures by"
+          + " invariant.",
       ""
     },
     footer = {
@@ -140,19 +141,21 @@ public final class SimulateCommand implements Callable<Integer> {
       return status(explore(out, clusters, Duration.ofMinutes(minutes.get())));
     }
     var many = seeds.orElse(rule.isPresent() ? SEEDS_WITHOUT_A_RULE : SEEDS);
-    var plan = new SeedBatch.Plan(seed.orElse(0L), many, Optional.empty(), cluster, jobs);
+    var plan =
+        new SeedBatch.Plan(
+            seed.orElse(0L), many, Optional.empty(), cluster, jobs, without.isPresent());
     var result = new SeedBatch(plan, clockNs, this::progress).run();
     out.println(result.render());
-    result.failure().ifPresent(it -> explain(out, cluster, it));
+    explain(out, result);
     var missed =
         rule.isEmpty()
-            && result.failure().isEmpty()
+            && result.failures().isEmpty()
             && many >= SEEDS_THAT_REACH_ALL
             && !result.missed().isEmpty();
     if (missed) {
       out.println("situations that were never reached, and so not tested: " + result.missed());
     }
-    return missed ? 1 : status(result.failure().isPresent());
+    return missed ? 1 : status(!result.failures().isEmpty());
   }
 
   /** Divides the time among the clusters, and returns whether a run failed. */
@@ -160,6 +163,7 @@ public final class SimulateCommand implements Callable<Integer> {
       throws InterruptedException {
     long first = seed.orElseGet(() -> ThreadLocalRandom.current().nextLong(RANDOM_SEED_BOUND));
     var limit = Optional.of(time.dividedBy(clusters.size()));
+    var failed = false;
     for (var cluster : clusters) {
       var name =
           switch (cluster) {
@@ -167,16 +171,15 @@ public final class SimulateCommand implements Callable<Integer> {
             case Simulated.WithEtcd _ -> "etcd";
           };
       progress("%s: starting at seed %d".formatted(name, first));
-      var plan = new SeedBatch.Plan(first, Integer.MAX_VALUE, limit, cluster, jobs);
+      var plan =
+          new SeedBatch.Plan(first, Integer.MAX_VALUE, limit, cluster, jobs, without.isPresent());
       var result = new SeedBatch(plan, clockNs, this::progress).run();
       out.println("%s: seeds %d to %d".formatted(name, first, first + result.runs() - 1));
       out.println(result.render());
-      if (result.failure().isPresent()) {
-        explain(out, cluster, result.failure().get());
-        return true;
-      }
+      explain(out, result);
+      failed |= !result.failures().isEmpty();
     }
-    return false;
+    return failed;
   }
 
   private static String line(Simulated.Rule rule) {
@@ -238,7 +241,7 @@ public final class SimulateCommand implements Callable<Integer> {
     var report = cluster.walk(seed.orElse(0L), Optional.of(out::println));
     out.println();
     out.println("reached: " + SeedBatch.text(cluster, report.marks()));
-    report.failure().ifPresent(it -> out.println(what(report, it)));
+    report.failure().ifPresent(_ -> out.println(FailureSummary.line(report)));
     return counts(cluster, report);
   }
 
@@ -246,28 +249,17 @@ public final class SimulateCommand implements Callable<Integer> {
     return report.failure().filter(it -> cluster.isNoticedBy(it.kind())).isPresent();
   }
 
-  private void explain(PrintWriter out, Simulated cluster, RunReport report) {
-    report
-        .failure()
-        .ifPresent(failure -> {
-          out.println();
-          if (without.isPresent()) {
-            out.println("the simulator detected that %s is disabled".formatted(without.get()));
-          }
-          out.println(what(report, failure));
-          out.println("to replay it: " + command(cluster, report.seed()));
-        });
-  }
-
-  private static String what(RunReport report, RunReport.Failure failure) {
-    var kind =
-        switch (failure.kind()) {
-          case VIOLATION -> "invariant violated";
-          case NOT_WELL -> "the cluster did not recover";
-          case ERROR -> "internal error";
-        };
-    return "seed %d after %.3f s, %s: %s"
-        .formatted(report.seed(), report.virtualMs() / 1000.0, kind, failure.what());
+  private void explain(PrintWriter out, SeedBatch.Result result) {
+    if (without.isEmpty()) {
+      FailureSummary.of(result.runs(), result.failures(), it -> command(result.cluster(), it))
+          .forEach(out::println);
+    } else if (!result.failures().isEmpty()) {
+      var first = result.failures().getFirst();
+      out.println();
+      out.println("the simulator detected that %s is disabled".formatted(without.get()));
+      out.println(FailureSummary.line(first));
+      out.println("to replay it: " + command(result.cluster(), first.seed()));
+    }
   }
 
   private String command(Simulated cluster, long failed) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.app.Matriarch;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mark.Marks;
+import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.mutation.Rulebook;
 import java.io.PrintWriter;
@@ -86,6 +87,7 @@ final class SimulateCommandTest {
             "5 seeds, \\d+\\.\\d cluster-minutes in \\d+\\.\\d s: \\d+ cluster-minutes per second;"
                 + " three-member clusters: \\d+ per CPU")
         .containsPattern("reached: .*elected [1-9]")
+        .contains("5 seeds run, 0 failed")
         .containsPattern("runs by feature: .*switchover [1-5], .*replication slots \\d");
     assertThat(ran.err().lines()).allMatch(it -> it.contains(" of 5 seeds, "));
   }
@@ -146,11 +148,42 @@ final class SimulateCommandTest {
   }
 
   @Test
+  @Tag("simulation")
+  void theSearchContinuesAfterAFailure() throws InterruptedException {
+    var broken = new Simulated.WithElection(Mutation.PROMOTED_WITHOUT_THE_SETTING);
+    var plan = new SeedBatch.Plan(0, 20, Optional.empty(), broken, 2, false);
+    var result = new SeedBatch(plan, System::nanoTime, _ -> {}).run();
+    assertThat(result.runs()).isEqualTo(20);
+    assertThat(result.failures()).hasSizeGreaterThan(2).extracting(RunReport::seed).isSorted();
+  }
+
+  @Test
+  void failuresAreGroupedByInvariantWithViolationsFirst() {
+    var failures =
+        List.of(
+            failed(1, RunReport.Kind.NOT_WELL, "no leader"),
+            failed(2, RunReport.Kind.VIOLATION, "n0 lacks 3:0/2E5 of Set[n1, n2]"),
+            failed(7, RunReport.Kind.VIOLATION, "n4 lacks 12:0/AB of Set[n0]"));
+    assertThat(FailureSummary.of(9, failures, it -> "replay " + it))
+        .containsSubsequence(
+            "2 failed: _ lacks _ of _",
+            "seeds: 2, 7",
+            "to replay it: replay 2",
+            "1 failed: no leader",
+            "9 seeds run, 3 failed");
+  }
+
+  private static RunReport failed(long seed, RunReport.Kind kind, String what) {
+    return new RunReport(
+        seed, 3, 0, new Marks(), Optional.of(new RunReport.Failure(kind, what, "")));
+  }
+
+  @Test
   void manyWalksThatMissASituationAreAFailure() {
     var reached = new Marks();
     var few =
         new SeedBatch.Result(
-            Simulated.of(false), 1, 0, 1, 1, reached, new SeedBatch.Share(0, 0), Optional.empty());
+            Simulated.of(false), 1, 0, 1, 1, reached, new SeedBatch.Share(0, 0), List.of());
 
     assertThat(few.missed()).hasSize(Mark.values().length).contains("elected", "data set back");
   }

@@ -27,5 +27,13 @@ public record RunReport(
    *
    * @param lastEvents the last steps of all nodes, one per line
    */
-  public record Failure(Kind kind, String what, String lastEvents) {}
+  public record Failure(Kind kind, String what, String lastEvents) {
+    /**
+     * The message without its names, numbers and lists, which is the same for each failure of one
+     * check.
+     */
+    public String invariant() {
+      return what.replaceAll("(?s)\\w*[\\[{].*[]}]", "_").replaceAll("[^\\s,;]*\\d[^\\s,;:]*", "_");
+    }
+  }
 }

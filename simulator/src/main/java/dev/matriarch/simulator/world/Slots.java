@@ -3,6 +3,7 @@ package dev.matriarch.simulator.world;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.SlotMark;
 import dev.matriarch.simulator.mutation.Mutation;
@@ -22,6 +23,7 @@ import java.util.Optional;
 public final class Slots {
   private static final long TICK_US = 50_000;
   private static final long REDEFINED_WITHIN_US = 30_000_000;
+  private static final long REPORTED_WITHIN_US = 3_000_000;
 
   /** What the consumer has read from one run of a primary. */
   private record Read(long run, long end) {}
@@ -30,8 +32,13 @@ public final class Slots {
   private final Map<Host, ServerSlots> servers = new LinkedHashMap<>();
   private final Map<Host, Read> read = new HashMap<>();
   private Dice dice = new Dice(0);
+
+  /** Since when each standby has had a copy and could have won, without a fault. */
+  private final Map<Host, Long> holders = new LinkedHashMap<>();
+
   private boolean created;
   private long missingUs;
+  private long servedAtUs;
 
   Slots(World<?> world) {
     this.world = world;
@@ -101,6 +108,7 @@ public final class Slots {
 
   private void tick() {
     servers.values().forEach(ServerSlots::update);
+    holders.keySet().removeIf(it -> !isHolder(it));
     servers.forEach((host, server) -> {
       if (server.isPrimary()) {
         serve(host, server);
@@ -126,14 +134,49 @@ public final class Slots {
     if (server.hasUsableLogical()) {
       created = true;
       missingUs = 0;
+      noteHolders(primary);
       world.marks.reached(SlotMark.CONSUMER_SERVED);
       var end = Math.max(readFrom(primary), limit(primary, server));
       read.put(primary, new Read(primary.postgres.run(), end));
     } else if (created) {
+      requireUnavoidableLoss(primary);
       missingUs += TICK_US;
       // The operator defines the slot again, and reinitializes the consumer.
       created = !dice.hits(0.01) && missingUs < REDEFINED_WITHIN_US;
     }
+  }
+
+  private boolean isHolder(Host host) {
+    return !world.injectsFaults
+        && host.agent().isUp()
+        && host.postgres.runs()
+        && host.tags().mayLead()
+        && Objects.requireNonNull(servers.get(host)).hasUsableLogical();
+  }
+
+  private void noteHolders(Host primary) {
+    servedAtUs = world.time.nowUs();
+    for (var host : servers.keySet()) {
+      if (isHolder(host)
+          && host.postgres.replication.follows(primary)
+          && primary.postgres.replication.inForce.names().names(host.postgres.replication.name())) {
+        holders.putIfAbsent(host, servedAtUs);
+      } else {
+        holders.remove(host);
+      }
+    }
+  }
+
+  /** A slot may be lost only if no undisturbed candidate had a copy. */
+  private void requireUnavoidableLoss(Host primary) {
+    holders.forEach((holder, sinceUs) -> {
+      if (servedAtUs - sinceUs >= REPORTED_WITHIN_US
+          && holder.postgres.generation == primary.postgres.generation) {
+        throw new LivenessFailure(
+            "%s is promoted without the logical slot, which %s has"
+                .formatted(primary.id, holder.id));
+      }
+    });
   }
 
   /** The WAL sender may use any value that is still in effect. */

@@ -53,6 +53,7 @@ public final class Node {
   public static final String MEMBERS = "members";
   public static final String OPERATOR = "operator";
   private static final String PASSWORDS = "passwords";
+  private static final String WAL = "wal";
 
   /** Delays the warm-up of the election code, which should not compete with the agent's startup. */
   private static final Duration WARM_UP_AFTER = Duration.ofSeconds(5);
@@ -193,7 +194,10 @@ public final class Node {
         settings
             .postgresql()
             .map(_ -> new PostgresHost(source, HostResources.of(source, parts.guardian())));
-    supervisor = context.spawn(Supervisor.create(node, host, election, publisher), "supervisor");
+    var wal = new WalExchange(self, Peers.<WalExchange.Command>of(system, book, WAL)::of);
+    host.ifPresent(it -> context.watch(context.spawn(wal.behavior(it.dataDir()), WAL)));
+    supervisor =
+        context.spawn(Supervisor.create(node, host, wal::of, election, publisher), "supervisor");
     operator =
         context.spawn(
             Operator.create(

@@ -12,6 +12,7 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.lifecycle.NodeMachine;
@@ -19,6 +20,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.Readings;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.NodeTask;
@@ -124,6 +126,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       TimerScheduler<Command> timers,
       NodeState node,
       Optional<PostgresHost> host,
+      Function<NodeId, WalBytes> walOf,
       LeadershipRef<?> election,
       StatusPublisher publisher) {
     super(context);
@@ -149,6 +152,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
             new LocalServer(
                 context,
                 it,
+                walOf,
                 inbox,
                 report -> self.tell(new Reported(report)),
                 node,
@@ -164,12 +168,13 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   static Behavior<Command> create(
       NodeState node,
       Optional<PostgresHost> host,
+      Function<NodeId, WalBytes> walOf,
       LeadershipRef<?> election,
       StatusPublisher publisher) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers -> {
           context.getSelf().tell(new Poll());
-          return new Supervisor(context, timers, node, host, election, publisher);
+          return new Supervisor(context, timers, node, host, walOf, election, publisher);
         }));
   }
 

@@ -81,6 +81,7 @@ public final class TestAgent {
             Supervisor.create(
                 node,
                 Optional.of(host.postgres),
+                hub.exchangeWal(kit, host)::of,
                 new LeadershipRef<>(election.ref(), it -> it),
                 publisher));
     hub.supervisors.add(supervisor);
@@ -90,12 +91,19 @@ public final class TestAgent {
   public static final class Hub {
     final List<ActorRef<Supervisor.Command>> supervisors = new CopyOnWriteArrayList<>();
     public final ActorRef<Members.Command> ref;
+    private final Map<NodeId, ActorRef<WalExchange.Command>> exchanges = new ConcurrentHashMap<>();
 
     /** Every PostgreSQL state that any member has published. */
     final Set<PgState> states = ConcurrentHashMap.newKeySet();
 
     public Hub(ActorTestKit kit) {
       ref = kit.spawn(passOn(new TreeMap<>()));
+    }
+
+    public WalExchange exchangeWal(ActorTestKit kit, TestHost host) {
+      var exchange = new WalExchange(host.name(), it -> Optional.ofNullable(exchanges.get(it)));
+      exchanges.put(host.name(), kit.spawn(exchange.behavior(host.dataDir())));
+      return exchange;
     }
 
     private Behavior<Members.Command> passOn(SortedMap<NodeId, MemberStatus> known) {

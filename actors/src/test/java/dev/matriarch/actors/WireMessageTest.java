@@ -9,6 +9,7 @@ import dev.matriarch.actors.upgrade.PeerCall;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.JsonSize;
 import dev.matriarch.config.yaml.Limits;
+import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.election.state.Candidacy;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.lifecycle.Statuses;
@@ -53,6 +54,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -478,6 +480,17 @@ class WireMessageTest {
     return serialization.serialize(message).get();
   }
 
+  @Test
+  void aChunkOfWalFitsIntoOneFrame() {
+    var read = new WalExchange.Read(1, A, "00000002.history", 0);
+    var chunk =
+        new WalExchange.Chunk(
+            1, Base64.getEncoder().encodeToString(new byte[WalBytes.CHUNK]), Optional.empty());
+    assertThat(roundTrip(read)).isEqualTo(read);
+    assertThat(roundTrip(chunk)).isEqualTo(chunk);
+    assertThat(bytes(chunk).length).isLessThan(250 << 10);
+  }
+
   /** An agent drops a message whose class name it does not know. */
   @Test
   void agentsOfOtherVersionsKnowMessagesByTheNamesOfTheirClasses() {
@@ -489,7 +502,9 @@ class WireMessageTest {
                 Operator.Answered.class,
                 Operator.ForwardedSettings.class,
                 Operator.ForwardedSchedule.class,
-                Operator.ForwardedUpgrade.class))
+                Operator.ForwardedUpgrade.class,
+                WalExchange.Read.class,
+                WalExchange.Chunk.class))
         .extracting(Class::getName)
         .containsExactly(
             "dev.matriarch.actors.Election$Deliver",
@@ -498,7 +513,9 @@ class WireMessageTest {
             "dev.matriarch.actors.Operator$Answered",
             "dev.matriarch.actors.Operator$ForwardedSettings",
             "dev.matriarch.actors.Operator$ForwardedSchedule",
-            "dev.matriarch.actors.Operator$ForwardedUpgrade");
+            "dev.matriarch.actors.Operator$ForwardedUpgrade",
+            "dev.matriarch.actors.WalExchange$Read",
+            "dev.matriarch.actors.WalExchange$Chunk");
   }
 
   @Test

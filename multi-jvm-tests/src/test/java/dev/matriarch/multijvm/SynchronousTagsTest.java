@@ -131,6 +131,48 @@ class SynchronousTagsTest {
     }
   }
 
+  /** After a restart, an overflowed snapshot keeps a standby from accepting any connection. */
+  @Test
+  void walIsFetchedFromANofailoverStandbyThatAcceptsNoConnections() throws Exception {
+    var settings = ClusterSettings.small(Duration.ofSeconds(5)).with("synchronous_mode", "quorum");
+    try (var cluster = TestCluster.onLoopback("synchronous-closed-source", 3, settings)) {
+      var source = cluster.nodes().getLast();
+      source.setTags(Map.of("nofailover", "true"));
+      cluster.startAll();
+      var old = cluster.awaitHealthy();
+      var next = cluster.others(old).getFirst();
+      next.stop(TestCluster.TIMEOUT);
+      cluster.await(
+          source + " is the only synchronous standby",
+          TestCluster.TIMEOUT,
+          () -> cluster.withRole(old, "quorum_standby").equals(List.of(source)));
+      old.execute("CREATE TABLE t (n int)");
+      try (var open = old.connect();
+          var statement = open.createStatement()) {
+        statement.execute("BEGIN;" + "SAVEPOINT s; INSERT INTO t VALUES (0);".repeat(100));
+        old.execute("INSERT INTO t SELECT generate_series(1, 300000)");
+        old.execute("CHECKPOINT");
+        old.execute("INSERT INTO t VALUES (-1)");
+        cluster.await(
+            "replay",
+            TestCluster.TIMEOUT,
+            () -> source.tryQuery("SELECT 1 FROM t WHERE n = -1").isPresent());
+        source.execute("CHECKPOINT");
+        old.crash();
+      }
+      source.crash();
+      var mark = next.logMark();
+      source.start();
+      next.start();
+      cluster.await(
+          "the promotion of " + next,
+          TestCluster.TIMEOUT,
+          () -> next.tryQuery("SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent());
+      assertThat(next.logSince(mark)).anyMatch(it -> it.contains("fetching missing WAL"));
+      assertThat(next.query("SELECT count(*) FROM t")).containsExactly("300001");
+    }
+  }
+
   /** Lag is the distance from the highest flush position of any standby. */
   @Test
   void theHigherPriorityIsSynchronousUnlessItIsTooFarBehind() {

@@ -14,6 +14,7 @@ import dev.matriarch.postgres.process.PgStart;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
@@ -89,31 +90,41 @@ final class FenceWork {
   /**
    * Fetches WAL from a standby that is ahead.
    *
+   * @param files are read instead of streaming, if present
    * @param allowed whether the election still wants the fetch
    */
   OperationResult fetch(
-      DynamicSettings dynamic, Upstream from, Position upTo, BooleanSupplier allowed) {
+      DynamicSettings dynamic,
+      Upstream from,
+      Optional<WalBytes> files,
+      Position upTo,
+      BooleanSupplier allowed) {
     var _ = PgPass.restore(host.settings()); // the login may need no password
     inUse.lock();
     try {
       return switch (of(dynamic)) {
         case Made.Missing(var reason) -> failed(Operation.FETCH, reason);
-        case Made.Ready(var ready) ->
-            switch (new FetchWal(ready, StandbyFence.Limits.DEFAULT)
-                .run(
-                    new UpstreamConnection(host).plainConninfo(from),
-                    upTo,
-                    allowed,
-                    FETCH_STANDSTILL)) {
-              case FetchWal.Result.Fetched(var fenced) ->
-                  new OperationResult(
-                      Operation.FETCH,
-                      result(Operation.FETCH, fenced).outcome(),
-                      new Learned.Measured(
-                          fenced.position(), fenced.atRecordBoundary(), Optional.of(upTo)));
-              case FetchWal.Result.NotFetched(var why, var fenced) ->
-                  new OperationResult(Operation.FETCH, new Outcome.Failed(why), learned(fenced));
-            };
+        case Made.Ready(var ready) -> {
+          var fetch = new FetchWal(ready, StandbyFence.Limits.DEFAULT);
+          var fetched =
+              files.isPresent()
+                  ? fetch.copy(files.get(), upTo, allowed)
+                  : fetch.run(
+                      new UpstreamConnection(host).plainConninfo(from),
+                      upTo,
+                      allowed,
+                      FETCH_STANDSTILL);
+          yield switch (fetched) {
+            case FetchWal.Result.Fetched(var fenced) ->
+                new OperationResult(
+                    Operation.FETCH,
+                    result(Operation.FETCH, fenced).outcome(),
+                    new Learned.Measured(
+                        fenced.position(), fenced.atRecordBoundary(), Optional.of(upTo)));
+            case FetchWal.Result.NotFetched(var why, var fenced) ->
+                new OperationResult(Operation.FETCH, new Outcome.Failed(why), learned(fenced));
+          };
+        }
       };
     } finally {
       inUse.unlock();

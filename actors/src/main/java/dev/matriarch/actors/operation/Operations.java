@@ -12,6 +12,7 @@ import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
@@ -27,6 +28,7 @@ import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.ArchiveBacklog;
@@ -41,6 +43,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -69,6 +72,7 @@ public final class Operations {
   private final Latest<Optional<NodeId>> leader = new Latest<>(Optional.empty());
 
   private final FenceWork fence;
+  private final Function<NodeId, WalBytes> walOf;
   private final RefusedRewinds refusedRewinds = new RefusedRewinds();
   private final FirstWalFile firstWalFile;
   private final RestoreWatch restores;
@@ -82,10 +86,16 @@ public final class Operations {
   /**
    * @param watching gets the guardian of a server that is being started, on any thread
    * @param mayFollow asked by a clone or rewind before it starts the standby
+   * @param walOf reads the WAL files of another member
    */
   public Operations(
-      PostgresHost host, NodeInbox inbox, Consumer<Guardian> watching, BooleanSupplier mayFollow) {
+      PostgresHost host,
+      NodeInbox inbox,
+      Consumer<Guardian> watching,
+      BooleanSupplier mayFollow,
+      Function<NodeId, WalBytes> walOf) {
     this.host = host;
+    this.walOf = walOf;
     comparison = new WalComparison(host);
     promotion = new Promotion(host);
     this.watching = watching;
@@ -334,12 +344,19 @@ public final class Operations {
   private Supplier<OperationResult> fetch(
       NodeState node, ElectionOrders.Fetch fetch, DynamicSettings dynamic) {
     var source = Upstream.of(node, fetch.from());
+    // A standby that accepts no clients refuses replication connections too.
+    var files =
+        node.members()
+            .of(fetch.from())
+            .filter(it -> it.state() == PgState.STARTING)
+            .map(it -> walOf.apply(it.node()));
     return () ->
         source
             .map(it ->
                 fence.fetch(
                     dynamic,
                     it,
+                    files,
                     fetch.upTo(),
                     () -> orders.get().fetch().equals(Optional.of(fetch))))
             .orElseGet(() ->

@@ -30,10 +30,12 @@ import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.sql.ArrivingWal;
 import dev.matriarch.postgres.sql.OldestTransactions;
+import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.ArchiveBacklog;
@@ -45,6 +47,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -95,6 +98,7 @@ public final class LocalServer {
   public LocalServer(
       ActorContext<?> context,
       PostgresHost host,
+      Function<NodeId, WalBytes> walOf,
       NodeInbox inbox,
       Consumer<JobReport> reports,
       NodeState node,
@@ -111,7 +115,7 @@ public final class LocalServer {
     current =
         new CurrentOperation(
             context, inbox, it -> reports.accept(new JobReport.OperationEnded(it)));
-    operations = new Operations(host, inbox, guardian::started, current::mayFollow);
+    operations = new Operations(host, inbox, guardian::started, current::mayFollow, walOf);
     rehearsals = new RehearsalWatch(host, reports, operations::fenceWith);
     rewindLogin = new RewindLoginWatch(host, problems);
     sync = new SyncKeeper(host, reports);

@@ -43,6 +43,8 @@ record WalCase(WalState state, Server server, Election election, Leader leader) 
     SELF,
     /** It first fetches the rest of the WAL from another standby. */
     SELF_AFTER_FETCH,
+    /** That standby accepts no connections, so its agent sends the WAL. */
+    SELF_AFTER_COPY,
     /** Another server is promoted with the same complete records. */
     EQUAL,
     AHEAD,
@@ -98,7 +100,7 @@ record WalCase(WalState state, Server server, Election election, Leader leader) 
   private boolean leaderIsPossible() {
     return switch (leader) {
       case SELF -> election != Election.MISSED;
-      case SELF_AFTER_FETCH -> votes();
+      case SELF_AFTER_FETCH, SELF_AFTER_COPY -> votes();
       case EQUAL, AHEAD, BEHIND -> true;
       case UNCHANGED ->
           server != Server.CRASHED_PRIMARY && state != WalState.HISTORY_FILE_PAST_FORK;

@@ -7,11 +7,11 @@ import dev.matriarch.actors.TestAgent;
 import dev.matriarch.actors.wal.WalCase.Election;
 import dev.matriarch.actors.wal.WalCase.Leader;
 import dev.matriarch.actors.wal.WalCase.Server;
+import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PgStop;
-import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -45,6 +46,7 @@ final class WalCheck {
   private static final NodeId B = new NodeId("b");
   private static final NodeId C = new NodeId("c");
 
+  private final ActorTestKit kit;
   private final WalCase walCase;
   private final WalScene scene;
   private final WalScene.Written written;
@@ -59,6 +61,7 @@ final class WalCheck {
   private String prepared;
 
   WalCheck(ActorTestKit kit, WalCase walCase, WalScene scene) throws Exception {
+    this.kit = kit;
     this.walCase = walCase;
     this.scene = scene;
     written = scene.prepare();
@@ -81,11 +84,11 @@ final class WalCheck {
     }
     switch (walCase.leader()) {
       case SELF -> lead(position);
-      case SELF_AFTER_FETCH -> lead(fetch());
+      case SELF_AFTER_FETCH, SELF_AFTER_COPY -> lead(fetch());
       case EQUAL, AHEAD, BEHIND, UNCHANGED, RESTARTED -> follow(scene.startLeader(written));
     }
     assertThat(scene.memberLog().lines().filter(it -> it.contains("PANIC"))).as("panics").isEmpty();
-    assertThat(wasCloned() && !mayBeCloned()).as("the member was cloned needlessly").isFalse();
+    assertThat(wasCloned()).as("the member was cloned needlessly").isFalse();
   }
 
   /**
@@ -108,7 +111,14 @@ final class WalCheck {
   private Position fetch() throws Exception {
     var end = written.last();
     var standby = scene.startStandby(end);
-    announce(standby, PgRole.REPLICA, end.timeline());
+    if (walCase.leader() == Leader.SELF_AFTER_COPY) {
+      PgFixture.assertDone(standby.postgres.stop(true));
+      var _ = hub.exchangeWal(kit, standby);
+      var status = new StatusBuilder(standby.name()).starting(identifier);
+      hub.ref.tell(new Members.Publish(status.postgres(Optional.of(standby.endpoint())).build()));
+    } else {
+      announce(standby, PgRole.REPLICA, end.timeline());
+    }
     agent.fetches(ballot(), record(), new ElectionOrders.Fetch(standby.name(), end));
     return end;
   }
@@ -175,13 +185,6 @@ final class WalCheck {
     }
   }
 
-  /** Before version 16, pg_rewind reads only the timeline of the last restartpoint. */
-  private boolean mayBeCloned() {
-    return walCase.leader() == Leader.BEHIND
-        && written.cut().complete().timeline() > 1
-        && PgVersion.majorOf(member.dataDir()).orElseThrow() < 16;
-  }
-
   private void announce(TestHost host, PgRole role, int timeline) {
     var status = new StatusBuilder(host.name()).running(role, timeline).ready(true);
     hub.ref.tell(new Members.Publish(status.postgres(Optional.of(host.endpoint())).build()));
@@ -239,7 +242,7 @@ final class WalCheck {
   }
 
   private Ballot ballot() {
-    var stands = walCase.leader() == Leader.SELF || walCase.leader() == Leader.SELF_AFTER_FETCH;
+    var stands = EnumSet.range(Leader.SELF, Leader.SELF_AFTER_COPY).contains(walCase.leader());
     return new Ballot(term + 1, stands ? C : B, new StoreId("test"));
   }
 

@@ -175,7 +175,7 @@ final class WalScene implements AutoCloseable {
   /** Starts the leader of the case, and makes it ready to be followed. */
   PlainServer startLeader(Written written) throws Exception {
     switch (walCase.leader()) {
-      case SELF, SELF_AFTER_FETCH ->
+      case SELF, SELF_AFTER_FETCH, SELF_AFTER_COPY ->
           throw new IllegalStateException("the agent promotes the member");
       case EQUAL -> promoteAt(successor, written.cut().complete());
       case AHEAD -> promoteAt(successor, written.last());

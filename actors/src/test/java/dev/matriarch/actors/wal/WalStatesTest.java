@@ -44,6 +44,9 @@ class WalStatesTest {
           "overflowed_transaction/crashed_standby/voted/self",
           "after_commit/crashed_primary/missed/ahead",
           "after_commit/base_backup/missed/ahead",
+          "overflowed_transaction/crashed_standby/voted/self_after_copy",
+          "first_segment_unfinished/standby/voted/self_after_copy",
+          "after_fork/crashed_standby/voted/behind",
           "in_record_at_segment_end/base_backup/asynchronous/equal",
           "history_file_before_fork/standby/asynchronous/self",
           "overflowed_transaction/crashed_standby/asynchronous/behind");

@@ -4,6 +4,8 @@ import dev.matriarch.postgres.conf.Conninfo;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.os.StallDetector;
 import dev.matriarch.postgres.process.PgReload;
+import dev.matriarch.postgres.wal.WalBytes;
+import dev.matriarch.postgres.wal.WalCopy;
 import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.postgres.wal.WalRepair;
 import dev.matriarch.protocol.model.Position;
@@ -13,6 +15,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * Lets a fenced candidate stream missing WAL from another fenced standby, then fences it again.
@@ -49,6 +52,27 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
    */
   public Result run(
       Conninfo source, Position until, BooleanSupplier allowed, Duration stallTimeout) {
+    return fetch(until, own -> stream(source, own, until, allowed, stallTimeout));
+  }
+
+  /** As {@link #run}, but from the files of a standby that accepts no connections. */
+  public Result copy(WalBytes source, Position until, BooleanSupplier allowed) {
+    var dataDir = fence.target().dataDir();
+    return fetch(
+        until,
+        own -> {
+          try {
+            new WalCopy(dataDir, source).run(own, until, allowed);
+          } catch (IOException e) {
+            return Optional.of("could not copy the WAL: " + e.getMessage());
+          }
+          var _ = new PgReload(dataDir).run(); // only wakes replay sooner
+          return Optional.of("canceled").filter(_ -> !allowed.getAsBoolean());
+        });
+  }
+
+  /** {@code transfer} gets the standby's position, and returns the reason if it fails. */
+  private Result fetch(Position until, Function<Position, Optional<String>> transfer) {
     var before = fence.fence(limits);
     if (!(before instanceof StandbyFence.Result.Fenced fenced)) {
       return new Result.NotFetched("PostgreSQL was not fenced", before);
@@ -62,7 +86,7 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
             instanceof Outcome.Failed(var reason)) {
       return new Result.NotFetched(reason, fenced);
     }
-    var why = stream(source, fenced.position(), until, allowed, stallTimeout);
+    var why = transfer.apply(fenced.position());
     var after = fence.fenceAnyway(limits);
     return after instanceof StandbyFence.Result.Fenced refenced
             && covers(refenced.position(), until)

@@ -68,7 +68,7 @@ public final class OwnedFile {
     var _ = replace(file, text, dataDir, false);
   }
 
-  static void sync(Path file) throws IOException {
+  public static void sync(Path file) throws IOException {
     try (var channel = FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS)) {
       channel.force(true);
     }

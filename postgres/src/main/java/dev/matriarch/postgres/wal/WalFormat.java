@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * The file names and page headers of one database cluster's WAL (xlog_internal.h).
@@ -15,6 +16,9 @@ import java.util.Optional;
  * @param magic differs between major versions
  */
 record WalFormat(short magic, long systemIdentifier, int segmentBytes, int pageBytes) {
+  /** A segment or a timeline history file. */
+  static final Pattern FILE_NAME = Pattern.compile("[0-7][0-9A-F]{7}([0-9A-F]{16}|\\.history)");
+
   static final int SEGMENT_HEADER = 40;
   static final int FLAGS_AT = 2;
   static final int TIMELINE_AT = 4;

@@ -16,13 +16,11 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,8 +33,6 @@ public record WalRepair(Path dataDir) {
   public static final String SET_ASIDE = ".set-aside";
 
   private static final Logger LOG = LoggerFactory.getLogger(WalRepair.class);
-  private static final Pattern OF_TIMELINE =
-      Pattern.compile("[0-7][0-9A-F]{7}([0-9A-F]{16}|\\.history)");
 
   /** Repairs a stopped server that is about to start as a standby, and will not stream. */
   public Outcome beforeStart() {
@@ -141,7 +137,7 @@ public record WalRepair(Path dataDir) {
     // In descending order, the history file that makes a repair find the others goes last.
     var later =
         list(name ->
-            OF_TIMELINE.matcher(name).matches()
+            WalFormat.FILE_NAME.matcher(name).matches()
                 && Integer.parseInt(name, 0, 8, 16) > position.timeline());
     for (var file : later) {
       setAside(file);
@@ -209,7 +205,7 @@ public record WalRepair(Path dataDir) {
     Files.move(copy, asideOf(path), StandardCopyOption.ATOMIC_MOVE);
     var zeros = new byte[WalFormat.PAGE_BYTES_MAX];
     for (var at = gap - segment; at < size; at += zeros.length) {
-      write(path, at, Arrays.copyOf(zeros, (int) Math.min(zeros.length, size - at)));
+      SegmentFile.write(path, at, Arrays.copyOf(zeros, (int) Math.min(zeros.length, size - at)));
     }
     LOG.warn(
         "the WAL is unreadable after {}, as after a power failure; moved the rest to {}",
@@ -235,13 +231,9 @@ public record WalRepair(Path dataDir) {
     var position = scan.end().position();
     var page = scan.end().arrived().bytes();
     var path = scan.lineage().fileOf(position.timeline(), page);
-    if (Files.notExists(path)) {
-      OwnedFile.replace(path, new byte[0], dataDir);
-    }
-    if (Files.size(path) < format.segmentBytes()) {
-      write(path, format.segmentBytes() - 1, new byte[1]);
-    }
-    write(path, page - format.segmentOf(page), format.emptyHeader(position.timeline(), page));
+    SegmentFile.allocate(path, format.segmentBytes(), dataDir);
+    SegmentFile.write(
+        path, page - format.segmentOf(page), format.emptyHeader(position.timeline(), page));
     LOG.info("the WAL record after {} is incomplete; streaming resumes at its start", position);
   }
 
@@ -250,18 +242,6 @@ public record WalRepair(Path dataDir) {
     file.seek(at);
     file.readFully(bytes);
     return WalFormat.view(bytes);
-  }
-
-  /** Needs no sync, because every start repairs again. The agent may be root, so no link counts. */
-  private static void write(Path path, long at, byte[] bytes) throws IOException {
-    try (var file =
-        Files.newByteChannel(path, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
-      file.position(at);
-      var rest = ByteBuffer.wrap(bytes);
-      while (rest.hasRemaining()) {
-        file.write(rest);
-      }
-    }
   }
 
   private static void setAside(Path file) throws IOException {

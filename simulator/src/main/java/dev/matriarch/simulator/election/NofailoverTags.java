@@ -39,10 +39,8 @@ record NofailoverTags(ElectionWorld world) {
     }
     var own = host.postgres.wal.orElseThrow();
     var isSynchronous = world.referee.newestChosen().flatMap(ClusterRecord::sync).isPresent();
-    // A known limitation: WAL is fetched by streaming, which such a server refuses.
-    var mayBeBehind =
-        isIdentified()
-            && (isSynchronous ? !host.postgres.tail.refusesConnections() : toleratesAnyLag());
+
+    var mayBeBehind = isIdentified() && (isSynchronous || toleratesAnyLag());
     return other
         .postgres
         .wal

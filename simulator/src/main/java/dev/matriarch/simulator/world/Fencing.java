@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.util.Optional;
@@ -58,6 +59,19 @@ final class Fencing {
     }
   }
 
+  /** The agent of a standby that accepts no connections sends its WAL files. */
+  private boolean canCopyFrom(Host from) {
+    return supervisor
+            .node()
+            .members()
+            .of(from.id)
+            .filter(it -> it.state() == PgState.STARTING)
+            .isPresent()
+        && from.agent().isUp()
+        && world.reaches(from, host)
+        && postgres.wal.orElseThrow().isPrefixOf(from.postgres.wal.orElseThrow());
+  }
+
   /** By streaming from another fenced standby, as long as the election orders it. */
   void fetch(ElectionOrders.Fetch fetch) {
     var from = world.host(fetch.from());
@@ -79,7 +93,7 @@ final class Fencing {
               supervisor.node().orders().fetch().equals(Optional.of(fetch))
                   && postgres.phase == Postgres.Phase.STANDBY
                   && from.postgres.phase == Postgres.Phase.STANDBY
-                  && postgres.replication.canStreamFrom(from);
+                  && (postgres.replication.canStreamFrom(from) || canCopyFrom(from));
           if (fetches) {
             world.marks.reached(Mark.FETCHED);
             postgres.wal = from.postgres.wal;

@@ -1,0 +1,105 @@
+package dev.matriarch.actors;
+
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.wal.WalBytes;
+import dev.matriarch.protocol.model.NodeId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/**
+ * Passes parts of WAL files between agents, for a candidate that needs WAL from a standby that
+ * accepts no connections.
+ */
+public final class WalExchange {
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+  /** The messages of this actor. */
+  public sealed interface Command {}
+
+  /** A request of the member {@code from}, to whose known address the answer is sent. */
+  public record Read(long id, NodeId from, String name, long offset)
+      implements Command, WireMessage {}
+
+  /** The answer, whose {@code content} is in Base64. */
+  public record Chunk(long id, String content, Optional<String> failure)
+      implements Command, WireMessage {}
+
+  private final NodeId self;
+  private final Function<NodeId, Optional<ActorRef<Command>>> peers;
+  private final Map<Long, CompletableFuture<Chunk>> pending = new ConcurrentHashMap<>();
+
+  /** An answer to an earlier agent must not match a request of this one. */
+  private final AtomicLong nextId = new AtomicLong(HostClock.bootNanos());
+
+  public WalExchange(NodeId self, Function<NodeId, Optional<ActorRef<Command>>> peers) {
+    this.self = self;
+    this.peers = peers;
+  }
+
+  /**
+   * The actor that serves the files of {@code dataDir}, and receives the answers for {@link #of}.
+   */
+  public Behavior<Command> behavior(Path dataDir) {
+    return Behaviors.receiveMessage(command -> {
+      switch (command) {
+        case Read read -> peers.apply(read.from()).ifPresent(it -> answer(read, dataDir, it));
+        case Chunk chunk ->
+            Optional.ofNullable(pending.get(chunk.id())).ifPresent(it -> it.complete(chunk));
+      }
+      return Behaviors.same();
+    });
+  }
+
+  private static void answer(Read read, Path dataDir, ActorRef<Command> to) {
+    BlockingWork.start(
+        "wal-exchange",
+        () ->
+            Base64.getEncoder()
+                .encodeToString(WalBytes.in(dataDir).read(read.name(), read.offset())),
+        content -> to.tell(new Chunk(read.id(), content, Optional.empty())),
+        failure -> to.tell(new Chunk(read.id(), "", Optional.of(failure.toString()))));
+  }
+
+  /** The files of another member. Reading them blocks. */
+  public WalBytes of(NodeId member) {
+    return (name, offset) -> {
+      var chunk = ask(member, new Read(nextId.incrementAndGet(), self, name, offset));
+      if (chunk.failure().isPresent()) {
+        throw new IOException(
+            "%s could not read %s: %s".formatted(member, name, chunk.failure().get()));
+      }
+      return Base64.getDecoder().decode(chunk.content());
+    };
+  }
+
+  private Chunk ask(NodeId member, Read read) throws IOException {
+    var answer = new CompletableFuture<Chunk>();
+    pending.put(read.id(), answer);
+    try {
+      peers.apply(member).ifPresent(it -> it.tell(read));
+      return answer.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("canceled", e);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new IOException("the agent of %s did not answer".formatted(member), e);
+    } finally {
+      pending.remove(read.id());
+    }
+  }
+}

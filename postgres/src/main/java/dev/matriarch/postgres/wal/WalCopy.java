@@ -1,0 +1,71 @@
+package dev.matriarch.postgres.wal;
+
+import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.timeline.TimelineHistory;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Appends another member's WAL to that of a fenced standby, as a WAL receiver would. Nothing before
+ * the standby's own position is overwritten, and recovery validates each record, so an interrupted
+ * copy only ends earlier.
+ */
+public record WalCopy(Path dataDir, WalBytes source) {
+  /**
+   * Copies until the WAL reaches {@code until}, or until it is no longer {@code allowed}.
+   *
+   * @param own the end of the standby's last complete record
+   */
+  public void run(Position own, Position until, BooleanSupplier allowed) throws IOException {
+    var size = new WalFiles(dataDir).control().walSegmentBytes();
+    copyHistories(own, until.timeline(), size);
+    var lineage = Lineage.of(dataDir, size, until.timeline());
+    var at = own.lsn().bytes();
+    if (!lineage.fileOf(at).equals(lineage.fileOf(own.timeline(), at))) {
+      at &= -size; // a timeline's first segment repeats its parent's
+    }
+    while (at < until.lsn().bytes() && allowed.getAsBoolean()) {
+      var path = lineage.fileOf(at);
+      var bytes = source.read(String.valueOf(path.getFileName()), at % size);
+      if (bytes.length == 0) {
+        throw new IOException(
+            "the source's segment %s is incomplete".formatted(path.getFileName()));
+      }
+      var length = (int) Math.min(bytes.length, until.lsn().bytes() - at);
+      SegmentFile.allocate(path, size, dataDir);
+      SegmentFile.write(path, at % size, Arrays.copyOf(bytes, length));
+      OwnedFile.sync(path);
+      at += length;
+    }
+  }
+
+  /** The newest comes first, so that recovery never targets a timeline in between. */
+  private void copyHistories(Position own, int target, int segmentBytes) throws IOException {
+    for (var timeline = target; timeline > own.timeline(); timeline--) {
+      var name = WalFormat.historyName(timeline);
+      var content = readAll(name);
+      if (timeline == target) {
+        var history = TimelineHistory.parse(new String(content, StandardCharsets.UTF_8));
+        if (!new Lineage(dataDir, segmentBytes, target, history).descendsFrom(own)) {
+          throw new IOException("the local WAL has diverged from timeline " + target);
+        }
+      }
+      OwnedFile.replace(dataDir.resolve("pg_wal").resolve(name), content, dataDir);
+    }
+  }
+
+  private byte[] readAll(String name) throws IOException {
+    var all = new ByteArrayOutputStream();
+    byte[] chunk;
+    do {
+      chunk = source.read(name, all.size());
+      all.write(chunk);
+    } while (chunk.length == WalBytes.CHUNK);
+    return all.toByteArray();
+  }
+}

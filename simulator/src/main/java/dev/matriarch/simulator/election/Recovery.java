@@ -120,6 +120,9 @@ final class Recovery {
         || !(leader.get().agent.state.role() instanceof ElectionRole.Leading leading)) {
       return Optional.of("the leader is seeking reelection");
     }
+    if (leader.get().agent.supervisor().node().switchover().isPresent()) {
+      return Optional.of("a switchover is in progress");
+    }
     var record = mine.record();
     var postgres = leader.get().postgres;
     if (postgres.phase != Postgres.Phase.PRIMARY

@@ -144,7 +144,11 @@ final class Referee {
   private void choose(VersionedRecord value) {
     chosen.put(value.version(), value.record());
     mode.adoptable(adoptable().values());
-    world.commits.chosen(value.record());
+    // A late vote can complete the quorum of a record that has been superseded since.
+    if (chosen.tailMap(value.version(), false).values().stream()
+        .noneMatch(it -> it.timeline() == value.record().timeline())) {
+      world.commits.chosen(value.record());
+    }
     value
         .record()
         .sync()

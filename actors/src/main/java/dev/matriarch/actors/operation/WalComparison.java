@@ -15,6 +15,7 @@ import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.timeline.Divergence;
 import dev.matriarch.protocol.timeline.Divergence.LocalWal;
@@ -22,6 +23,7 @@ import dev.matriarch.protocol.timeline.Divergence.Origin;
 import dev.matriarch.protocol.timeline.Rejoin;
 import dev.matriarch.protocol.timeline.RejoinRules;
 import dev.matriarch.protocol.timeline.TimelineHistory;
+import dev.matriarch.protocol.timeline.WalGap;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -67,9 +69,9 @@ record WalComparison(PostgresHost host) {
           var follows =
               result.learned() instanceof Learned.WalCompared walCompared
                   && walCompared.rejoin() == Rejoin.FOLLOW;
-          yield running
+          yield Optional.of(upstream)
               .filter(_ -> follows)
-              .flatMap(_ -> removed(upstream).gap())
+              .flatMap(it -> gap(it, node))
               .map(it ->
                   removed(upstream).hasArchive()
                       ? new OperationResult(
@@ -151,6 +153,16 @@ record WalComparison(PostgresHost host) {
 
   private static boolean isKnown(Position position) {
     return position.timeline() > 0 && position.lsn().bytes() != 0;
+  }
+
+  private Optional<WalGap> gap(Upstream leader, NodeState node) {
+    if (node.postgres()
+        .seen()
+        .filter(it -> it instanceof Observation.Seen.Starting starting && starting.awaitsWal())
+        .isPresent()) {
+      return removed(leader).gap(new WalFiles(host.dataDir()));
+    }
+    return node.postgres().postmaster().flatMap(_ -> removed(leader).gap());
   }
 
   private RemovedWal removed(Upstream leader) {

@@ -2,8 +2,10 @@ package dev.matriarch.postgres.sql;
 
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.timeline.WalGap;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -44,11 +46,24 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
 
   /** Empty if no WAL is missing, a query fails, or the standby is still replaying. */
   public Optional<WalGap> gap() {
+    return gapAfter(this::end);
+  }
+
+  /** For a standby that accepts no connections, by the files in its data directory. */
+  public Optional<WalGap> gap(WalFiles files) {
+    return gapAfter(files::lastRecordEnd);
+  }
+
+  private interface End {
+    Optional<Lsn> read() throws SQLException, IOException;
+  }
+
+  private Optional<WalGap> gapAfter(End end) {
     try {
       // Query the leader first. Both positions only advance, so this order never shows a false gap.
       var to = oldest();
-      return end().flatMap(from -> WalGap.between(from, to));
-    } catch (SQLException e) {
+      return end.read().flatMap(from -> WalGap.between(from, to));
+    } catch (SQLException | IOException e) {
       LOG.debug(
           "could not determine whether {} has removed WAL: {}", leader.server(), e.toString());
       return Optional.empty();

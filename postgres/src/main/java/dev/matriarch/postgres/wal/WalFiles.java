@@ -97,6 +97,11 @@ public record WalFiles(Path dataDir) {
     }
   }
 
+  /** How far replay can get. Unlike {@link #end}, the data need not be consistent there. */
+  public Optional<Lsn> lastRecordEnd() throws IOException {
+    return scanBackup().map(it -> it.end().position().lsn());
+  }
+
   /** Reads on from the checkpoint in the control file, also if the data is not consistent there. */
   Optional<Scan> scanBackup() throws IOException {
     return furthest(control(), Optional.empty());

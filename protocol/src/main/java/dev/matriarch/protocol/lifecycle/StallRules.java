@@ -72,6 +72,11 @@ final class StallRules {
     var stall =
         turn.rejoining
             .stall()
+            // A standby that accepts no connections shows its progress only here.
+            .map(it ->
+                it.replayed().compareTo(gap.from()) < 0
+                    ? new Stall(turn.now, gap.from(), Optional.empty(), Optional.empty())
+                    : it)
             .filter(it -> it.replayed().equals(gap.from()))
             .map(it -> it.gapFound(turn.now));
     turn.rejoining = turn.rejoining.with(stall.or(turn.rejoining::stall));

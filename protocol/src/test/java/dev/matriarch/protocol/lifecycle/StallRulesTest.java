@@ -69,7 +69,8 @@ class StallRulesTest {
     assertThat(node.state.rejoining().obstacle().orElseThrow()).contains("restore_command");
     stays(Samples.standby(), 1);
     assertThat(judged(9)).as("it has just made progress").contains(Rejoin.FOLLOW);
-    assertThat(judged(8)).contains(Rejoin.CLONE);
+    stays(Samples.standby(), 120);
+    assertThat(judged(9)).contains(Rejoin.CLONE);
     cloned();
     stays(Samples.standby(), 600);
     judged(8);
@@ -96,6 +97,17 @@ class StallRulesTest {
     stays(seen, seconds);
     node.take(new NodeInput.CauseLogged(node.now, cause));
     return node.view().rejoin();
+  }
+
+  @Test
+  void aStandbyThatAcceptsNoConnectionsIsClonedOnceItsWalStaysMissing() {
+    var waiting = new Observation.Seen.Starting(Optional.empty(), false, true);
+    stays(waiting, 1);
+    assertThat(judged(10)).contains(Rejoin.FOLLOW);
+    stays(waiting, 121);
+    assertThat(judged(20)).contains(Rejoin.FOLLOW);
+    stays(waiting, 121);
+    assertThat(judged(20)).contains(Rejoin.CLONE);
   }
 
   private Optional<Rejoin> judged(long end) {

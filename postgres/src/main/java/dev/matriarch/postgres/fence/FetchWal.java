@@ -61,6 +61,7 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
     return fetch(
         until,
         own -> {
+          fence.endIsolation();
           try {
             new WalCopy(dataDir, source).run(own, until, allowed);
           } catch (IOException e) {

@@ -365,6 +365,11 @@ public final class StandbyFence implements AutoCloseable {
     }
   }
 
+  /** WAL is about to arrive, so the next fence must check the server anew. */
+  void endIsolation() {
+    isolated = null;
+  }
+
   Target target() {
     return target;
   }
@@ -372,7 +377,7 @@ public final class StandbyFence implements AutoCloseable {
   /** Writes {@code primary_conninfo} for the next reload. The empty string is the fenced state. */
   PgConf.Result redirect(String conninfo) {
     if (!conninfo.isEmpty()) {
-      isolated = null;
+      endIsolation();
     }
     return conf.redirect(conninfo);
   }

@@ -15,6 +15,7 @@ import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.file.PidFile;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PosixCalls;
+import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
@@ -94,6 +95,37 @@ class RewindTest {
 
     eventually(() -> a.query("SELECT count(*) FROM t").equals("1"));
     assertThat(a.query("SELECT sum(n) FROM t")).isEqualTo("1");
+  }
+
+  /** Before version 16, pg_rewind takes such a standby to be behind on the parent timeline. */
+  @Test
+  void standbyWithoutACheckpointOnAnAbandonedTimelineIsRewound() throws Exception {
+    var c = fixture.standby("c", a);
+    c.followByReload(b);
+    eventually(() -> b.query("SELECT count(*) FROM pg_stat_replication").equals("1"));
+    var d = fixture.standby("d", a);
+    var checkpointer =
+        Long.parseLong(
+            b.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'"));
+    assertThat(new ProcessBuilder("kill", "-STOP", Long.toString(checkpointer)).start().waitFor())
+        .isZero();
+    assertThat(b.promote(1, 2)).isInstanceOf(Promote.Result.Promoted.class);
+    b.execute("INSERT INTO t VALUES (7)");
+    eventually(() -> c.query("SELECT count(*) FROM t").equals("1"));
+    b.kill();
+    c.stop();
+    assertThat(ControlFile.read(c.dataDir()).orElseThrow().checkpoint().timeline()).isOne();
+    a.execute("INSERT INTO t SELECT 1 FROM generate_series(1, 10000)");
+    eventually(() -> d.query("SELECT count(*) FROM t").equals("10000"));
+    assertThat(d.promote(1, 3)).isInstanceOf(Promote.Result.Promoted.class);
+    d.execute("CHECKPOINT");
+
+    assertThat(rewind(c, BIN, false, d, 3)).isInstanceOf(Result.Done.class);
+    c.configure();
+    c.follow(d);
+    c.start();
+    awaitStreaming(c, d);
+    eventually(() -> c.query("SELECT sum(n) FROM t").equals("10000"));
   }
 
   @Test

@@ -2,11 +2,13 @@ package dev.matriarch.protocol.explain;
 
 import dev.matriarch.protocol.explain.Explanation.Verdict;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.timeline.WalLoss;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -38,6 +40,7 @@ final class CandidateReasons {
           obstacles.add(it);
         });
     lag(cluster, status).ifPresent(obstacles::add);
+    divergence(cluster, status).ifPresent(obstacles::add);
     cluster.storeObstacle().filter(_ -> cluster.isSelf(node)).ifPresent(obstacles::add);
     onlyCopyElsewhere(cluster, node).or(cluster::tooFewReachable).ifPresent(obstacles::add);
     RehearsalReasons.own(cluster, status)
@@ -118,6 +121,27 @@ final class CandidateReasons {
             .map(it ->
                 "it is %d bytes behind %s; maximum_lag_on_failover is %d"
                     .formatted(it.bytes(), it.than(), limit));
+  }
+
+  /** Missing WAL can be fetched in an election, but WAL past a fork needs a rewind. */
+  private static Optional<String> divergence(ExplanationFacts cluster, MemberStatus status) {
+    var own = status.timeline().flatMap(on -> status.replayed().map(it -> new Position(on, it)));
+    return cluster
+        .record()
+        .filter(record ->
+            own.filter(end ->
+                    WalLoss.fork(end.timeline(), record.timeline(), record.history())
+                        .filter(fork -> fork.compareTo(end.lsn()) < 0)
+                        .isPresent())
+                .isPresent())
+        .flatMap(record ->
+            record.sync().stream()
+                .flatMap(it -> cluster.copiesLeft(it).stream())
+                .filter(it -> it.runsOn(record.timeline()))
+                .findFirst())
+        .map(it ->
+            "its WAL has diverged from that of %s, and it has not been rewound yet"
+                .formatted(it.node()));
   }
 
   private record Behind(long bytes, NodeId than) {}

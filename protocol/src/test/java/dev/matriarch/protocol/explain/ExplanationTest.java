@@ -14,11 +14,13 @@ import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -55,6 +57,16 @@ class ExplanationTest {
 
   private static Verdict candidate(One b) {
     return candidate(healthy().hears(b), B);
+  }
+
+  @Test
+  void aMemberWithWalPastTheForkCannotFetchWhatItLacks() {
+    var members = healthy().set(Optional.of(Members.set(2, A, C)));
+    members.history =
+        List.of(new HistoryEntry(7, 3, new Lsn(50), A, Optional.empty(), "test", Optional.of(2)));
+    assertThat(candidate(members.hears(new One(B).timeline(2).end(50)), B).holds()).isTrue();
+    assertThat(candidate(members.hears(new One(B).timeline(2).end(51)), B).because())
+        .isEqualTo("its WAL has diverged from that of c, and it has not been rewound yet");
   }
 
   @Test

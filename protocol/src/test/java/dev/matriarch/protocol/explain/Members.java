@@ -9,6 +9,7 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
@@ -82,6 +83,7 @@ public final class Members {
   Optional<NodeId> leader = Optional.of(A);
   Optional<Position> lost = Optional.empty();
   Optional<SyncSet> set = Optional.empty();
+  List<HistoryEntry> history = List.of();
   VoterSet voters = voters(A, B, C);
   boolean founded = true;
   One self = new One(A).primary();
@@ -157,7 +159,7 @@ public final class Members {
             voters,
             Optional.empty(),
             set,
-            List.of(),
+            history,
             5_000,
             Optional.of(SYSTEM),
             Map.of());

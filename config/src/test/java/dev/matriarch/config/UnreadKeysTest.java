@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -81,6 +82,8 @@ class UnreadKeysTest {
           "/.s.PGSQL.7",
           Map.of("other", "pool_size=7"));
 
+  private final Map<Map<String, Object>, List<Object>> unchanged = new HashMap<>();
+
   @Test
   void everyKeyChangesTheSettingsOrIsReportedAsWithoutEffect() throws IOException {
     var files = List.of(MergePatch.apply(yaml(Files.readString(ALL)), yaml(MORE)), yaml(OF_ETCD));
@@ -110,8 +113,10 @@ class UnreadKeysTest {
    * Whether the key has an effect or is reported as ignored. A key that rejects every other value,
    * as {@code name} does, counts too.
    */
-  private static boolean isRead(Map<String, Object> file, String key) {
-    var before = typed(Loading.loaded(SettingsLoader.parse(json(file))).settings());
+  private boolean isRead(Map<String, Object> file, String key) {
+    var before =
+        unchanged.computeIfAbsent(
+            file, it -> typed(Loading.loaded(SettingsLoader.parse(json(it))).settings()));
     var isEverAccepted = false;
     for (var value : VALUES) {
       var changed = MergePatch.apply(file, patch(key, value));

@@ -6,8 +6,6 @@ import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.domain.JavaModifier;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import dev.matriarch.config.settings.ReloadedSettings;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -23,12 +21,9 @@ class UnreadSettingsTest {
 
   @Test
   void everySettingIsUsed() {
-    var program =
-        new ClassFileImporter()
-            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .importPackages("dev.matriarch");
+
     var settings =
-        program.stream()
+        ArchitectureTest.OURS.stream()
             .filter(it -> it.isRecord() && !onlyCopies(it))
             .filter(
                 it -> it.getPackageName().matches("dev\\.matriarch\\.(config|protocol)\\.settings"))

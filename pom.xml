@@ -60,6 +60,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <format.option>--dry-run</format.option>
+    <lint.java>java</lint.java>
     <maven.test.skip>false</maven.test.skip>
     <!-- Runs the tests without compiling them again. -->
     <tests.compiled>${maven.test.skip}</tests.compiled>
@@ -217,8 +218,8 @@
         </executions>
         <configuration>
           <version>${java.toolchain}</version>
-          <!-- Where Maven runs on this Java already it is chosen too: `java` on the PATH may be an older one. -->
-          <useJdk>Never</useJdk>
+          <!-- If Maven runs on this Java, as the scripts arrange, one JVM compiles all modules. -->
+          <useJdk>IfMatch</useJdk>
         </configuration>
       </plugin>
       <plugin>
@@ -226,71 +227,10 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
         <configuration>
-          <!-- Forked, so that Error Prone gets into the compiler without JVM options for Maven itself. -->
-          <fork>true</fork>
           <skip>${tests.compiled}</skip>
-          <showWarnings>true</showWarnings>
           <parameters>true</parameters>
-          <compilerArgs>
-            <arg>-Xlint:all,-processing,-classfile,-serial</arg>
-            <arg>-Werror</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-            <arg>-J-XX:TieredStopAtLevel=1</arg>
-            <arg>-J-XX:+UseSerialGC</arg>
-          </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
+          <proc>none</proc>
         </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- All modules in one go; `mvn -N process-sources -Dformat.option=replace` rewrites the files. -->
-            <id>format</id>
-            <inherited>false</inherited>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <executable>java</executable>
-              <includeProjectDependencies>false</includeProjectDependencies>
-              <includePluginDependencies>true</includePluginDependencies>
-              <commandlineArgs>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED -XX:TieredStopAtLevel=1 -cp %classpath ${project.basedir}/.mvn/Format.java ${format.option} ${project.basedir}</commandlineArgs>
-            </configuration>
-          </execution>
-        </executions>
-        <dependencies>
-          <dependency>
-            <groupId>com.google.googlejavaformat</groupId>
-            <artifactId>google-java-format</artifactId>
-            <version>${google-java-format.version}</version>
-          </dependency>
-        </dependencies>
       </plugin>
     </plugins>
   </build>
@@ -307,6 +247,76 @@
       <properties>
         <groups>none()</groups>
       </properties>
+    </profile>
+    <profile>
+      <!-- Without a toolchain, `java` on the PATH may be an older one. -->
+      <id>on-java-25</id>
+      <activation>
+        <jdk>[25,26)</jdk>
+      </activation>
+      <properties>
+        <lint.java>${java.home}/bin/java</lint.java>
+      </properties>
+    </profile>
+    <profile>
+      <!-- With -Dexec.skip, the linters are not even downloaded. -->
+      <id>lint</id>
+      <activation>
+        <property>
+          <name>!exec.skip</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <inherited>false</inherited>
+            <configuration>
+              <executable>${lint.java}</executable>
+              <includeProjectDependencies>false</includeProjectDependencies>
+              <includePluginDependencies>true</includePluginDependencies>
+            </configuration>
+            <executions>
+              <execution>
+                <!-- All modules in one go; `mvn -N process-sources -Dformat.option=replace` rewrites the files. -->
+                <id>format</id>
+                <phase>process-sources</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <commandlineArgs>@.mvn/lint.options -XX:TieredStopAtLevel=1 -cp %classpath .mvn/Format.java ${format.option} .</commandlineArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- Run by deploy/lint, after a build. -->
+                <id>error-prone</id>
+                <configuration>
+                  <commandlineArgs>@.mvn/lint.options -cp %classpath .mvn/Lint.java</commandlineArgs>
+                </configuration>
+              </execution>
+            </executions>
+            <dependencies>
+              <dependency>
+                <groupId>com.google.errorprone</groupId>
+                <artifactId>error_prone_core</artifactId>
+                <version>${errorprone.version}</version>
+              </dependency>
+              <dependency>
+                <groupId>com.uber.nullaway</groupId>
+                <artifactId>nullaway</artifactId>
+                <version>${nullaway.version}</version>
+              </dependency>
+              <dependency>
+                <groupId>com.google.googlejavaformat</groupId>
+                <artifactId>google-java-format</artifactId>
+                <version>${google-java-format.version}</version>
+              </dependency>
+            </dependencies>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

@@ -15,7 +15,7 @@ build_packages() {
   local number
   # The default level takes a minute for each package.
   local -x DPKG_DEB_COMPRESSOR_LEVEL=0
-  [[ ! $package_directory/new/SHA256SUMS -nt target/verified-build ]] || return 0
+  [[ ! $package_directory/new/SHA256SUMS -nt target/built/tests ]] || return 0
   number=$(sed -n 's|.*<revision>\(.*\)</revision>.*|\1|p' pom.xml)
   rm -rf "$package_directory"
   deploy/package --distribution deploy/target/matriarch --output "$package_directory/old" &&
@@ -30,6 +30,7 @@ run_package_suite() {
   case $1 in
     deb) deploy/package-check 12 "$old"/*.deb "$new"/*.deb ;;
     production) deploy/package-check --production 12 "$old"/*.deb ;;
+    busy) deploy/package-check --busy 12 "$old"/*.deb ;;
     rpm) deploy/package-check --rpm 12 "$old"/*.rpm "$new"/*.rpm ;;
     ansible) deploy/package-check --ansible 12 "$old"/*.deb "$new"/*.deb ;;
     container) deploy/container/check "$old"/*-linux-*.tar.gz ;;

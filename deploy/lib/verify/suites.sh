@@ -7,13 +7,22 @@ readonly method_tags=(server timing timing-cluster)
 
 suite_names() { awk '/^[a-z]/ { print $1 }' "$suite_table"; }
 
-suite_descriptions() { awk -F ' *[|] *' '/^[a-z]/ { printf "  %-16s%s\n", $1, $4 }' "$suite_table"; }
+suite_descriptions() { awk -F ' *[|] *' '/^[a-z]/ { printf "  %-16s%-13s%2d min  %s\n", $1, $2, $3, $6 }' "$suite_table"; }
 
 # suite_column NAME NUMBER
 suite_column() { awk -F ' *[|] *' -v name="$1" -v column="$2" '$1 == name { print $column }' "$suite_table"; }
 
+suites_of_tier() { awk -F ' *[|] *' -v tier="$1" '$2 == tier { printf "%s ", $1 }' "$suite_table"; }
+
 # Prints the suites among the arguments, each once, in the order of the table.
-suites_in_order() { suite_names | awk -v wanted=" $* " 'index(wanted, " " $0 " ") || index(wanted, " all ")'; }
+suites_in_order() {
+  awk -F ' *[|] *' -v wanted=" $* " '/^[a-z]/ && (index(wanted, " " $1 " ") || (index(wanted, " all ") && NF == 6)) { print $1 }' "$suite_table"
+}
+
+# Prints the name under which suites_of_files lists the inputs of a phase or suite.
+suite_inputs() {
+  awk -F ' *[|] *' -v name="$1" '$1 == name { found = NF == 6 ? $1 : $7 } END { print found ? found : "default" }' "$suite_table"
+}
 
 # Prints the JUnit tag expression that selects the tests of a phase or suite.
 suite_expression() {
@@ -25,26 +34,14 @@ suite_expression() {
   echo "$expression"
 }
 
-# Prints the tags of the tests in a file or directory.
-tags_in() { grep -rhoPs --include='*.java' '^ *@Tag\("\K[^"]+' -- "$1" | sort -u || true; }
+# Prints "FILE:TAG" for the tags of all tests.
+test_tags() { grep -rHoPs --include='*.java' '^ *@Tag\("\K[^"]+' -- */src/test || true; }
 
-# Prints the suites that a change of this file touches.
-suites_of_file() {
-  case $1 in
-    */src/test/*Test.java) tags_in "$1" ;;
-    */src/test/*) tags_in "${1%%/*}/src/test" ;;
-    *)
-      FILE=$1/ awk '
-        BEGIN { file = ENVIRON["FILE"]; sub("/src/main/java/dev/matriarch/[a-z]+/", "/.../", file); suites = "all" }
-        /^[^#]/ && index(file, $1 "/") == 1 && length($1) > longest { longest = length($1); $1 = ""; suites = $0 }
-        END { print suites }' "$source_table"
-      ;;
-  esac
-}
+# Reads one file per line; see inputs.awk.
+suites_of_files() { awk -f deploy/lib/verify/inputs.awk "$source_table" <(test_tags) -; }
 
 # Prints the suites that the working tree's differences from a commit touch. A moved file counts in both places.
 suites_changed_since() {
-  local file
   { git diff -z --name-only --no-renames "$1" -- && git ls-files -z --others --exclude-standard; } |
-    while IFS= read -r -d '' file; do suites_of_file "$file"; done | xargs
+    tr '\0' '\n' | suites_of_files | cut -f 1 | grep -xFf <(echo all && suites_in_order all) | sort -u | xargs || true
 }

@@ -27,7 +27,21 @@ class SuiteTablesTest {
     var tags =
         new TreeSet<>(
             List.of(
-                "platforms", "deb", "production", "container", "rpm", "ansible", "regressions"));
+                "platforms",
+                "deb",
+                "production",
+                "container",
+                "rpm",
+                "ansible",
+                "regressions",
+                "rolling",
+                "grown-small",
+                "fresh-seeds",
+                "fresh-chaos",
+                "fresh-life",
+                "explorations",
+                "busy",
+                "figures"));
     for (var test : tests()) {
       TAG.matcher(Files.readString(test)).results().forEach(it -> tags.add(it.group(1)));
     }
@@ -62,11 +76,16 @@ class SuiteTablesTest {
   void everyRowNamesAnExistingPathAndExistingSuites() throws IOException {
     var sources = sources();
     var names = suitesAnd("all", "-");
+    rows("sources.txt").stream()
+        .map(List::getFirst)
+        .filter(it -> it.startsWith("@"))
+        .forEach(names::add);
     for (var row : rows("sources.txt")) {
       var path = row.getFirst();
       assertThat(
-              Files.exists(ROOT.resolve(path))
-                  || sources.stream().anyMatch(it -> it.startsWith(path + "/")))
+              path.startsWith("@")
+                  || Files.exists(ROOT.resolve(path))
+                  || sources.stream().anyMatch(it -> it.startsWith((path + "/").replace("*/", ""))))
           .as("%s exists", path)
           .isTrue();
       assertThat(row.subList(1, row.size())).as(path).isNotEmpty().isSubsetOf(names);
@@ -74,10 +93,13 @@ class SuiteTablesTest {
   }
 
   @Test
-  void theManualListsEverySuite() throws IOException {
+  void theManualListsEverySuiteWithItsTierAndDuration() throws IOException {
     assertThat(ROOT.resolve("docs/development/testing.md"))
         .content()
-        .contains(suitesAnd().stream().map("\n| `%s` |"::formatted).toList());
+        .contains(
+            rows("suites.txt").stream()
+                .map(it -> "\n| `%s` | %s | %s |".formatted(it.get(0), it.get(2), it.get(4)))
+                .toList());
   }
 
   private static List<String> suitesAnd(String... more) throws IOException {

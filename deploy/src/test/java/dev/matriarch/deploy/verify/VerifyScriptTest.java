@@ -27,7 +27,7 @@ class VerifyScriptTest {
   @BeforeEach
   void copyTheScripts() throws Exception {
     run(0, "env -C \"$SOURCE\" cp -a --parents deploy/{verify,lib,src/main/dist/libexec} \"$PWD\"");
-    run(0, "git init -q && " + COMMIT);
+    run(0, "echo target >.gitignore && git init -q && " + COMMIT);
   }
 
   @ParameterizedTest
@@ -39,7 +39,9 @@ class VerifyScriptTest {
         "-Dsim.seeds=0-9 | pure server cluster simulation",
         "--explore 10 | explore",
         "--explore 1 --suite simulation | simulation explore",
-        "-Dtest=FailoverTest | named"
+        "-Dtest=FailoverTest | named",
+        "--default --suite postgres | pure server cluster postgres",
+        "--measurement | timing-slots grown figures"
       })
   void theOptionsSelectPhasesAndSuites(String options, String expected) throws Exception {
     assertThat(list(options)).containsExactly(expected.split(" ", -1));
@@ -66,7 +68,10 @@ class VerifyScriptTest {
   @Test
   void documentationTouchesNoSuite() throws Exception {
     write("docs/new page.md", "");
-    assertThat(list("--changed HEAD")).singleElement().asString().contains("touch no suite");
+    assertThat(run(0, "deploy/verify --list --changed HEAD"))
+        .singleElement()
+        .asString()
+        .contains("touch no suite");
   }
 
   @Test
@@ -104,6 +109,51 @@ class VerifyScriptTest {
     assertThat(list("--changed HEAD")).isEqualTo(all.subList(3, all.size()));
   }
 
+  @Test
+  void theFourTiersContainEverySuite() throws Exception {
+    assertThat(list("--search --release --features --measurement")).containsAll(list("--all"));
+  }
+
+  @Test
+  void aRuleSelectsNoPackageSuiteAndTheDurationIsShown() throws Exception {
+    write("protocol/src/main/java/dev/matriarch/protocol/lifecycle/VirtualIpRules.java", "");
+    assertThat(run(0, "deploy/verify --list --changed HEAD").getFirst())
+        .matches("About \\d+ min after the build: simulation \\d+, clients \\d+.");
+    write("protocol/src/main/java/dev/matriarch/protocol/lifecycle/NodeMachine.java", "");
+    assertThat(list("--changed HEAD"))
+        .contains("failover", "etcd")
+        .doesNotContain("rpm", "deb", "grown");
+  }
+
+  @Test
+  void aPassHoldsUntilAnInputOrAnOptionChanges() throws Exception {
+    var both = "--suite etcd,restore";
+    write(ACTORS + "backup/A.java", "");
+    pass("restore");
+    write("docs/page.md", "");
+    write(ACTORS + "etcd/B.java", "");
+    run(0, COMMIT);
+    assertThat(list(both)).containsExactly("etcd");
+    assertThat(run(0, "deploy/verify --list " + both).getFirst())
+        .contains("restore", "not run again");
+    assertThat(list(both + " --again")).contains("restore");
+    assertThat(list(both + " --postgresql 13")).contains("restore");
+    write(ACTORS + "backup/A.java", "class A {}");
+    assertThat(list(both)).contains("restore");
+  }
+
+  @Test
+  void theDefaultCommandIgnoresPasses() throws Exception {
+    pass("pure");
+    assertThat(list("--release")).startsWith("server");
+    assertThat(list("")).startsWith("pure");
+  }
+
+  /** Records a pass with the script's own functions. */
+  private void pass(String phase) throws Exception {
+    run(0, "source deploy/verify --all --list && remember_pass " + phase);
+  }
+
   private void write(String name, String text) throws IOException {
     var file = repository.resolve(name);
     Files.createDirectories(file.resolveSibling(""));
@@ -111,7 +161,7 @@ class VerifyScriptTest {
   }
 
   private List<String> list(String options) throws Exception {
-    return run(0, "deploy/verify --list " + options);
+    return run(0, "deploy/verify --list 2>/dev/null " + options);
   }
 
   private List<String> run(int status, String command) throws Exception {

@@ -16,7 +16,7 @@ public final class Distribution {
   static final Path HOME = DEPLOY.resolve("matriarch");
   private static final Path PROGRAM = HOME.resolve("bin/matriarch");
 
-  /** Where the AOT cache lies; the demo uses the same one. */
+  /** Where the AOT cache lies; the demo uses it too, if it exists. */
   public static final Path CACHE = DEPLOY.resolve("cache");
 
   private static boolean prepared;

@@ -39,8 +39,7 @@ record ChaosOutcome(int status, List<String> lines, Duration took) {
                 words.stream())
             .toList();
     var builder = new ProcessBuilder(command).redirectErrorStream(true);
-    // To build the tests too would take twice the time.
-    builder.environment().merge("MAVEN_OPTS", "-Dmaven.test.skip=true", "%s %s"::formatted);
+
     var process = builder.start();
     process.getOutputStream().close();
     var lines = new ArrayList<String>();

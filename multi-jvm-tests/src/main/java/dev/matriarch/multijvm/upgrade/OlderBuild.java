@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /**
  * Builds the distribution of another git revision in a temporary directory, and caches it.
@@ -20,6 +21,11 @@ import java.util.function.Consumer;
  */
 record OlderBuild(Path root, Path kept, Consumer<String> say) {
   private static final Duration BUILD = Duration.ofMinutes(15);
+
+  /** Up to version 0.4.0, no option keeps the compiler from running Error Prone. */
+  private static final Pattern LINTERS =
+      Pattern.compile(
+          "(?s)<arg>-(Xplugin:|Werror).*?</arg>|<annotationProcessorPaths>.*?</annotationProcessorPaths>");
 
   /**
    * The launcher of that revision.
@@ -61,6 +67,8 @@ record OlderBuild(Path root, Path kept, Consumer<String> say) {
       var archive = sources.resolve("sources.tar").toString();
       git("archive", "--format=tar", "--output=" + archive, commit);
       OsProcess.require(List.of("tar", "-x", "-C", sources.toString(), "-f", archive));
+      var pom = sources.resolve("pom.xml");
+      Files.writeString(pom, LINTERS.matcher(Files.readString(pom)).replaceAll(""));
       maven(sources, log);
       // Copy and then rename, so that the cache never has a partial build.
       var copy = home.resolveSibling(home.getFileName() + ".new").toString();
@@ -76,7 +84,16 @@ record OlderBuild(Path root, Path kept, Consumer<String> say) {
   private static void maven(Path sources, Path log) {
     UncheckedFiles.delete(log);
     var words =
-        List.of("mvn", "-B", "-q", "-Dmaven.test.skip=true", "package", "-pl", "deploy", "-am");
+        List.of(
+            "mvn",
+            "-B",
+            "-q",
+            "-Dmaven.test.skip=true",
+            "-Dexec.skip",
+            "package",
+            "-pl",
+            "deploy",
+            "-am");
     var environment = Map.of("JAVA25_HOME", System.getProperty("java.home"));
     try (var maven = new Launch(words).from(sources).with(environment).start(log)) {
       if (maven.awaitExit(BUILD) != 0) {

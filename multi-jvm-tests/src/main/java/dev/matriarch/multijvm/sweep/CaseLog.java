@@ -45,11 +45,19 @@ final class CaseLog {
   }
 
   /** A server panics if its WAL is damaged, even when a restart hides the damage. */
-  synchronized Optional<Line> panic() {
+  Optional<Line> panic() {
+    return first("PANIC: ");
+  }
+
+  boolean hasBegunCopy() {
+    return first("running pg_rewind").or(() -> first("creating a replica of")).isPresent();
+  }
+
+  private synchronized Optional<Line> first(String part) {
     read();
     return sources.stream()
         .flatMap(it -> it.lines().stream().map(text -> new Line(it.node(), text)))
-        .filter(it -> it.text().contains("PANIC: "))
+        .filter(it -> it.text().contains(part))
         .findFirst();
   }
 

@@ -90,6 +90,7 @@ final class CaseRun {
     try (var clients = new Clients(cluster, plan, cast.primary())) {
       var strike = strike(cast, timeline, clients);
       var cut = System.nanoTime();
+      var mayClone = log.hasBegunCopy();
       details.add(
           strike
               .map(it -> "cut %s within %d ms".formatted(it.victims(), it.delay().toMillis()))
@@ -110,6 +111,10 @@ final class CaseRun {
       var replaced = swept.tidy();
       if (replaced > 0) {
         details.add("data directories replaced: " + replaced);
+        if (!mayClone) {
+          throw new AssertionError(
+              "a member was cloned, although the cut interrupted no rewind or clone");
+        }
       }
       if (strike.filter(it -> it.delay().compareTo(DELAY_MAX) <= 0).isEmpty()) {
         return Result.Status.MISSED;

@@ -11,6 +11,7 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.PowerSupply;
 import dev.matriarch.multijvm.fault.Wipes;
 import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import dev.matriarch.multijvm.store.EtcdServers;
 import java.nio.file.Path;
@@ -181,7 +182,12 @@ final class SweptCluster implements AutoCloseable {
         .sorted(Comparator.reverseOrder())
         .skip(ARCHIVED_SEGMENTS)
         .forEach(UncheckedFiles::delete);
-    return cluster.nodes().stream().mapToInt(Wipes::tidy).sum();
+    var replaced = cluster.nodes().stream().mapToInt(Wipes::tidy).sum();
+    // The next power loss could otherwise bring them back.
+    cluster
+        .nodes()
+        .forEach(it -> OsProcess.require(List.of("sync", "--file-system", it.folder().toString())));
+    return replaced;
   }
 
   @Override

@@ -283,7 +283,7 @@ final class Referee {
         // A sole voter may store the next record in place of this one.
         var stored = host.disk.version();
         var isSuperseded =
-            stored.ballot().equals(version.ballot())
+            stored.ballot().candidate().equals(host.id)
                 && stored.compareTo(version) > 0
                 && newestChosen().filter(it -> it.isQuorum(Set.of(host.disk.voter()))).isPresent();
         Violation.require(

@@ -308,9 +308,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       case NodeEffect.Identify(var change) -> propose(change);
       case NodeEffect.RecordFork fork ->
           server.flatMap(it -> it.fork(fork)).ifPresent(this::propose);
-      case NodeEffect.ChangeSyncSet(var set) ->
-          election.tell(
-              new LeadershipRequest.Change(new RecordChange.SetSyncSet(set), syncVerdicts));
+      case NodeEffect.ChangeSyncSet(var change) ->
+          election.tell(new LeadershipRequest.Change(change, syncVerdicts));
       case NodeEffect.ReleaseLease(
               var successor,
               var walEnd,

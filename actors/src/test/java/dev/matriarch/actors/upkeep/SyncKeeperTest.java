@@ -305,6 +305,7 @@ class SyncKeeperTest {
     var keeper = leader(QUORUM);
     untilAsked(keeper);
     keeper.follows(B.node(), QUORUM, Optional.empty());
+    keeper.decided(new ElectionEffect.Verdict.Unknown("another member leads"));
     keeper.during(A_WHILE, "nothing is asked", () -> keeper.asked().size() == 1);
     assertThat(keeper.host.resources().syncSetting().standbys()).isEmpty();
     keeper.leads(3, QUORUM, Optional.empty());

@@ -205,7 +205,7 @@ final class TurnedKeeper {
     for (var effect : node.drain(NodeEffect.class)) {
       switch (effect) {
         case NodeEffect.OnSync sync -> keeper.perform(sync, node.state, now());
-        case NodeEffect.ChangeSyncSet(var set) -> asked.add(set);
+        case NodeEffect.ChangeSyncSet(var change) -> asked.add(change.set());
         case NodeEffect.TryCommit commit ->
             node.take(
                 new NodeInput.CommitTried(

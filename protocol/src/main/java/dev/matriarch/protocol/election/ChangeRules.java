@@ -62,7 +62,11 @@ final class ChangeRules {
   /** Why the leader must not propose the change now; empty if it may. */
   static Optional<String> obstacle(Transition turn, ClusterRecord record, RecordChange change) {
     return switch (change) {
-      case RecordChange.SetSyncSet(var set) -> syncSetObstacle(turn, record, set);
+      // The planner keeps PostgreSQL's setting for a proposal only while that leadership lasts.
+      case RecordChange.SetSyncSet(_, var by)
+          when by.filter(it -> it.term() != record.term()).isPresent() ->
+          Optional.of("the leader has been re-elected since");
+      case RecordChange.SetSyncSet(var set, _) -> syncSetObstacle(turn, record, set);
       case RecordChange.RemoveVoter(var node) -> removalObstacle(turn, record, node);
       case RecordChange.SetMember it -> memberObstacle(turn, record, it);
       case RecordChange.Configure _ -> outdated(record, change);

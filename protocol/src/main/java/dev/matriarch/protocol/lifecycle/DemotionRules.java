@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
@@ -55,7 +56,7 @@ final class DemotionRules {
         && node.data().measured().filter(it -> it.timeline() == node.timeline()).isPresent()
         && missingCopies(node, standby) == 0) {
       turn.requests = turn.requests.identified(turn.after(ASK_AGAIN));
-      turn.emit(new NodeEffect.ChangeSyncSet(Optional.empty()));
+      turn.emit(new NodeEffect.ChangeSyncSet(new RecordChange.SetSyncSet(Optional.empty())));
     }
   }
 }

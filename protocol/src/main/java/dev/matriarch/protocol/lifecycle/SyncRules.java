@@ -6,8 +6,8 @@ import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.commit.SyncProgress;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
-import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
@@ -102,7 +102,16 @@ public final class SyncRules {
     turn.sync =
         turn.sync.with(node.holdsLease() ? turn.sync.unansweredSince() : Map.of(), lease.isEmpty());
     if (!node.holdsLease()) {
-      turn.sync = turn.sync.proposing(Optional.empty()).catchingUp(Map.of());
+      // A late reply to a heartbeat can renew the lease of the same leadership.
+      turn.sync =
+          turn.sync
+              .proposing(
+                  turn.sync
+                      .proposal()
+                      .filter(it ->
+                          it.byElection()
+                              && (it.verdict().isEmpty() || it.by().term() >= node.term())))
+              .catchingUp(Map.of());
     }
     if (lease.isPresent()) {
       me(node).ifPresent(it -> lead(turn, lease.get(), it));
@@ -113,13 +122,7 @@ public final class SyncRules {
 
   private static void lead(NodeTurn turn, LeaseView.Mine lease, Incarnation me) {
     var set = lease.record().sync();
-    // A proposal is open until the record shows it, or this leadership ends.
-    turn.sync =
-        turn.sync.proposing(
-            turn.sync
-                .proposal()
-                .filter(it ->
-                    it.by().equals(lease.ballot()) && !(it.chosen() && it.set().equals(set))));
+    turn.sync = turn.sync.proposing(turn.sync.proposal().filter(it -> it.isOpen(lease)));
     var omitted = ProofRules.omitted(turn.node());
     var standbys = StandbyRules.standbys(turn, me, lease.record(), omitted);
     var catchingUp = CatchUpRules.advance(turn, standbys);
@@ -163,7 +166,7 @@ public final class SyncRules {
             turn.sync.unansweredSince(),
             step instanceof SyncStep.Nothing && !proposed && !suspects);
     switch (step) {
-      case SyncStep.ProposeRecord(var next, _) -> propose(turn, lease.ballot(), next);
+      case SyncStep.ProposeRecord(var next, _) -> propose(turn, lease, next);
       case SyncStep.SetPostgres(var setting, _) -> apply(turn, setting);
       case SyncStep.Abandon(var setting, _) -> apply(turn, setting);
       case SyncStep.Wait _ ->
@@ -185,10 +188,16 @@ public final class SyncRules {
         : step;
   }
 
-  private static void propose(NodeTurn turn, Ballot ballot, Optional<SyncSet> set) {
+  private static void propose(NodeTurn turn, LeaseView.Mine lease, Optional<SyncSet> set) {
     if (turn.hasCome(turn.sync.pace().notBefore())) {
-      turn.sync = turn.sync.proposing(Optional.of(new SyncProgress.Proposal(ballot, set, false)));
-      turn.emit(new NodeEffect.ChangeSyncSet(set));
+      turn.sync =
+          turn.sync.proposing(
+              Optional.of(
+                  new SyncProgress.Proposal(
+                      lease.ballot(), lease.record().isElected(), set, Optional.empty())));
+      turn.emit(
+          new NodeEffect.ChangeSyncSet(
+              new RecordChange.SetSyncSet(set, Optional.of(lease.ballot()))));
     }
   }
 
@@ -243,10 +252,14 @@ public final class SyncRules {
 
   static void decided(NodeTurn turn, ElectionEffect.Verdict verdict) {
     var pace = turn.sync.pace();
-    var chosen = verdict instanceof ElectionEffect.Verdict.Chosen;
+
     turn.sync =
         turn.sync.proposing(
-            turn.sync.proposal().map(it -> new SyncProgress.Proposal(it.by(), it.set(), chosen)));
+            turn.sync
+                .proposal()
+                .map(it ->
+                    new SyncProgress.Proposal(
+                        it.by(), it.byElection(), it.set(), Optional.of(verdict))));
     switch (verdict) {
       case ElectionEffect.Verdict.Chosen _ -> {}
       case ElectionEffect.Verdict.Refused(var reason) -> {

@@ -131,8 +131,13 @@ public sealed interface RecordChange {
    * Replaces the synchronous set.
    *
    * @param set empty for asynchronous mode
+   * @param plannedBy the only leadership that may propose the change, if it is restricted to one
    */
-  record SetSyncSet(Optional<SyncSet> set) implements RecordChange {
+  record SetSyncSet(Optional<SyncSet> set, Optional<Ballot> plannedBy) implements RecordChange {
+    public SetSyncSet(Optional<SyncSet> set) {
+      this(set, Optional.empty());
+    }
+
     @Override
     public ClusterRecord apply(ClusterRecord record) {
       return record.withSync(set);

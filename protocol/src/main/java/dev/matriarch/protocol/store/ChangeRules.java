@@ -195,7 +195,7 @@ final class ChangeRules {
         turn.memory = turn.memory.map(it -> it.with(tenure.timeline(), summary));
         end(turn, chosen(turn, keys.revision()));
       }
-      case RecordChange.SetSyncSet(var set) -> changeSyncSet(turn, request, conditions, set);
+      case RecordChange.SetSyncSet(var set, _) -> changeSyncSet(turn, request, conditions, set);
       case RecordChange.Configure _,
           RecordChange.RemoveVoter _,
           RecordChange.SetMember _,

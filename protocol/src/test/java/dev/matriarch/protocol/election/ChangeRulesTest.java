@@ -38,6 +38,18 @@ class ChangeRulesTest {
   }
 
   @Test
+  void aSetThatAnotherLeadershipHasPlannedIsRefused() {
+    var wanted = Optional.of(set(2, A, B));
+    runsWith(Set.of(wanted), wanted);
+    var own = leader.state.voter().promised();
+    var earlier = Bench.ballot(own.term() - 1, A);
+    assertThat(refusal(new RecordChange.SetSyncSet(wanted, Optional.of(earlier))))
+        .contains("the leader has been re-elected since");
+    assertThat(proposed(new RecordChange.SetSyncSet(wanted, Optional.of(own))).sync())
+        .isEqualTo(wanted);
+  }
+
+  @Test
   void theModeIsSwitchedOffInTheRecordFirst() {
     runsWith(Set.of(Optional.of(set(2, A, B))), Optional.empty());
     assertThat(refusal(new RecordChange.SetSyncSet(Optional.empty()))).isEmpty();

@@ -5,6 +5,7 @@ import static dev.matriarch.protocol.lifecycle.DrivenNode.B;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.Readings;
@@ -78,6 +79,19 @@ class CatchUpRulesTest {
     assertThat(secondsUntilAlone(_ -> new StatusBuilder(C).starting("another"))).isEqualTo(1);
   }
 
+  @Test
+  void afterAReelectionNothingIsPlannedUntilTheProposalIsAnswered() {
+    secondsUntilAlone(second -> replaying(B, second).streaming());
+    var record = Samples.quorumRecord(A, BOTH);
+    node.leads(record.ledBy(record.term() + 1, A, record.timeline()));
+    node.take(new NodeInput.SyncWorkEnded(node.now, false));
+    assertThat(node.drain(NodeEffect.ChangeSyncSet.class)).isEmpty();
+    node.take(
+        new NodeInput.SyncSetDecided(node.now, new ElectionEffect.Verdict.Unknown("re-election")));
+    node.take(new NodeInput.SyncWorkEnded(node.now, false));
+    assertThat(node.drain(NodeEffect.ChangeSyncSet.class)).hasSize(1);
+  }
+
   private static StatusBuilder replaying(NodeId standby, long replayed) {
     return StatusBuilder.standby(standby, 1000)
         .running(PgRole.REPLICA, Samples.TIMELINE)
@@ -100,7 +114,7 @@ class CatchUpRulesTest {
       }
       var proposed = node.drain(NodeEffect.ChangeSyncSet.class);
       if (!proposed.isEmpty()) {
-        assertThat(proposed.getFirst().set()).contains(new SyncSet(Set.of(LEADER), 1));
+        assertThat(proposed.getFirst().change().set()).contains(new SyncSet(Set.of(LEADER), 1));
         return second;
       }
       node.now = node.now.plusSeconds(1);

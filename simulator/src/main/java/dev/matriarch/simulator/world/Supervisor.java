@@ -324,13 +324,13 @@ public final class Supervisor {
       case NodeEffect.Identify(var change) -> toElection.send(() -> leadership.propose(change));
       case NodeEffect.RecordFork(var timeline, _) ->
           probe.fork(timeline).ifPresent(it -> toElection.send(() -> leadership.propose(it)));
-      case NodeEffect.ChangeSyncSet(var set) -> {
+      case NodeEffect.ChangeSyncSet(var change) -> {
         if (node.postgres().standby().isPresent()
             && (node.dynamic().synchronous().mode() != SyncMode.OFF
                 || world.mutation == Mutation.DEMOTED_WITHOUT_WAITING)) {
           StandbyDrill.requireCopies(host, node.syncSet().orElseThrow());
         }
-        toElection.send(() -> syncChange = leadership.propose(new RecordChange.SetSyncSet(set)));
+        toElection.send(() -> syncChange = leadership.propose(change));
       }
       case NodeEffect.ProposeUpgrade(var change) -> {
         toElection.send(() -> upgradeChange = leadership.propose(change));

@@ -11,7 +11,6 @@ import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.RecordChange;
-import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncStep;
 import java.time.Duration;
@@ -55,7 +54,7 @@ public sealed interface NodeEffect {
   record Identify(RecordChange change) implements OnElection {}
 
   /** Answered by {@link NodeInput.SyncSetDecided}. */
-  record ChangeSyncSet(Optional<SyncSet> set) implements OnElection {}
+  record ChangeSyncSet(RecordChange.SetSyncSet change) implements OnElection {}
 
   /** Answered by {@link NodeInput.UpgradeDecided}. */
   record ProposeUpgrade(RecordChange change) implements OnElection {}

@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state.commit;
 
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Ballot;
@@ -39,8 +41,28 @@ public record SyncProgress(
           true,
           new Pace(false, Duration.ZERO, Duration.ZERO));
 
-  /** A proposal with an unknown outcome stays open until this leadership ends. */
-  public record Proposal(Ballot by, Optional<SyncSet> set, boolean chosen) {}
+  /**
+   * A change of the set. While it is open, PostgreSQL keeps the setting that covers it.
+   *
+   * @param byElection false with etcd
+   */
+  public record Proposal(
+      Ballot by,
+      boolean byElection,
+      Optional<SyncSet> set,
+      Optional<ElectionEffect.Verdict> verdict) {
+    /**
+     * It is open until the record shows it, or a later leadership has settled it. The election's
+     * answer is awaited even then, so that it cannot be taken for that of the next proposal.
+     */
+    public boolean isOpen(LeaseView.Mine lease) {
+      if (!by.equals(lease.ballot())) {
+        return verdict.isEmpty() && byElection;
+      }
+      return verdict.filter(ElectionEffect.Verdict.Chosen.class::isInstance).isEmpty()
+          || !set.equals(lease.record().sync());
+    }
+  }
 
   /**
    * The progress of one standby.

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.SlotSettings;
@@ -47,8 +48,14 @@ final class SlotRules {
         node.leader().isPresent()
             ? Optional.<Duration>empty()
             : watch.yieldsUntil().or(() -> Optional.of(endOfHeadStart(turn, node)));
-    // During an election the members are fenced, and report no slots for a moment.
-    var isCalm = node.leader().isPresent() && !node.election().view().needsPosition();
+    // A member reports no slots for a moment after each operation, such as an election's fence.
+    var isCalm =
+        node.leader().isPresent()
+            && !node.election().view().needsPosition()
+            && node.postgres().observed().isPresent()
+            && watch.holders().stream()
+                .flatMap(it -> node.members().of(it).stream())
+                .noneMatch(it -> it.state() == PgState.RUNNING && it.slots().isEmpty());
     var holders = isCalm ? holders(node, copies) : watch.holders();
     var awaitsHolderUntil = Optional.<Duration>empty();
     if (yieldsUntil.filter(turn::hasCome).isPresent()) {

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
@@ -14,6 +15,8 @@ import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
+import dev.matriarch.protocol.status.SlotReport;
+import dev.matriarch.protocol.status.StatusBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -31,6 +34,27 @@ class SlotRulesTest {
   @Test
   void theHeadStartBeginsAtOnceAfterTheSuspicionTimeout() {
     assertThat(headStartAfter(Duration.ofSeconds(3))).isEqualTo(Duration.ofSeconds(2));
+  }
+
+  @Test
+  void aHolderIsRememberedWhileItReportsNoSlots() {
+    var node = DrivenNode.undecided();
+    node.lease(new LeaseView.Theirs(DrivenNode.B, Samples.record(Samples.TIMELINE)));
+    node.see(Samples.standby());
+    var copy = new SlotReport(List.of(), Set.of("cdc"));
+    assertThat(holdersAfter(node, Optional.of(copy))).containsExactly(DrivenNode.C);
+    assertThat(holdersAfter(node, Optional.empty())).containsExactly(DrivenNode.C);
+    assertThat(holdersAfter(node, Optional.of(new SlotReport(List.of(), Set.of())))).isEmpty();
+  }
+
+  private static Set<NodeId> holdersAfter(DrivenNode node, Optional<SlotReport> report) {
+    node.members(StatusBuilder.standby(DrivenNode.C, 8).slots(report).build());
+    if (node.state.work().busy().isPresent()) {
+      node.end();
+    }
+    node.see(Samples.standby());
+    node.decide();
+    return node.state.slots().holders();
   }
 
   /** How long a standby in synchronous mode yields if it loses its leader after this silence. */

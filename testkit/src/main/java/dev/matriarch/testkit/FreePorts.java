@@ -3,9 +3,7 @@ package dev.matriarch.testkit;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.util.HashSet;
 import java.util.Random;
-import java.util.Set;
 
 /** Allocates loopback ports below the kernel's ephemeral range. */
 public final class FreePorts {
@@ -19,19 +17,22 @@ public final class FreePorts {
    */
   private static final ServerSocket SHARE = share();
 
-  private static final Random RANDOM = new Random();
-  private static final Set<Integer> GIVEN = new HashSet<>();
+  private static final int PER_SHARE = (LAST - FIRST) / SHARES - 1;
+
+  private static int last = new Random().nextInt(PER_SHARE);
 
   private FreePorts() {}
 
-  /** A free port that has not been returned before. */
+  /** A free port. It is returned again only after all others of this process's share. */
   public static synchronized int next() {
-    while (true) {
-      var port = SHARE.getLocalPort() + RANDOM.nextInt(1, (LAST - FIRST) / SHARES) * SHARES;
-      if (isFree(port) && GIVEN.add(port)) {
+    for (var tried = 0; tried < PER_SHARE; tried++) {
+      last = last % PER_SHARE + 1;
+      var port = SHARE.getLocalPort() + last * SHARES;
+      if (isFree(port)) {
         return port;
       }
     }
+    throw new IllegalStateException("all %d ports of this process are in use".formatted(PER_SHARE));
   }
 
   private static ServerSocket share() {

@@ -27,6 +27,7 @@ import dev.matriarch.protocol.timeline.Divergence.LocalWal;
 import dev.matriarch.protocol.timeline.TimelineHistory.Ancestor;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
@@ -131,6 +132,27 @@ class PromoteTest {
 
     assertThat(promoteWith(end)).isInstanceOf(Promote.Result.Promoted.class);
     assertThat(b.query("SELECT n FROM t")).isEqualTo("1");
+  }
+
+  /** A suspended process stands for a busy one, and keeps the signals that it is sent. */
+  @Test
+  void replayThatIsNotWaitingIsNotInterrupted() throws Exception {
+    var pid =
+        Integer.parseInt(
+            b.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'"));
+    var startup = ProcessId.of(pid).orElseThrow();
+    startup.signal(PosixCalls.SIGSTOP);
+    try (var connection = b.connect()) {
+      eventually(() -> PgFixture.isStopped(pid));
+      assertThat(
+              new ReplayWait(b.dataDir(), connection, Duration.ofMillis(300)).untilRecoveryEnds())
+          .isPresent();
+      // The lowest bit is SIGHUP.
+      assertThat(Files.readString(Path.of("/proc/%d/status".formatted(pid))))
+          .containsPattern("ShdPnd:.*[02468ace]\\n");
+    } finally {
+      startup.signal(PosixCalls.SIGCONT);
+    }
   }
 
   private Promote.Result promoteWith(Position end) throws Exception {

@@ -115,6 +115,12 @@ final class WalScene implements AutoCloseable {
       }
       wal.commits();
       var cut = walCase.state().write(wal);
+      if (walCase.state() == WalState.FORK_AT_SEGMENT_END && walCase.server().isRunning()) {
+        // A WAL sender splits a record only between pages, so only a crash can tear its header.
+        cut =
+            new WalState.Cut(
+                new Position(cut.received().timeline(), cut.complete().lsn()), cut.complete());
+      }
       wal.commits();
       var forks = wal.timeline() == 1 ? List.<Position>of() : source.wal().forks(wal.timeline());
       var isPastFork = walCase.state() == WalState.HISTORY_FILE_PAST_FORK;
@@ -146,6 +152,8 @@ final class WalScene implements AutoCloseable {
         () ->
             relay.timeline() == cut.received().timeline()
                 && (walCase.state() == WalState.HISTORY_FILE_AT_FORK
+                    || (walCase.state() == WalState.FORK_AT_SEGMENT_END
+                        && walCase.server().isRunning())
                     || member.wal().holds(cut.received(), source.wal())));
     if (!walCase.server().hasBacklog()) {
       awaitReplay(host, cut.complete());

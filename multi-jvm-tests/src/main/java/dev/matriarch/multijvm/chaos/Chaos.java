@@ -126,7 +126,7 @@ final class Chaos extends ClusterProgram {
       names = "--sweep",
       description =
           "cut the power of each role at each step of a failover, a switchover, a rejoin"
-              + " and a clone, and leave the host dead. Takes about two hours, and resumes from"
+              + " and a clone, and leave the host dead. Takes about 80 minutes, and resumes from"
               + " the results in multi-jvm-tests/target/sweep; goes with --seed (default: 1),"
               + " --minutes (default: no limit), --part, --case, --list and --again")
   private boolean sweep;
@@ -135,7 +135,7 @@ final class Chaos extends ClusterProgram {
       names = "--part",
       split = ",",
       paramLabel = "N",
-      description = "with --sweep: only these parts, 1 to " + Sweep.PARTS + ", of 15 minutes each")
+      description = "with --sweep: only these parts, 1 to " + Sweep.PARTS + ", of 10 minutes each")
   private List<Integer> parts = List.of();
 
   @Option(

@@ -228,7 +228,7 @@ class ArchitectureTest {
         .should()
         .haveNameMatching(
             ".*\\.(Node|Supervisor|Election|Members|Operator|Passwords|WireMessage"
-                + "|LeadershipActors|NodeShutdown|package-info)")
+                + "|WalExchange|LeadershipActors|NodeShutdown|package-info)")
         .check(OURS);
   }
 

@@ -151,7 +151,11 @@ class VerifyScriptTest {
 
   /** Records a pass with the script's own functions. */
   private void pass(String phase) throws Exception {
-    run(0, "mkdir -p target/passes && source deploy/verify --default --suite restore --list && remember_pass " + phase);
+    run(
+        0,
+        "mkdir -p target/passes && source deploy/verify --default --suite restore --list &&"
+            + " remember_pass "
+            + phase);
   }
 
   private void write(String name, String text) throws IOException {

@@ -26,6 +26,7 @@ import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.RoutingSettings;
+import dev.matriarch.protocol.settings.Security;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.nio.file.Path;
@@ -131,7 +132,8 @@ class DefaultsTest {
                 new TreeMap<>(),
                 Optional.empty(),
                 Optional.empty(),
-                RoutingSettings.NONE));
+                RoutingSettings.NONE,
+                Security.OFF));
   }
 
   @Test

@@ -23,6 +23,7 @@ import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.RoutingSettings;
+import dev.matriarch.protocol.settings.Security;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.BackupReport;
@@ -322,7 +323,8 @@ public final class Views {
         new TreeMap<>(),
         Optional.of(new BackupSettings("main", Duration.ofHours(36))).filter(_ -> backsUp),
         Optional.empty(),
-        RoutingSettings.NONE);
+        RoutingSettings.NONE,
+        Security.OFF);
   }
 
   public Views pendingRestart() {

@@ -1,6 +1,7 @@
 package dev.matriarch.app.doctor;
 
 import dev.matriarch.app.doctor.Finding.Status;
+import dev.matriarch.protocol.settings.Security;
 import java.util.Locale;
 
 /** What a finding is about. Scripts rely on the names. */
@@ -17,6 +18,7 @@ public enum Check {
   VIRTUAL_IP,
   ARCHIVE,
   PGBOUNCER,
+  SECURITY,
   RESTART,
   AGENT,
   CLUSTER,
@@ -40,6 +42,14 @@ public enum Check {
 
   public Finding error(String text, String hint) {
     return found(Status.ERROR, text, hint);
+  }
+
+  /**
+   * A difference from a cluster of {@code init --secure}. It is a note, which passes {@code doctor
+   * --strict}, until the operator turns on a key of the {@code security} section.
+   */
+  public Finding difference(Security security, String text, String hint) {
+    return found(security.equals(Security.OFF) ? Status.NOTE : Status.WARNING, text, hint);
   }
 
   Finding found(Status status, String text, String hint) {

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.callback.Hook;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.Security;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -141,7 +142,8 @@ public final class DynamicSettingsReader {
             scripts(postgresql, unused),
             backup,
             StandbyClusterKeys.read(root, warnings, unused),
-            RoutingKeys.read(root, warnings, unused));
+            RoutingKeys.read(root, warnings, unused),
+            security(root, unused));
     postgresql.finish(unusedOfPostgres(), unused);
     root.finish(UNUSED, unused);
     return new Reading(settings, warnings, unused);
@@ -163,6 +165,17 @@ public final class DynamicSettingsReader {
         key.startsWith("postgresql.")
             || NearestKey.of(key, ours, Math.max(1, key.length() / 4)).isPresent());
     return foreign;
+  }
+
+  private static Security security(DynamicValues root, Map<String, String> unused) {
+    var section = root.object("security");
+    var security =
+        new Security(
+            section.flag("restapi_tls", false),
+            section.flag("verify_servers", false),
+            section.flag("pgbouncer_hba", false));
+    section.finish(Map.of(), unused);
+    return security;
   }
 
   private static Set<NodeId> members(List<String> names) {

@@ -19,12 +19,27 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
 
   /** The keys that the change introduces, and that an older agent would ignore. */
   public List<String> newKeys() {
-    var keys = keys(after);
-    keys.removeAll(keys(before));
+    return unknownTo(0);
+  }
+
+  private List<String> unknownTo(int version) {
+    var keys = keys(after, version);
+    keys.removeAll(keys(before, version));
     return keys;
   }
 
-  private static List<String> keys(DynamicSettings settings) {
+  private static List<String> keys(DynamicSettings settings, int newerThan) {
+    var keys = new ArrayList<String>();
+    if (newerThan < 1) {
+      keys.addAll(keysOfVersion1(settings));
+    }
+    if (newerThan < 2) {
+      keys.addAll(settings.security().enabledKeys());
+    }
+    return keys;
+  }
+
+  private static List<String> keysOfVersion1(DynamicSettings settings) {
     var keys = new ArrayList<String>();
     var routing = settings.routing();
     settings
@@ -46,13 +61,14 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
    * @param version the {@link DynamicSettings#VERSION} that it reports, or zero
    */
   public Optional<String> olderAgent(String member, boolean isReachable, int version) {
-    if (version > 0 || newKeys().isEmpty()) {
+    var unknown = unknownTo(version);
+    if (unknown.isEmpty()) {
       return Optional.empty();
     }
     return Optional.of(
         "%s cannot be set for the whole cluster: %s %s"
             .formatted(
-                String.join(", ", newKeys()),
+                String.join(", ", unknown),
                 member,
                 isReachable
                     ? "runs Patroni or an older version of Matriarch. Upgrade all agents first."

@@ -58,10 +58,11 @@ public record DynamicSettings(
     SortedMap<String, List<String>> scripts,
     Optional<BackupSettings> backup,
     Optional<StandbyCluster> standbyCluster,
-    RoutingSettings routing) {
+    RoutingSettings routing,
+    Security security) {
 
   /** Rises with keys that every member must understand. Each agent reports it. */
-  public static final int VERSION = 1;
+  public static final int VERSION = 2;
 
   public DynamicSettings with(SlotSettings other) {
     return new DynamicSettings(
@@ -87,6 +88,7 @@ public record DynamicSettings(
         scripts,
         backup,
         standbyCluster,
-        routing);
+        routing,
+        security);
   }
 }

@@ -18,6 +18,7 @@ import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.RoutingSettings;
+import dev.matriarch.protocol.settings.Security;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.FailoverLog;
@@ -68,7 +69,8 @@ public final class Members {
         new TreeMap<>(),
         Optional.empty(),
         Optional.empty(),
-        RoutingSettings.NONE);
+        RoutingSettings.NONE,
+        Security.OFF);
   }
 
   public static final NodeId A = new NodeId("a");

@@ -31,6 +31,7 @@ import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.RoutingSettings;
+import dev.matriarch.protocol.settings.Security;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PrimaryDuties;
@@ -126,7 +127,8 @@ public final class DrivenNode {
         new RoutingSettings(
             Stream.ofNullable(config.get("virtual_ip")).map(String::valueOf).toList(),
             List.of(),
-            new TreeMap<>()));
+            new TreeMap<>()),
+        Security.OFF);
   }
 
   /** Every step is taken twice, which shows that it has not changed the state that it was given. */

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.RoutingSettings;
+import dev.matriarch.protocol.settings.Security;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Guardian;
@@ -79,6 +80,7 @@ public record Conditions(
         Collections.emptySortedMap(),
         Optional.empty(),
         Optional.of(SOURCE).filter(_ -> StandbyCluster.isIn(config)),
-        RoutingSettings.NONE);
+        RoutingSettings.NONE,
+        Security.OFF);
   }
 }

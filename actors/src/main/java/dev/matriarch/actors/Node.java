@@ -1,5 +1,6 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.actors.etcd.LeadershipSource;
 import dev.matriarch.actors.leadership.ElectionWarmUp;
 import dev.matriarch.actors.leadership.LeadershipListeners;
@@ -54,6 +55,7 @@ public final class Node {
   public static final String OPERATOR = "operator";
   private static final String PASSWORDS = "passwords";
   private static final String WAL = "wal";
+  private static final String CERTIFICATES = "certificates";
 
   /** Delays the warm-up of the election code, which should not compete with the agent's startup. */
   private static final Duration WARM_UP_AFTER = Duration.ofSeconds(5);
@@ -105,6 +107,7 @@ public final class Node {
    * The dependencies of a node.
    *
    * @param source supplies the current settings; see {@link Reloaded}
+   * @param certificates empty without {@code cluster.tls}
    * @param guardian the script that runs as the parent process of PostgreSQL
    * @param version the agent's version
    * @param view is set to the member's current state
@@ -114,6 +117,7 @@ public final class Node {
   public record Parts(
       Supplier<AgentSettings> source,
       RotationStore rotations,
+      Optional<CertificateStore> certificates,
       Path guardian,
       String version,
       Latest<Optional<NodeView>> view,
@@ -215,7 +219,14 @@ public final class Node {
             OPERATOR);
     var local = new LocalPasswords(source, parts.rotations(), host, parts.view()::get);
     passwords =
-        context.spawn(Passwords.create(local, Peers.of(system, book, PASSWORDS)), PASSWORDS);
+        context.spawn(
+            Passwords.create(local, parts.certificates(), Peers.of(system, book, PASSWORDS)),
+            PASSWORDS);
+    parts
+        .certificates()
+        .map(it ->
+            CertificateExchange.create(it, Peers.of(system, book, CERTIFICATES), parts.view()::get))
+        .ifPresent(it -> context.watch(context.spawn(it, CERTIFICATES)));
     List.of(joiner, supervisor, operator, passwords).forEach(context::watch);
     context.scheduleOnce(WARM_UP_AFTER, context.getSelf(), new WarmUpElection());
   }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.password.LocalPasswords;
 import dev.matriarch.actors.password.PasswordUpkeep;
@@ -8,6 +9,8 @@ import dev.matriarch.actors.password.RotationRun;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.protocol.certificate.CertificateLedger;
+import dev.matriarch.protocol.certificate.Revocation;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.password.Account;
@@ -20,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -34,6 +38,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 /**
  * Sends rotated passwords to each member that may lack them, and rotation requests to the leader.
  * It sends nothing without TLS, and nothing to an agent that is not a member.
+ *
+ * <p>The revocations travel with the passwords. Otherwise a member that was down could pass a new
+ * password on to a replaced host.
  */
 public final class Passwords {
   private static final Duration LOOK_EVERY = Duration.ofMillis(500);
@@ -47,10 +54,16 @@ public final class Passwords {
   record Rotate(RotationRequest request, ActorRef<OperatorAnswer> replyTo) implements Command {}
 
   /** See {@link LocalPasswords#receive}. */
-  public record Offered(NodeId from, UUID id, Rotations rotations, List<Account> planned)
+  public record Offered(
+      NodeId from,
+      UUID id,
+      Rotations rotations,
+      List<Account> planned,
+      Optional<Set<Revocation>> revocations)
       implements Command, WireMessage {}
 
-  public record Received(UUID id, Receipt receipt) implements Command, WireMessage {}
+  public record Received(UUID id, Receipt receipt, Optional<Set<Revocation>> revocations)
+      implements Command, WireMessage {}
 
   public record Forwarded(NodeId from, UUID id, RotationRequest request)
       implements Command, WireMessage {}
@@ -65,6 +78,7 @@ public final class Passwords {
   private record Confirmed(String transport, Rotations rotations) {}
 
   private final LocalPasswords local;
+  private final Optional<CertificateStore> certificates;
   private final NodeId self;
   private final Peers<Command> peers;
   private final Optional<PasswordUpkeep> upkeep;
@@ -74,16 +88,19 @@ public final class Passwords {
   private final Map<NodeId, Duration> nextOffer = new HashMap<>();
   private Optional<Thread> rotating = Optional.empty();
 
-  private Passwords(LocalPasswords local, Peers<Command> peers) {
+  private Passwords(
+      LocalPasswords local, Optional<CertificateStore> certificates, Peers<Command> peers) {
     this.local = local;
+    this.certificates = certificates;
     self = local.settings().get().name();
     this.peers = unsupported(local.settings().get()).isEmpty() ? peers : Peers.of(Map.of());
     upkeep = local.host().map(it -> new PasswordUpkeep(local, it));
   }
 
-  static Behavior<Command> create(LocalPasswords local, Peers<Command> peers) {
+  static Behavior<Command> create(
+      LocalPasswords local, Optional<CertificateStore> certificates, Peers<Command> peers) {
     return Behaviors.withTimers(timers -> {
-      var actor = new Passwords(local, peers);
+      var actor = new Passwords(local, certificates, peers);
       if (!local.store().get().equals(Rotations.NONE)) {
         timers.startSingleTimer(new Look(), Duration.ZERO);
       }
@@ -111,14 +128,21 @@ public final class Passwords {
       case Rotate(var request, var replyTo) -> route(request, replyTo::tell);
       case Forwarded(var from, var id, var request) ->
           peers.of(from).ifPresent(to -> rotate(request, it -> to.tell(new Answered(id, it))));
-      case Offered(var from, var id, var rotations, var planned) ->
+      case Offered(var from, var id, var rotations, var planned, var revocations) ->
           peers
               .of(from)
               .ifPresent(to ->
-                  Thread.startVirtualThread(
-                      () -> to.tell(new Received(id, local.receive(rotations, planned)))));
-      case Received(var id, var receipt) ->
-          Optional.ofNullable(offers.get(id)).ifPresent(it -> it.complete(receipt));
+                  Thread.startVirtualThread(() -> {
+                    revoke(revocations);
+                    certificates.ifPresent(CertificateStore::save);
+                    to.tell(new Received(id, local.receive(rotations, planned), revocations()));
+                  }));
+      case Received(var id, var receipt, var revocations) ->
+          Optional.ofNullable(offers.get(id))
+              .ifPresent(it -> {
+                revoke(revocations);
+                it.complete(receipt);
+              });
       case Answered(var id, var answer) ->
           Optional.ofNullable(requests.get(id)).ifPresent(it -> it.complete(answer));
       case Look() ->
@@ -128,6 +152,14 @@ public final class Passwords {
               .filter(_ -> !local.store().get().equals(Rotations.NONE))
               .ifPresent(this::look);
     }
+  }
+
+  private Optional<Set<Revocation>> revocations() {
+    return certificates.map(it -> it.get().revocations());
+  }
+
+  private void revoke(Optional<Set<Revocation>> revocations) {
+    certificates.ifPresent(it -> revocations.map(CertificateLedger::revoking).ifPresent(it::merge));
   }
 
   private static Optional<String> unsupported(AgentSettings settings) {
@@ -202,7 +234,11 @@ public final class Passwords {
     var rotations = local.store().get();
     return member.equals(self)
         ? CompletableFuture.completedFuture(local.receive(rotations, planned))
-        : call(offers, member, id -> new Offered(self, id, rotations, planned), OFFER_TIMEOUT);
+        : call(
+            offers,
+            member,
+            id -> new Offered(self, id, rotations, planned, revocations()),
+            OFFER_TIMEOUT);
   }
 
   private <T> CompletableFuture<T> call(

@@ -48,6 +48,7 @@ class NodeTest {
                 new Node.Parts(
                     () -> settings,
                     new RotationStore(directory, _ -> {}),
+                    Optional.empty(),
                     directory,
                     "test",
                     view,

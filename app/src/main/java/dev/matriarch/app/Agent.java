@@ -7,6 +7,7 @@ import dev.matriarch.app.callback.Callbacks;
 import dev.matriarch.app.cli.Version;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.Expiry;
+import dev.matriarch.app.tls.OwnCertificate;
 import dev.matriarch.app.tls.ServedExpiry;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
@@ -208,6 +209,7 @@ final class Agent {
       Thread.ofPlatform().name("heap").daemon().start(new HeapTarget()::maintain);
       var rotation = new LogRotation(AgentDirectory.control(settings.cluster().dataDir()));
       Thread.ofPlatform().name("log-rotation").daemon().start(rotation::maintain);
+      tls.ifPresent(it -> OwnCertificate.maintain(it, settings, this::reloadPostgres));
       callbacks.start();
       boolean hasRun;
       do {
@@ -229,7 +231,15 @@ final class Agent {
     file.refreshEtcdExit();
     var store = file.get().store().<LeadershipSource>map(it -> new EtcdLease(it, failsafe, file));
     var parts =
-        new Node.Parts(file, file.rotations(), guardian(), Version.current(), view, ending, store);
+        new Node.Parts(
+            file,
+            file.rotations(),
+            tls.map(AgentTls::store),
+            guardian(),
+            Version.current(),
+            view,
+            ending,
+            store);
     ActorSystem<Node.Command> system;
     try {
       system = ActorSystem.create(Node.create(parts), SYSTEM, PekkoSetup.of(file, tls));
@@ -275,6 +285,15 @@ final class Agent {
   private void awaitFirstObservation() {
     while (view.get().isEmpty()) {
       LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+    }
+  }
+
+  private void reloadPostgres() {
+    if (file.get().postgresql().flatMap(it -> RunningPostmaster.find(it.dataDir())).isPresent()) {
+      Thread.startVirtualThread(() -> {
+        awaitFirstObservation();
+        running.get().ifPresent(system -> system.tell(new Node.Reloaded()));
+      });
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.matriarch.app;
 
+import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.Credentials;
@@ -74,9 +75,11 @@ sealed interface AgentFile {
                     yield Optional.empty();
                   }
                   case Credentials.Usable(var credentials) -> {
-                    credentials.warning().ifPresent(all::add);
-                    yield Optional.of(
-                        new AgentTls(() -> withMembers(files, settings), credentials));
+                    var store = new CertificateStore(settings.cluster().dataDir());
+                    var opened =
+                        new AgentTls(() -> withMembers(files, settings), credentials, store);
+                    opened.credentials().warning().ifPresent(all::add);
+                    yield Optional.of(opened);
                   }
                 });
     var rest =

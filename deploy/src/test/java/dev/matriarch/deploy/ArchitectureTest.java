@@ -228,7 +228,7 @@ class ArchitectureTest {
         .should()
         .haveNameMatching(
             ".*\\.(Node|Supervisor|Election|Members|Operator|Passwords|WireMessage"
-                + "|WalExchange|LeadershipActors|NodeShutdown|package-info)")
+                + "|WalExchange|CertificateExchange|LeadershipActors|NodeShutdown|package-info)")
         .check(OURS);
   }
 

@@ -196,6 +196,13 @@ public record ServerFiles(
       Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
     var version = tools.binaries().version();
     var parameters = accepted(tools, dynamic);
+    agent
+        .cluster()
+        .inPlaceOf(parameters.getOrDefault("ssl_cert_file", ""))
+        .ifPresent(it -> {
+          parameters.put("ssl_cert_file", it.toString());
+          parameters.put("ssl_key_file", it.toString());
+        });
     var conf = new PgConf(ConfLocation.of(settings), version);
     CrashSyncMethod.defaults(version)
         .forEach((name, value) -> {

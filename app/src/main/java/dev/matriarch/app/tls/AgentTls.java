@@ -1,9 +1,12 @@
 package dev.matriarch.app.tls;
 
+import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.config.settings.ClusterSettings;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
@@ -27,16 +30,42 @@ public final class AgentTls implements SSLEngineProvider {
   private static final String[] PROTOCOLS = {"TLSv1.3"};
 
   private final Supplier<ClusterSettings.Tls> files;
+  private final CertificateStore store;
   private final ReentrantLock reloading = new ReentrantLock();
   private volatile InForce inForce;
+  private volatile Consumer<Credentials> follower = _ -> {};
+  private Credentials installed;
   private Optional<String> warning;
 
   private record InForce(Credentials credentials, SSLContext context) {}
 
-  public AgentTls(Supplier<ClusterSettings.Tls> files, Credentials credentials) {
+  public AgentTls(
+      Supplier<ClusterSettings.Tls> files, Credentials installed, CertificateStore store) {
     this.files = files;
-    inForce = new InForce(credentials, credentials.context());
+    this.installed = installed;
+    this.store = store;
+    var credentials = installed.renewed(store.get());
+    inForce = new InForce(credentials, credentials.context(this::isRevoked));
     warning = credentials.warning();
+  }
+
+  public CertificateStore store() {
+    return store;
+  }
+
+  /** Does not block. */
+  public boolean isRevoked(X509Certificate certificate) {
+    return store.get().revokes(Certificates.facts(certificate));
+  }
+
+  /**
+   * From now on applies delivered certificates. Passes on the credentials at once, and after each
+   * reload.
+   */
+  public void follow(Consumer<Credentials> user) {
+    user.accept(credentials());
+    follower = user;
+    store.onChange(this::reload);
   }
 
   /** What new connections use. */
@@ -51,44 +80,55 @@ public final class AgentTls implements SSLEngineProvider {
           system
               .scheduler()
               .scheduleWithFixedDelay(
-                  POLL_INTERVAL,
-                  POLL_INTERVAL,
-                  () -> Thread.ofVirtual().name("tls-files").start(this::reload),
-                  system.dispatcher());
+                  POLL_INTERVAL, POLL_INTERVAL, this::poll, system.dispatcher());
       return this;
     });
   }
 
+  private void poll() {
+    if (!reloading.isLocked()) {
+      Thread.ofVirtual().name("tls-files").start(this::reload);
+    }
+  }
+
+  /** Returns why the files were not taken. */
+  private Optional<String> readFiles() {
+    return switch (Credentials.read(files.get())) {
+      case Credentials.Usable(var found)
+          when !found.equals(installed) && isRevoked(found.chain().getFirst()) ->
+          Optional.of("the certificate is revoked. Install a new key and certificate.");
+      case Credentials.Usable(var found) -> {
+        installed = found;
+        yield Optional.empty();
+      }
+      case Credentials.Unusable(var problems) ->
+          Optional.of(problems.stream().map(Object::toString).collect(Collectors.joining(" ")));
+    };
+  }
+
   /** Reloads changed files. It can block on a hung disk, so do not call it on a shared thread. */
   public void reload() {
-    if (!reloading.tryLock()) {
-      return;
-    }
+    reloading.lock();
     try {
+      var problem =
+          readFiles()
+              .map(
+                  "could not load the new cluster.tls files, so the previous ones remain in use: "
+                      ::concat);
+      var found = installed.renewed(store.get());
+      if (!found.equals(credentials())) {
+        inForce = new InForce(found, found.context(this::isRevoked));
+        LOG.info(
+            "loaded the {}: {}",
+            found.equals(installed) ? "new cluster.tls files" : "renewed certificate",
+            found);
+      }
       var before = warning;
-      warning =
-          switch (Credentials.read(files.get())) {
-            case Credentials.Usable(var found) -> {
-              if (!found.equals(inForce.credentials())) {
-                inForce = new InForce(found, found.context());
-                LOG.info("loaded the new cluster.tls files: {}", found);
-              }
-              yield found.warning();
-            }
-            case Credentials.Unusable(var problems) ->
-                Optional.of(
-                    problems.stream()
-                        .map(Object::toString)
-                        .collect(
-                            Collectors.joining(
-                                " ",
-                                "could not load the new cluster.tls files, so the previous ones"
-                                    + " remain in use: ",
-                                "")));
-          };
+      warning = problem.or(found::warning);
       if (!warning.equals(before)) {
         warning.ifPresent(it -> LOG.warn("{}", it));
       }
+      follower.accept(found);
     } finally {
       reloading.unlock();
     }
@@ -112,7 +152,7 @@ public final class AgentTls implements SSLEngineProvider {
   private SSLEngine engine(String host, int port) {
     var engine = inForce.context().createSSLEngine(host, port);
     engine.setEnabledProtocols(PROTOCOLS);
-    return engine;
+    return new RevocableEngine(engine, store::get);
   }
 
   /** Accepts the session, because {@link MemberTrust} has already verified the certificate. */

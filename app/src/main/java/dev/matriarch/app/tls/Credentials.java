@@ -4,6 +4,7 @@ import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.pem.PemFile;
 import dev.matriarch.config.settings.ClusterSettings;
 import dev.matriarch.config.yaml.Problem;
+import dev.matriarch.protocol.certificate.CertificateLedger;
 import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
@@ -11,6 +12,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -79,8 +81,27 @@ public record Credentials(
     return new PublicCredentials(chain, authorities, names);
   }
 
-  SSLContext context() {
-    return PemContext.of(PemContext.keys(key, chain), withoutKey().trust());
+  /**
+   * With the certificate that the cluster has delivered for this key, if a trusted CA has signed
+   * it.
+   */
+  Credentials renewed(CertificateLedger ledger) {
+    try {
+      return ledger
+          .renewalOf(Certificates.facts(chain.getFirst()), Instant.now().getEpochSecond())
+          .map(it -> Certificates.decode(it.encoded()))
+          .filter(it ->
+              it.getPublicKey().equals(chain.getFirst().getPublicKey())
+                  && Certificates.isSignedBy(it, authorities))
+          .map(it -> new Credentials(key, List.of(it), authorities, names))
+          .orElse(this);
+    } catch (IllegalArgumentException _) {
+      return this; // a damaged ledger must not keep the agent from starting
+    }
+  }
+
+  SSLContext context(Predicate<X509Certificate> isRevoked) {
+    return PemContext.of(PemContext.keys(key, chain), withoutKey().trust(isRevoked));
   }
 
   /** Omits the private key. */

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import javax.net.ssl.X509TrustManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,13 +34,16 @@ final class MemberTrust implements X509TrustManager {
 
   private final X509TrustManager authorities;
   private final List<String> names;
+  private final Predicate<X509Certificate> isRevoked;
   private final Set<String> logged = new HashSet<>();
   private Instant loggedSince = Instant.EPOCH;
 
   /**
    * @param names a certificate must have one of them; empty to accept any name
    */
-  MemberTrust(X509TrustManager authorities, List<String> names) {
+  MemberTrust(
+      X509TrustManager authorities, List<String> names, Predicate<X509Certificate> isRevoked) {
+    this.isRevoked = isRevoked;
     this.authorities = authorities;
     this.names = names;
   }
@@ -50,7 +54,7 @@ final class MemberTrust implements X509TrustManager {
     try {
       authorities.checkServerTrusted(chain, ANY_EXCHANGE);
       authorities.checkClientTrusted(chain, ANY_EXCHANGE);
-      checkName(chain[0]);
+      checkHolder(chain[0]);
       return Optional.empty();
     } catch (CertificateException e) {
       return Optional.of(reason(chain[0], e));
@@ -81,7 +85,7 @@ final class MemberTrust implements X509TrustManager {
   private void check(X509Certificate[] chain, Check byAuthorities) throws CertificateException {
     try {
       byAuthorities.run();
-      checkName(chain[0]);
+      checkHolder(chain[0]);
     } catch (CertificateException e) {
       var text =
           "rejected the TLS certificate of %s presented by another agent: %s"
@@ -102,7 +106,15 @@ final class MemberTrust implements X509TrustManager {
     return logged.size() < LOGGED_MAX && logged.add(text);
   }
 
-  private void checkName(X509Certificate shown) throws CertificateException {
+  private void checkHolder(X509Certificate shown) throws CertificateException {
+    if (Certificates.operator(shown).isPresent()) {
+      throw new CertificateException(
+          "it is an operator's certificate, which is valid only for the REST API");
+    }
+    if (isRevoked.test(shown)) {
+      throw new CertificateException(
+          "the certificate is revoked; stop that agent, or give it a new key and certificate");
+    }
     var found = SubjectNames.of(shown);
     if (!names.isEmpty() && names.stream().noneMatch(it -> SubjectNames.match(it, found))) {
       throw new CertificateException(

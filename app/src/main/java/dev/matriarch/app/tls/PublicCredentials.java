@@ -2,15 +2,11 @@ package dev.matriarch.app.tls;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.config.pem.PemContext;
-import java.io.ByteArrayInputStream;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * A member's {@link Credentials} without the private key: enough to predict on another host whether
@@ -21,11 +17,11 @@ public record PublicCredentials(
 
   /** Why this member rejects the certificate of {@code other}; empty if it accepts it. */
   public Optional<String> refusalOf(PublicCredentials other) {
-    return trust().refusal(other.chain);
+    return trust(_ -> false).refusal(other.chain);
   }
 
-  MemberTrust trust() {
-    return new MemberTrust(PemContext.trust(authorities), names);
+  MemberTrust trust(Predicate<X509Certificate> isRevoked) {
+    return new MemberTrust(PemContext.trust(authorities), names, isRevoked);
   }
 
   public Map<String, Object> json() {
@@ -45,28 +41,11 @@ public record PublicCredentials(
   }
 
   private static List<String> encoded(List<X509Certificate> certificates) {
-    var texts = new ArrayList<String>();
-    try {
-      for (var certificate : certificates) {
-        texts.add(Base64.getEncoder().encodeToString(certificate.getEncoded()));
-      }
-    } catch (CertificateException e) {
-      throw new IllegalStateException("could not encode a certificate", e);
-    }
-    return texts;
+    return certificates.stream().map(Certificates::encode).toList();
   }
 
   private static List<X509Certificate> decoded(JsonNode texts) {
-    var certificates = new ArrayList<X509Certificate>();
-    try {
-      var factory = CertificateFactory.getInstance("X.509");
-      for (var text : texts) {
-        var bytes = new ByteArrayInputStream(Base64.getDecoder().decode(text.asText()));
-        certificates.add((X509Certificate) factory.generateCertificate(bytes));
-      }
-    } catch (CertificateException e) {
-      throw new IllegalArgumentException("invalid certificate", e);
-    }
+    var certificates = texts.valueStream().map(it -> Certificates.decode(it.asText())).toList();
     if (certificates.isEmpty()) {
       throw new IllegalArgumentException("no certificate");
     }

@@ -3,10 +3,10 @@ package dev.matriarch.app.tls;
 import java.net.Inet6Address;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 
@@ -19,23 +19,35 @@ final class SubjectNames {
 
   /** The common name, host names and addresses. */
   static List<String> of(X509Certificate certificate) {
-    var names = new ArrayList<String>();
+    return Stream.concat(attribute(certificate, "CN").stream(), alternatives(certificate).stream())
+        .distinct()
+        .toList();
+  }
+
+  /** The values of one attribute of the subject; none if that cannot be parsed. */
+  static List<String> attribute(X509Certificate certificate, String type) {
     try {
-      for (var part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
-        if (part.getType().equalsIgnoreCase("CN")) {
-          names.add(part.getValue().toString());
-        }
-      }
-      for (var other :
-          Optional.ofNullable(certificate.getSubjectAlternativeNames()).orElse(List.of())) {
-        if (other.getFirst().equals(DNS) || other.getFirst().equals(ADDRESS)) {
-          names.add(other.get(1).toString());
-        }
-      }
-    } catch (InvalidNameException | CertificateParsingException _) {
-      // Names that cannot be parsed are ignored.
+      return new LdapName(certificate.getSubjectX500Principal().getName())
+          .getRdns().stream()
+              .filter(it -> it.getType().equalsIgnoreCase(type))
+              .map(it -> it.getValue().toString())
+              .toList();
+    } catch (InvalidNameException _) {
+      return List.of();
     }
-    return names.stream().distinct().toList();
+  }
+
+  static List<String> alternatives(X509Certificate certificate) {
+    try {
+      return Optional.ofNullable(certificate.getSubjectAlternativeNames())
+          .orElse(List.of())
+          .stream()
+          .filter(it -> it.getFirst().equals(DNS) || it.getFirst().equals(ADDRESS))
+          .map(it -> it.get(1).toString())
+          .toList();
+    } catch (CertificateParsingException _) {
+      return List.of();
+    }
   }
 
   /**

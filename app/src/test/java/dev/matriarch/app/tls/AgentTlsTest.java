@@ -3,6 +3,7 @@ package dev.matriarch.app.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.config.settings.ClusterSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +29,11 @@ final class AgentTlsTest {
 
   private static AgentTls agent(ClusterSettings.Tls files) {
     return switch (Credentials.read(files)) {
-      case Credentials.Usable(var credentials) -> new AgentTls(() -> files, credentials);
+      case Credentials.Usable(var credentials) ->
+          new AgentTls(
+              () -> files,
+              credentials,
+              new CertificateStore(files.keyFile().resolveSibling("state")));
       case Credentials.Unusable(var problems) -> throw new AssertionError(problems);
     };
   }

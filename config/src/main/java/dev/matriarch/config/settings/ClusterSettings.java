@@ -2,6 +2,7 @@ package dev.matriarch.config.settings;
 
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -25,6 +26,24 @@ public record ClusterSettings(
     SortedMap<NodeId, Endpoint> written,
     Path dataDir,
     Optional<Tls> tls) {
+  /**
+   * The agent's copy of the member's key and of its certificate in effect, for PostgreSQL and
+   * PgBouncer. The agent cannot write a renewed certificate to {@code certfile}, which belongs to
+   * root.
+   */
+  public Path servedFile() {
+    return dataDir.resolve("member.pem").toAbsolutePath();
+  }
+
+  /**
+   * The {@link #servedFile}, if it exists and a server is configured with the member's certificate.
+   */
+  public Optional<Path> inPlaceOf(String certFile) {
+    return tls.filter(it ->
+            certFile.equals(it.certFile().toString()) || certFile.equals(servedFile().toString()))
+        .map(_ -> servedFile())
+        .filter(Files::exists);
+  }
 
   /**
    * This member's PEM files.

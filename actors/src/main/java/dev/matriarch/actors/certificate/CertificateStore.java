@@ -1,0 +1,160 @@
+package dev.matriarch.actors.certificate;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.matriarch.postgres.file.DurableFiles;
+import dev.matriarch.protocol.certificate.CertificateLedger;
+import dev.matriarch.protocol.certificate.HeldCertificate;
+import dev.matriarch.protocol.model.NodeId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This member's ledger, in {@code certificates.json}, and what the others have reported. For any
+ * thread.
+ */
+public final class CertificateStore {
+  private static final Logger LOG = LoggerFactory.getLogger(CertificateStore.class);
+
+  /**
+   * The state of one member.
+   *
+   * @param saved the ledger on its disk
+   */
+  public record Report(CertificateLedger saved, HeldCertificate inUse) {}
+
+  private final Path file;
+  private final Map<NodeId, Report> reports = new ConcurrentHashMap<>();
+  private final ReentrantLock saving = new ReentrantLock();
+  private volatile CertificateLedger ledger = CertificateLedger.EMPTY;
+  private volatile CertificateLedger saved;
+  private volatile Optional<HeldCertificate> inUse = Optional.empty();
+  private volatile Optional<String> problem = Optional.empty();
+  private volatile Runnable listener = () -> {};
+  private Optional<Thread> writer = Optional.empty();
+  private CertificateLedger applied;
+
+  /** Reads the file. */
+  public CertificateStore(Path agentDir) {
+    file = agentDir.resolve("certificates.json");
+    try {
+      if (Files.isRegularFile(file)) {
+        ledger =
+            Optional.ofNullable(mapper().readValue(file.toFile(), CertificateLedger.class))
+                .orElseThrow(IOException::new);
+      }
+    } catch (IOException _) {
+      problem =
+          Optional.of(
+              "could not read %s. Revoked certificates are accepted until the agent has reached another member."
+                  .formatted(file));
+    }
+    saved = ledger;
+    applied = ledger;
+  }
+
+  /** Accepts the fields of a later version. */
+  public static JsonMapper mapper() {
+    return JsonMapper.builder()
+        .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+        .build();
+  }
+
+  public CertificateLedger get() {
+    return ledger;
+  }
+
+  /** Why the file could not be read or written. */
+  public Optional<String> problem() {
+    return problem;
+  }
+
+  /** Sets what runs after a change of the ledger. It may block. */
+  public void onChange(Runnable action) {
+    listener = action;
+  }
+
+  /** Does not block. Revocations are in effect on return, even if the disk is full or hangs. */
+  public synchronized void merge(CertificateLedger other) {
+    var before = ledger;
+    ledger = before.merge(other);
+    other.revocations().stream()
+        .filter(it -> !before.revocations().contains(it))
+        .forEach(it ->
+            LOG.info(
+                "revoked the certificates of {} {} issued before {}",
+                it.operator() ? "operator" : "member",
+                it.name(),
+                Instant.ofEpochSecond(it.issuedBefore())));
+  }
+
+  /** Records the certificate that this member presents. */
+  public void use(HeldCertificate own) {
+    merge(CertificateLedger.holding(List.of(own)));
+    inUse = Optional.of(own);
+  }
+
+  /** Saves and applies any change in the background. */
+  public synchronized void settle() {
+    if (!(ledger.equals(saved) && ledger.equals(applied))
+        && writer.filter(Thread::isAlive).isEmpty()) {
+      applied = ledger;
+      // On a hung disk a virtual thread would hold one of the few carriers.
+      writer =
+          Optional.of(
+              Thread.ofPlatform()
+                  .daemon()
+                  .name("certificates")
+                  .start(() -> {
+                    save();
+                    listener.run();
+                  }));
+    }
+  }
+
+  /** Blocks. A failure is logged once, and shows in {@link #problem}. */
+  public void save() {
+    saving.lock();
+    try {
+      var newest = ledger;
+      if (!newest.equals(saved)) {
+        DurableFiles.replace(file, mapper().writeValueAsString(newest) + "\n");
+        saved = newest;
+        problem = Optional.empty();
+      }
+    } catch (IOException e) {
+      var failure = Optional.of("could not write %s: %s".formatted(file, e));
+      failure.filter(_ -> !failure.equals(problem)).ifPresent(LOG::warn);
+      problem = failure;
+    } finally {
+      saving.unlock();
+    }
+  }
+
+  /** Empty before {@link #use}. */
+  public Optional<Report> own() {
+    return inUse.map(it -> new Report(saved, it));
+  }
+
+  public void receive(Report report) {
+    merge(report.saved().merge(CertificateLedger.holding(List.of(report.inUse()))));
+    reports.put(report.inUse().member(), report);
+  }
+
+  /** The last report of a member, which may be this one. */
+  public Optional<Report> reportOf(NodeId member) {
+    return own()
+        .filter(it -> it.inUse().member().equals(member))
+        .or(() -> Optional.ofNullable(reports.get(member)));
+  }
+}

@@ -1,0 +1,96 @@
+package dev.matriarch.app.tls;
+
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.file.AgentDirectory;
+import dev.matriarch.postgres.file.SecretFile;
+import dev.matriarch.postgres.os.OsUser;
+import dev.matriarch.protocol.certificate.HeldCertificate;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Passes the member's certificate in effect on to PostgreSQL and PgBouncer, and reports it to the
+ * other members.
+ */
+public final class OwnCertificate {
+  private static final Logger LOG = LoggerFactory.getLogger(OwnCertificate.class);
+
+  private final AgentSettings settings;
+  private final Runnable reloadServers;
+  private boolean hasFailed;
+
+  private OwnCertificate(AgentSettings settings, Runnable reloadServers) {
+    this.settings = settings;
+    this.reloadServers = reloadServers;
+  }
+
+  /**
+   * Call it before PostgreSQL starts.
+   *
+   * @param reloadServers is called when {@code member.pem} has changed
+   */
+  public static void maintain(AgentTls tls, AgentSettings settings, Runnable reloadServers) {
+    tls.store().problem().ifPresent(LOG::warn);
+    var own = new OwnCertificate(settings, reloadServers);
+    tls.follow(credentials -> {
+      settings.postgresql().ifPresent(it -> own.write(text(credentials), it.dataDir()));
+      var certificate = credentials.chain().getFirst();
+      tls.store()
+          .use(
+              new HeldCertificate(
+                  settings.name(),
+                  Certificates.facts(certificate),
+                  false,
+                  Certificates.encode(certificate)));
+    });
+  }
+
+  /** Whether {@code member.pem} has these credentials. */
+  public static boolean isWritten(Credentials credentials, AgentSettings settings) {
+    return has(settings.cluster().servedFile(), text(credentials));
+  }
+
+  /** One file, so that a server never reads a certificate with the wrong key. */
+  private static String text(Credentials credentials) {
+    return credentials.chain().stream().map(Certificates::pem).collect(Collectors.joining())
+        + Certificates.pem("PRIVATE KEY", credentials.key().getEncoded());
+  }
+
+  private static boolean has(Path file, String text) {
+    try {
+      return Files.readString(file).equals(text);
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  private void write(String text, Path dataDir) {
+    var file = settings.cluster().servedFile();
+    if (has(file, text)) {
+      return;
+    }
+    var agentDir = settings.cluster().dataDir();
+    try {
+      AgentDirectory.prepare(agentDir);
+      try (var staged = SecretFile.of(agentDir, text, OsUser.of(dataDir).switchTo())) {
+        Files.move(staged.path(), file, StandardCopyOption.ATOMIC_MOVE);
+      }
+      hasFailed = false;
+      reloadServers.run();
+    } catch (IOException | UncheckedIOException | IllegalStateException e) {
+      if (!hasFailed) {
+        LOG.warn(
+            "could not write {}, so PostgreSQL and PgBouncer keep their certificate: {}",
+            file,
+            e.getMessage());
+      }
+      hasFailed = true;
+    }
+  }
+}

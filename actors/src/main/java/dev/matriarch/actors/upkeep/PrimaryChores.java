@@ -153,7 +153,7 @@ public final class PrimaryChores {
         if (!checkpointed.equals(Optional.of(timeline))) {
           checkpointed = Optional.empty();
           if (!node.awaitsFirstStandby(now)) {
-            checkpoint(timeline, FirstCommits.delay(node, now), now);
+            checkpoint(timeline, now);
           }
         }
         if (node.lease() instanceof LeaseView.Mine mine && mine.record().timeline() == timeline) {
@@ -223,7 +223,7 @@ public final class PrimaryChores {
    * Runs a checkpoint unless the timeline already has one, as after crash recovery. A failing
    * checkpoint can crash the server, for example on a full disk.
    */
-  private void checkpoint(int timeline, Duration delay, Duration now) {
+  private void checkpoint(int timeline, Duration now) {
     if (checkpointing || now.compareTo(nextCheckpointAt) < 0) {
       return;
     }
@@ -232,7 +232,6 @@ public final class PrimaryChores {
     BlockingWork.start(
         "checkpoint",
         () -> {
-          Thread.sleep(delay);
           try (var connection = host.local().open(PgConnection.SHORT_JOB, CHECKPOINT_TIMEOUT)) {
             return new Report.Checkpointed(
                 timeline,

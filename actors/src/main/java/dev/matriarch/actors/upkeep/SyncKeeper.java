@@ -48,16 +48,13 @@ public final class SyncKeeper {
   }
 
   public void perform(NodeEffect.OnSync effect, NodeState node, Duration now) {
-    var delay = FirstCommits.delay(node, now);
     switch (effect) {
       case NodeEffect.SyncPlanned(var step, var me) -> log(step, node, me, now);
-      case NodeEffect.ApplyStandbyNames(var names) ->
-          work(
-              names.sameAs(writer.state().requested()) ? delay : Duration.ZERO, () -> apply(names));
+      case NodeEffect.ApplyStandbyNames(var names) -> work(() -> apply(names));
       case NodeEffect.PrepareStandbyNames(var names) ->
-          work(Duration.ZERO, () -> problem(writer.prepareStandby(names)));
-      case NodeEffect.ObserveStandbys() -> work(delay, Optional::empty);
-      case NodeEffect.WriteMarker() -> work(Duration.ZERO, writer::writeMarker);
+          work(() -> problem(writer.prepareStandby(names)));
+      case NodeEffect.ObserveStandbys() -> work(Optional::empty);
+      case NodeEffect.WriteMarker() -> work(writer::writeMarker);
       case NodeEffect.EndSyncSession() -> writer.endSession();
     }
   }
@@ -81,11 +78,10 @@ public final class SyncKeeper {
   }
 
   /** Each job ends by observing the setting and the standbys. */
-  private void work(Duration delay, Supplier<Optional<String>> job) {
+  private void work(Supplier<Optional<String>> job) {
     BlockingWork.start(
         "synchronous-setting",
         () -> {
-          Thread.sleep(delay);
           var problem = job.get();
           writer.observe(HostClock.now());
           return problem;

@@ -109,8 +109,8 @@ public final class SyncRules {
                   turn.sync
                       .proposal()
                       .filter(it ->
-                          it.byElection()
-                              && (it.verdict().isEmpty() || it.by().term() >= node.term())))
+                          it.verdict().isEmpty()
+                              || (it.byElection() && it.by().term() >= node.term())))
               .catchingUp(Map.of());
     }
     if (lease.isPresent()) {

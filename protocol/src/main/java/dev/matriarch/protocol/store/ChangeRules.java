@@ -33,6 +33,8 @@ final class ChangeRules {
   /** After this time a proposal is answered, and no longer retried. */
   private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(10);
 
+  private static final String EARLIER_TERM = "the request belongs to an earlier leader term";
+
   private ChangeRules() {}
 
   static void startDueCalls(StoreTurn turn) {
@@ -195,6 +197,9 @@ final class ChangeRules {
         turn.memory = turn.memory.map(it -> it.with(tenure.timeline(), summary));
         end(turn, chosen(turn, keys.revision()));
       }
+      case RecordChange.SetSyncSet(_, var by)
+          when by.filter(it -> it.term() != tenure.created()).isPresent() ->
+          end(turn, new Verdict.Refused(EARLIER_TERM));
       case RecordChange.SetSyncSet(var set, _) -> changeSyncSet(turn, request, conditions, set);
       case RecordChange.Configure _,
           RecordChange.RemoveVoter _,
@@ -224,7 +229,7 @@ final class ChangeRules {
       return;
     }
     if (request.lease() != turn.leaderLease()) {
-      end(turn, new Verdict.Refused("the request belongs to an earlier leader term"));
+      end(turn, new Verdict.Refused(EARLIER_TERM));
       return;
     }
     conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.SYNC, before.modified()));

@@ -52,12 +52,13 @@ public record SyncProgress(
       Optional<SyncSet> set,
       Optional<ElectionEffect.Verdict> verdict) {
     /**
-     * It is open until the record shows it, or a later leadership has settled it. The election's
-     * answer is awaited even then, so that it cannot be taken for that of the next proposal.
+     * It is open until the record shows it, or a later leadership has settled it. Its answer is
+     * awaited even then, so that it cannot be taken for that of the next proposal, unless the
+     * cluster has left etcd.
      */
     public boolean isOpen(LeaseView.Mine lease) {
       if (!by.equals(lease.ballot())) {
-        return verdict.isEmpty() && byElection;
+        return verdict.isEmpty() && byElection == lease.record().isElected();
       }
       return verdict.filter(ElectionEffect.Verdict.Chosen.class::isInstance).isEmpty()
           || !set.equals(lease.record().sync());

@@ -31,6 +31,10 @@ final class CandidateCheck {
   private static final Duration RECHECK_INTERVAL = Duration.ofMillis(200);
 
   private static final Duration SITE_PREFERENCE_TIMEOUT = Duration.ofSeconds(5);
+
+  /** A successor has no position while it is being fenced, and cannot lead until then. */
+  private static final Duration SUCCESSOR_TIMEOUT = Duration.ofSeconds(2);
+
   private static final Position NOTHING = new Position(0, Lsn.ZERO);
 
   private static final String LAGS = "the replication lag exceeds maximum_lag_on_failover";
@@ -269,6 +273,11 @@ final class CandidateCheck {
       if (canLead && isRequested(node) && !isBehind) {
         return new RaceVerdict.Defer(node + " is the candidate that an operator requested");
       }
+      if (isRequested(node) && theirs.tags().mayLead() && wasJustReleased()) {
+        return new RaceVerdict.Wait(
+            view.now().plus(RECHECK_INTERVAL),
+            node + " is the candidate that an operator requested, and is not ready yet");
+      }
       if (canLead && ahead > 0) {
         return new RaceVerdict.Defer(node + " has more WAL", endsLaterThan(theirs));
       }
@@ -283,6 +292,11 @@ final class CandidateCheck {
       }
     }
     return new RaceVerdict.Campaign(reason());
+  }
+
+  private boolean wasJustReleased() {
+    return view.memory().released()
+        && view.now().compareTo(view.memory().leaderSeenAt().plus(SUCCESSOR_TIMEOUT)) < 0;
   }
 
   /** Only briefly: members that remember different leaders would wait for each other. */

@@ -134,6 +134,46 @@ class SynchronousLeadershipTest {
   }
 
   @Test
+  void aSetThatWasPlannedInAnEarlierTermIsRefused() {
+    var a = settled(SyncMode.PRIORITY, 2, "a", "b");
+    var asked =
+        a.asks(
+            new RecordChange.SetSyncSet(
+                Optional.of(set(2, "a", "c")), Optional.of(StoreRecord.ballot(1, a.id))));
+    bench.passes(SECOND);
+
+    assertThat(a.verdicts.get(asked)).isInstanceOf(Verdict.Refused.class);
+    assertThat(stored()).contains(key(0, "a", "b"));
+  }
+
+  private void switchOverToUnreadyMember() {
+    var a = settled(SyncMode.QUORUM, 2, "a", "b", "c");
+    a.reports(standby(2, 100));
+    node("c").reports(LocalPostgres.UNKNOWN);
+    a.takes(
+        new StoreInput.GiveUp(
+            bench.now, Optional.of(node("c").id), a.local.position(), Optional.empty()));
+  }
+
+  @Test
+  void aSwitchoverWaitsForACandidateThatIsStillBeingFenced() {
+    switchOverToUnreadyMember();
+    bench.passes(SECOND);
+    assertThat(node("b").leads()).isFalse();
+
+    node("c").reports(standby(2, 100));
+    assertThat(bench.untilLeads(node("c"))).isLessThan(SECOND);
+  }
+
+  @Test
+  void anotherMemberLeadsIfTheCandidateStaysUnready() {
+    switchOverToUnreadyMember();
+    bench.passes(SECOND.multipliedBy(3));
+
+    assertThat(node("a").leads() || node("b").leads()).isTrue();
+  }
+
+  @Test
   void whatAnOldLeaderWritesLateChangesNothing() {
     var a = settled(SyncMode.PRIORITY, 2, "a", "b");
     a.late = SynchronousLeadershipTest::isOfSet;

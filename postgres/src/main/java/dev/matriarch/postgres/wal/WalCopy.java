@@ -31,17 +31,28 @@ public record WalCopy(Path dataDir, WalBytes source) {
     }
     while (at < until.lsn().bytes() && allowed.getAsBoolean()) {
       var path = lineage.fileOf(at);
-      var bytes = source.read(String.valueOf(path.getFileName()), at % size);
-      if (bytes.length == 0) {
-        throw new IOException(
-            "the source's segment %s is incomplete".formatted(path.getFileName()));
-      }
-      var length = (int) Math.min(bytes.length, until.lsn().bytes() - at);
+      var end = Math.min(until.lsn().bytes(), (at & -size) + size);
       SegmentFile.allocate(path, size, dataDir);
-      SegmentFile.write(path, at % size, Arrays.copyOf(bytes, length));
-      OwnedFile.sync(path);
-      at += length;
+      try {
+        while (at < end && allowed.getAsBoolean()) {
+          at += copyChunk(path, at % size, end - at);
+        }
+      } finally {
+        // The fence that follows reports whatever has arrived.
+        OwnedFile.sync(path);
+      }
     }
+  }
+
+  private int copyChunk(Path segment, long offset, long atMost) throws IOException {
+    var bytes = source.read(String.valueOf(segment.getFileName()), offset);
+    if (bytes.length == 0) {
+      throw new IOException(
+          "the source's segment %s is incomplete".formatted(segment.getFileName()));
+    }
+    var length = (int) Math.min(bytes.length, atMost);
+    SegmentFile.write(segment, offset, Arrays.copyOf(bytes, length));
+    return length;
   }
 
   /** The newest comes first, so that recovery never targets a timeline in between. */

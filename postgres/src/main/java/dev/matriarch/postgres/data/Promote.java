@@ -165,7 +165,7 @@ public record Promote(
     if (required.isPresent()
         && required.get().conf().set(Tags.DELAY, "0") instanceof PgConf.Result.Written(var changed)
         && changed) {
-      ServerProcesses.wakeReplay(postmaster);
+      ServerProcesses.startup(postmaster).ifPresent(it -> it.signal(PosixCalls.SIGHUP));
     }
     while (required.isPresent() && !IdleReplay.isReached(postmaster)) {
       replay.observe(

@@ -2,7 +2,6 @@ package dev.matriarch.postgres.data;
 
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.Sql;
-import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.os.StallDetector;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
@@ -151,10 +150,7 @@ record ReplayWait(Path dataDir, Connection connection, Duration standstill) {
   private void wakeStartup() {
     RunningPostmaster.find(dataDir)
         .ifPresent(it -> {
-          // A busy process would reload after each record, and on a slow host do little else.
-          if (ServerProcesses.startup(it.process()).flatMap(ProcessId::sleep).isPresent()) {
-            ServerProcesses.wakeReplay(it.process());
-          }
+          ServerProcesses.wakeReplay(it.process());
           ServerProcesses.endSlotSync(it.process());
         });
   }

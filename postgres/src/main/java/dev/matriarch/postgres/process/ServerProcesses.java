@@ -97,12 +97,13 @@ public final class ServerProcesses {
 
   /**
    * Wakes the startup process from its wait for WAL; any signal does that (xlogrecovery.c,
-   * WaitForWALToBecomeAvailable).
-   *
-   * @return whether there is a startup process
+   * WaitForWALToBecomeAvailable). A busy one is left alone: it would reload its configuration for
+   * each signal, and on a slow host do little else.
    */
-  public static boolean wakeReplay(ProcessId postmaster) {
-    return startup(postmaster).filter(it -> it.signal(PosixCalls.SIGHUP)).isPresent();
+  public static void wakeReplay(ProcessId postmaster) {
+    startup(postmaster)
+        .filter(it -> it.sleep().isPresent())
+        .ifPresent(it -> it.signal(PosixCalls.SIGHUP));
   }
 
   /**

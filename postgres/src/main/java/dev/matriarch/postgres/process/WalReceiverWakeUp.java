@@ -26,7 +26,7 @@ public final class WalReceiverWakeUp {
                     .findFirst()
                     .map(ProcessExit::watch));
     if (exit.isEmpty()) {
-      var _ = ServerProcesses.wakeReplay(postmaster);
+      ServerProcesses.wakeReplay(postmaster);
     }
     return exit;
   }

@@ -51,6 +51,13 @@ final class ClusterOptions {
   private boolean withTls;
 
   @Option(
+      names = "--secure",
+      description =
+          "Recommended. Implies --tls. Also require TLS for REST logins, verify the servers'"
+              + " certificates, apply pg_hba to PgBouncer, and encrypt backups.")
+  private boolean secure;
+
+  @Option(
       names = "--backup",
       paramLabel = "REPOSITORY",
       description =
@@ -81,7 +88,11 @@ final class ClusterOptions {
   }
 
   boolean withTls() {
-    return withTls;
+    return withTls || secure;
+  }
+
+  boolean isSecure() {
+    return secure;
   }
 
   boolean withBackups() {
@@ -110,6 +121,13 @@ final class ClusterOptions {
       config.put("pgbouncer", Map.of("socket", NewPgBouncer.SOCKET));
     }
     repository.ifPresent(it -> config.put("backup", backup(scope, it)));
+    if (secure) {
+      // Also without PgBouncer, so that one added later is never open.
+      config.put(
+          "security",
+          new TreeMap<>(
+              Map.of("restapi_tls", true, "verify_servers", true, "pgbouncer_hba", true)));
+    }
     var problems = new ArrayList<>(SettingsReview.mistakes(Map.of(), config));
     problems.addAll(
         MemberReview.of(Map.of(), config)

@@ -58,7 +58,7 @@ record ComposeProject(ComposeFile file, List<Member> members) {
   }
 
   private static final List<String> SUPPORTED =
-      List.of("--compose", "--image", "--dir", "--witness", "--clients");
+      List.of("--compose", "--image", "--dir", "--witness", "--clients", "--tls", "--secure");
 
   ComposeProject {
     refuseIf(

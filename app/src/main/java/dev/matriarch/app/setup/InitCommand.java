@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "init",
     description = "Write the configuration, passwords and certificates of a new cluster.",
-    footer = "%nExample: matriarch init main 10.0.0.1 10.0.0.2 10.0.0.3",
+    footer = "%nExample: matriarch init main 10.0.0.1 10.0.0.2 10.0.0.3 --secure",
     mixinStandardHelpOptions = true)
 public final class InitCommand implements Callable<Integer> {
   private static final String SAME_NETWORK = "samenet";
@@ -187,12 +187,15 @@ public final class InitCommand implements Callable<Integer> {
     if (options.withPgBouncer()) {
       notes.append(
           "Applications connect to port 6432 of any member, or to port 5002 of HAProxy.\n");
+    }
+    if (options.withPgBouncer() && !options.isSecure()) {
       notes.append(
-          "PgBouncer accepts passwords from any address; restrict these ports with a firewall.\n");
+          "PgBouncer accepts passwords from any address; `matriarch doctor` shows how to restrict"
+              + " it.\n");
     }
     if (options.withTls()) {
       notes.append(
-          "Clients verify the servers with sslmode=verify-ca and %s.\n"
+          "Clients verify the servers with %s and sslmode=verify-full (verify-ca through HAProxy).\n"
               .formatted(target.path().resolve(MemberFolder.CA)));
     }
     if (options.withBackups()) {

@@ -16,6 +16,7 @@ import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.Security;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -192,8 +193,9 @@ class SetupCommandsTest {
 
   @Test
   void eachHostGetsAComposeFileOfItsOwn() {
-    succeeds("init --compose main --dir ./c 192.0.2.1 192.0.2.2 db3.example.com");
+    succeeds("init --compose --secure main --dir ./c 192.0.2.1 192.0.2.2 db3.example.com");
 
+    assertThat(dynamic(written("db3")).security().verifyServers()).isTrue();
     assertThat(folder.resolve("c/compose.yaml")).doesNotExist();
     assertThat(text("c/db3/compose.yaml"))
         .contains("network_mode: host", "db3-data:/var/lib/postgresql\n")
@@ -328,6 +330,22 @@ class SetupCommandsTest {
 
     assertThat(dynamic(written("node1")).synchronous().strict()).isEqualTo(strict);
     assertThat(text("c/node1/matriarch.yml")).contains("on the primary alone");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"--tls, false", "--secure, true"})
+  void onlySecureTurnsOnTheSecuritySettings(String option, boolean isOn) {
+    var printed =
+        succeeds(
+            "init main --dir ./c --pgbouncer 192.0.2.1 192.0.2.2 --witness w=192.0.2.3 " + option);
+
+    var dynamic = dynamic(written("node1"));
+    assertThat(dynamic.security()).isEqualTo(new Security(isOn, isOn, isOn));
+    assertThat(dynamic).isEqualTo(dynamic(written("w")));
+    assertThat(dynamic.pgHba())
+        .allMatch(it -> it.matches("local .*|hostssl .*|.* 127.0.0.1/32 .*"));
+    assertThat(text("c/node1/matriarch.yml")).contains("ssl: 'on'");
+    assertThat(printed.contains("from any address")).isEqualTo(!isOn);
   }
 
   @Test

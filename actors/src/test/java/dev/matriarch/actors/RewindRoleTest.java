@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.actors.operation.RefusedRewinds;
 import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.actors.upkeep.RewindLoginWatch;
+import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.data.Rewind;
@@ -66,19 +67,19 @@ class RewindRoleTest {
   void aRepeatedRefusalIsReportedUntilTheLoginWorks() throws Exception {
     var problems = new Problems();
     var watch = new RewindLoginWatch(host.postgres, problems);
-    watch.check(host.endpoint());
+    watch.check(host.endpoint(), host.dynamic());
     assertThat(problems.with(Failures.NONE)).isEmpty();
-    watch.check(host.endpoint());
+    watch.check(host.endpoint(), host.dynamic());
     assertThat(problems.with(Failures.NONE).getFirst()).contains("pg_rewind", "rewinder");
     assertDone(host.postgres.createRoles());
-    watch.check(host.endpoint());
+    watch.check(host.endpoint(), host.dynamic());
     assertThat(problems.with(Failures.NONE)).isEmpty();
   }
 
   @Test
   void aLastingRefusalLeadsToACloneUnlessThatWouldBeRefusedToo() throws Exception {
     var rewinds = new RefusedRewinds();
-    var login = new RewindLogin(host.settings(), host.endpoint());
+    var login = new RewindLogin(EffectiveLogins.configured(host.agent), host.endpoint());
     var refused = new Rewind.Result.Refused("no role");
     var limit = SourceRules.REFUSAL_MAX;
     assertThat(rewinds.after(refused, login, 1, Duration.ZERO)).isEqualTo(refused);

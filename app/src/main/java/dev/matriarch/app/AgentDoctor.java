@@ -11,6 +11,7 @@ import dev.matriarch.app.doctor.Finding;
 import dev.matriarch.app.doctor.HostChecks;
 import dev.matriarch.app.doctor.MemberReport;
 import dev.matriarch.app.doctor.RepositoryChecks;
+import dev.matriarch.app.doctor.ServerTlsChecks;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.Expiry;
 import dev.matriarch.config.settings.ReloadedSettings;
@@ -103,8 +104,17 @@ final class AgentDoctor {
         .flatMap(it -> RepositoryChecks.of(host(), it))
         .ifPresent(own::add);
     return report
+        .and(
+            view.get()
+                .filter(_ -> file.get().postgresql().isPresent())
+                .map(this::encryption)
+                .orElse(List.of()))
         .and(own.stream().map(it -> it.about(file.get().name().value())).toList())
         .and(overview.map(it -> ClusterChecks.concerns(it.path("wellbeing"))).orElse(List.of()));
+  }
+
+  private List<Finding> encryption(NodeView known) {
+    return new ServerTlsChecks(host(), known).run();
   }
 
   private JsonNode overview(NodeView known) {

@@ -1,5 +1,6 @@
 package dev.matriarch.postgres;
 
+import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.settings.ScriptSettings;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.connection.PgConnection;
@@ -50,7 +51,7 @@ public record FailoverRehearsal(
 
   /**
    * The SQLSTATEs of a login that is refused: authentication, privilege, no free WAL sender, and
-   * demands of the server that the driver cannot meet.
+   * failures of TLS or other demands that cannot be met.
    */
   private static final Pattern REFUSED = Pattern.compile("28...|42501|53300|08004");
 
@@ -126,7 +127,7 @@ public record FailoverRehearsal(
 
   /** A standby that does not answer is stopping or unreachable, and is reported as such. */
   private Optional<String> replication(NodeId node, Endpoint standby) {
-    var server = PgConnection.to(standby, host.settings().replication());
+    var server = PgConnection.to(standby, EffectiveLogins.of(host.agent(), dynamic).replication());
     try (var connection = server.openReplication(PgConnection.SHORT_JOB, PEER_TIMEOUT)) {
       var _ = ReplicationProtocol.identifySystem(connection);
       return Optional.empty();

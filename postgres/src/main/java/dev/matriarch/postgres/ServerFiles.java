@@ -1,5 +1,6 @@
 package dev.matriarch.postgres;
 
+import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
@@ -341,15 +342,16 @@ public record ServerFiles(
 
   private AgentAccess.Needs needs(Tools tools, PgConf conf, DynamicSettings dynamic) {
     var parameters = EffectiveParameters.of(dynamic, settings, agent.scope());
-    var logins = new ArrayList<>(List.of(AgentAccess.Login.replication(settings.replication())));
+    var roles = EffectiveLogins.of(agent, dynamic);
+    var logins = new ArrayList<>(List.of(AgentAccess.Login.replication(roles.replication())));
     var rewinds = settings.rewind().orElse(settings.superuser());
     if ((settings.rewinds(dynamic) || dynamic.slots().copying().byFile())
         && (rewinds.password().isPresent() || !rewinds.tls().isEmpty())) {
-      logins.add(AgentAccess.Login.sql(rewinds));
+      logins.add(AgentAccess.Login.sql(roles.rewind()));
     }
     if (conf.version().traits().copiesSlots()
         && Quantity.truth(parameters.getOrDefault("sync_replication_slots", "")).orElse(false)) {
-      logins.add(AgentAccess.Login.sql(settings.replication()));
+      logins.add(AgentAccess.Login.sql(roles.replication()));
     }
     var sockets =
         new SettingLookup(tools.binaries(), tools.user(), conf, "unix_socket_directories");

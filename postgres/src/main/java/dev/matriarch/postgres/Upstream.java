@@ -1,10 +1,13 @@
 package dev.matriarch.postgres;
 
+import dev.matriarch.config.dynamic.EffectiveLogins;
+import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.util.Optional;
 
@@ -39,6 +42,10 @@ public record Upstream(
         !source.hosts().isEmpty(),
         Optional.of(source),
         Optional.empty());
+  }
+
+  public EffectiveLogins logins(AgentSettings own, DynamicSettings dynamic) {
+    return source.isPresent() ? EffectiveLogins.configured(own) : EffectiveLogins.of(own, dynamic);
   }
 
   /** Empty if the member has not reported its address. */

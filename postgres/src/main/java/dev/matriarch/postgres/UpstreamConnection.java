@@ -1,9 +1,16 @@
 package dev.matriarch.postgres;
 
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.Conninfo;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.file.IncarnationFile;
+import dev.matriarch.postgres.file.PgPass;
+import dev.matriarch.postgres.process.PgReload;
 import dev.matriarch.protocol.model.StandbyCluster;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.UpstreamSettingText;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.sync.IncarnationName;
@@ -16,7 +23,7 @@ public record UpstreamConnection(PostgresHost host) {
     return upstream
         .<PgConf.ServerRole>map(it ->
             new PgConf.ServerRole.StandbyOf(
-                Optional.of(conninfo(it, applicationName)).filter(_ -> it.streams()),
+                Optional.of(conninfo(dynamic, it, applicationName)).filter(_ -> it.streams()),
                 slot(dynamic, it).filter(_ -> it.streams()),
                 it.limit()))
         .orElseGet(PgConf.ServerRole.Fenced::new);
@@ -34,11 +41,51 @@ public record UpstreamConnection(PostgresHost host) {
   /**
    * Connects under the plain member name, for a stream that is not meant to acknowledge commits.
    */
-  public Conninfo plainConninfo(Upstream upstream) {
-    return conninfo(upstream, host.agent().name().value());
+  public Conninfo plainConninfo(DynamicSettings dynamic, Upstream upstream) {
+    return conninfo(dynamic, upstream, host.agent().name().value());
   }
 
-  private Conninfo conninfo(Upstream upstream, String applicationName) {
+  /**
+   * Gives a running standby's stream the role's TLS options, once a login with them has succeeded.
+   * The upstream and the application name stay, and so does a fence that was set meanwhile.
+   *
+   * @param current as the server has it, with one member's address
+   */
+  public Outcome applyTls(InstanceStatus.UpstreamSetting current, Credentials replication) {
+    var server = current.endpoint().orElseThrow();
+    var login = new LibpqLogin(host);
+    var wanted =
+        Conninfo.of(
+            server,
+            login.unlocked(replication),
+            current.applicationName().orElseThrow(),
+            host.settings().pgpass(),
+            Conninfo.STREAM);
+    if (UpstreamSettingText.tlsOptions(wanted.format())
+        .equals(UpstreamSettingText.tlsOptions(current.conninfo()))) {
+      return new Outcome.Done("unchanged");
+    }
+    var failure = login.failure(server, replication);
+    if (failure.isPresent()) {
+      return new Outcome.Failed(failure.get());
+    }
+    if (PgPass.write(host.settings()) instanceof Outcome.Failed failed) {
+      return failed;
+    }
+    return host.withTools(tools ->
+        switch (new PgConf(ConfLocation.of(host.settings()), tools.binaries().version())
+            .replaceUpstream(current.conninfo(), wanted)) {
+          case PgConf.Result.NotWritten(var reason) -> new Outcome.Failed(reason);
+          case PgConf.Result.Written(var changed) ->
+              changed
+                  ? new PgReload(host.dataDir()).run()
+                  : new Outcome.Failed(
+                      "primary_conninfo was not set by the agent, and changes with the next"
+                          + " restart");
+        });
+  }
+
+  private Conninfo conninfo(DynamicSettings dynamic, Upstream upstream, String applicationName) {
     var name =
         upstream.source().isPresent()
             ? StandbyCluster.applicationName(host.agent().name(), host.agent().scope())
@@ -46,7 +93,7 @@ public record UpstreamConnection(PostgresHost host) {
     var conninfo =
         Conninfo.of(
             upstream.postgres(),
-            host.settings().replication(),
+            new LibpqLogin(host).unlocked(upstream.logins(host.agent(), dynamic).replication()),
             name,
             host.settings().pgpass(),
             Conninfo.STREAM);

@@ -110,7 +110,7 @@ final class FenceWork {
               files.isPresent()
                   ? fetch.copy(files.get(), upTo, allowed)
                   : fetch.run(
-                      new UpstreamConnection(host).plainConninfo(from),
+                      new UpstreamConnection(host).plainConninfo(dynamic, from),
                       upTo,
                       allowed,
                       FETCH_STANDSTILL);

@@ -438,7 +438,7 @@ public final class Operations {
             .map(it ->
                 refusedRewinds.after(
                     rebuild.rewind(dynamic, it, timeline, leader::get, mayFollow, watching),
-                    new RewindLogin(host.settings(), it.postgres()),
+                    new RewindLogin(it.logins(host.agent(), dynamic), it.postgres()),
                     node.term(),
                     HostClock.now()))
             .map(it -> rewound(it, against))

@@ -2,6 +2,7 @@ package dev.matriarch.actors.operation;
 
 import dev.matriarch.config.settings.ReplicaMethod;
 import dev.matriarch.postgres.CopySpace;
+import dev.matriarch.postgres.LibpqLogin;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Remains;
 import dev.matriarch.postgres.Upstream;
@@ -28,6 +29,7 @@ import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.timeline.Rejoin;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -84,7 +86,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                 Optional.empty(),
                 host.openArchive(tools, dynamic),
                 recovery(tools));
-        var role = host.settings().rewind().orElse(host.settings().superuser());
+        var role = new LibpqLogin(host).unlocked(leader.logins(host.agent(), dynamic).rewind());
         var source =
             new Rewind.Source(
                 leader.postgres(), role, timeline, dynamic.standbyCluster().isPresent());
@@ -203,6 +205,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       Upstream from,
       Upstream leader,
       SourceWatch watch) {
+    var role = new LibpqLogin(host).unlocked(from.logins(host.agent(), dynamic).replication());
     return switch (method) {
       case ReplicaMethod.Copy() ->
           new BaseBackup(
@@ -216,7 +219,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
               .from(
                   new BaseBackup.Source(
                       from.postgres(),
-                      host.settings().replication(),
+                      role,
                       // Under the standby's name, an unfinished copy could confirm synchronous
                       // commits.
                       host.agent().name().value() + " copy",
@@ -236,7 +239,10 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                   host.settings(),
                   host.resources().mark(),
                   host.resources().generation().get())
-              .from(from.postgres(), watch);
+              .from(
+                  from.postgres(),
+                  dynamic.security().verifyServers() ? role.tls() : Map.of(),
+                  watch);
     };
   }
 

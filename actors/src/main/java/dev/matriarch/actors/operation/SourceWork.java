@@ -1,5 +1,6 @@
 package dev.matriarch.actors.operation;
 
+import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.settings.ReplicaMethod;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Upstream;
@@ -138,7 +139,7 @@ record SourceWork(
           var timeline = server.end().timeline();
           var result =
               rebuild.rewind(node.dynamic(), upstream, timeline, leads, mayFollow, watching);
-          var login = new RewindLogin(host.settings(), server.endpoint());
+          var login = new RewindLogin(EffectiveLogins.configured(host.agent()), server.endpoint());
           return Operations.rewound(
               refusedRewinds.after(result, login, node.term(), HostClock.now()), against());
         },

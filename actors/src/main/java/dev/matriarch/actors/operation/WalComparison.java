@@ -58,11 +58,14 @@ record WalComparison(PostgresHost host) {
                   .or(() -> withoutSession(node))
                   .orElseGet(() -> stopped(control));
           var isStandbyLeader = node.followsSource() && upstream.source().isEmpty();
-          var verdict = compared(local, upstream, timeline, canRewind, isStandbyLeader);
+          var source =
+              PgConnection.to(
+                  upstream.postgres(), upstream.logins(host.agent(), dynamic).replication());
+          var verdict = compared(local, source, timeline, canRewind, isStandbyLeader);
           if (verdict instanceof RejoinRules.Verdict.Unfit && measured.isEmpty()) {
             verdict =
                 withoutIncompleteRecord(local, node)
-                    .map(it -> compared(it, upstream, timeline, canRewind, isStandbyLeader))
+                    .map(it -> compared(it, source, timeline, canRewind, isStandbyLeader))
                     .orElse(verdict);
           }
           var result = result(verdict, against);
@@ -73,7 +76,7 @@ record WalComparison(PostgresHost host) {
               .filter(_ -> follows)
               .flatMap(it -> gap(it, node))
               .map(it ->
-                  removed(upstream).hasArchive()
+                  removed(upstream, node).hasArchive()
                       ? new OperationResult(
                           Operation.JUDGE,
                           new Outcome.Done(
@@ -160,19 +163,22 @@ record WalComparison(PostgresHost host) {
         .seen()
         .filter(it -> it instanceof Observation.Seen.Starting starting && starting.awaitsWal())
         .isPresent()) {
-      return removed(leader).gap(new WalFiles(host.dataDir()));
+      return removed(leader, node).gap(new WalFiles(host.dataDir()));
     }
-    return node.postgres().postmaster().flatMap(_ -> removed(leader).gap());
+    return node.postgres().postmaster().flatMap(_ -> removed(leader, node).gap());
   }
 
-  private RemovedWal removed(Upstream leader) {
-    var role = host.settings().rewind().orElse(host.settings().superuser());
+  private RemovedWal removed(Upstream leader, NodeState node) {
+    var role = leader.logins(host.agent(), node.dynamic()).rewind();
     return new RemovedWal(host.local(), PgConnection.to(leader.postgres(), role));
   }
 
   private RejoinRules.Verdict compared(
-      LocalWal local, Upstream leader, int timeline, boolean canRewind, boolean isStandbyLeader) {
-    var source = PgConnection.to(leader.postgres(), host.settings().replication());
+      LocalWal local,
+      PgConnection source,
+      int timeline,
+      boolean canRewind,
+      boolean isStandbyLeader) {
     try {
       var history =
           new ReplicationProtocol(source).timelineHistory(timeline).orElse(TimelineHistory.EMPTY);

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.password;
 
+import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
@@ -53,7 +54,7 @@ public final class PasswordUpkeep {
         begin("roles", () -> checked = state.filter(_ -> correctRoles()));
       }
     } else if (self.state() != PgState.STOPPED || self.rebuilding().isPresent()) {
-      var role = host.settings().replication();
+      var role = EffectiveLogins.of(host.agent(), view.settings()).replication();
       var exceptions = AcceptedPasswords.exceptions(role);
       view.members().values().stream()
           .filter(it -> !role.fallbacks().isEmpty() && !it.node().equals(self.node()))

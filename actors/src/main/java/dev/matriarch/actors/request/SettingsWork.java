@@ -125,6 +125,7 @@ public record SettingsWork(
         new ArrayList<>(
             review.unusableAddresses(
                 hosts, host.map(it -> it.settings().listenAddresses()).orElse("*")));
+    all.addAll(new VerificationChecks(host, known).refusals(review));
     for (var member : known.allMembers()) {
       var status = known.statusIfReachable(member);
       int version = status.flatMap(MemberStatus::ability).flatMap(Ability::configVersion).orElse(0);

@@ -20,6 +20,7 @@ import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.actors.upkeep.RehearsalWatch;
 import dev.matriarch.actors.upkeep.RewindLoginWatch;
 import dev.matriarch.actors.upkeep.StallWatch;
+import dev.matriarch.actors.upkeep.StreamTlsWatch;
 import dev.matriarch.actors.upkeep.SyncKeeper;
 import dev.matriarch.actors.upkeep.WalReceiverRetry;
 import dev.matriarch.actors.upkeep.WriteAttempts;
@@ -85,6 +86,7 @@ public final class LocalServer {
   private final PrimaryChores chores;
   private final RehearsalWatch rehearsals;
   private final RewindLoginWatch rewindLogin;
+  private final StreamTlsWatch streamTls;
   private final Problems problems = new Problems();
   private final ForeignTimelines foreignTimelines;
   private final ArchiveWatch archive;
@@ -118,6 +120,7 @@ public final class LocalServer {
     operations = new Operations(host, inbox, guardian::started, current::mayFollow, walOf);
     rehearsals = new RehearsalWatch(host, reports, operations::fenceWith);
     rewindLogin = new RewindLoginWatch(host, problems);
+    streamTls = new StreamTlsWatch(host, problems);
     sync = new SyncKeeper(host, reports);
     writes = new WriteAttempts(host, inbox);
     stalls = new StallWatch(host, inbox);
@@ -270,6 +273,7 @@ public final class LocalServer {
     guardian.decided(node);
     chores.look(node, now);
     rewindLogin.look(node, now);
+    streamTls.look(node, now);
     stalls.look(node, now);
     operations.turn(node, now);
     var backup = backups.look(node, now);

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.PostgresHost;
@@ -231,7 +232,8 @@ final class LogicalSlotKeeper {
         Math.toIntExact(
             Quantity.integer(parameters.getOrDefault("max_replication_slots", "")).orElse(0L));
     var primary =
-        new LogicalSlots(PgConnection.to(source, settings.rewind().orElse(settings.superuser())));
+        new LogicalSlots(
+            PgConnection.to(source, EffectiveLogins.of(host.agent(), dynamic).rewind()));
     var usable = new ArrayList<SlotFiles.Copy>();
     for (var copy :
         plan.fetch().isEmpty() ? List.<SlotFiles.Copy>of() : primary.read(plan.fetch())) {

@@ -1,9 +1,11 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.RewindLogin;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
 import java.util.Optional;
@@ -39,13 +41,15 @@ public final class RewindLoginWatch {
       report(Optional.empty());
     } else if (now.compareTo(nextAt) >= 0 && running.filter(Thread::isAlive).isEmpty()) {
       nextAt = now.plus(EVERY);
-      running = Optional.of(Thread.ofVirtual().name(SUBJECT).start(() -> check(leader.get())));
+      running =
+          Optional.of(
+              Thread.ofVirtual().name(SUBJECT).start(() -> check(leader.get(), node.dynamic())));
     }
   }
 
   /** Logs in once, and blocks meanwhile. */
-  public void check(Endpoint leader) {
-    report(new RewindLogin(host.settings(), leader).refusal());
+  public void check(Endpoint leader, DynamicSettings dynamic) {
+    report(new RewindLogin(EffectiveLogins.of(host.agent(), dynamic), leader).refusal());
   }
 
   /** One refusal is not reported: an operator may be changing the password. */

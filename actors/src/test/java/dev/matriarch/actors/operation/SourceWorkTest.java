@@ -3,6 +3,7 @@ package dev.matriarch.actors.operation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
@@ -45,7 +46,7 @@ class SourceWorkTest {
       var _ =
           refusals.after(
               new Rewind.Result.Refused("earlier"),
-              new RewindLogin(host.settings(), server),
+              new RewindLogin(EffectiveLogins.configured(host.agent), server),
               node.term(),
               HostClock.now().minus(SourceRules.REFUSAL_MAX));
       var rebuild = new Rebuild(host.postgres, _ -> {});

@@ -12,10 +12,12 @@ import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.restart.ChosenMembers.Role;
+import dev.matriarch.app.cli.sql.ClusterCa;
 import dev.matriarch.app.cli.sql.OneServer;
 import dev.matriarch.app.cli.sql.SqlLogin;
 import dev.matriarch.app.cli.table.OutputFormat;
 import dev.matriarch.app.cli.table.Table;
+import dev.matriarch.postgres.connection.TlsOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -139,7 +141,13 @@ public final class QueryCommand implements Callable<Integer> {
           case LEADER, PRIMARY -> "primary";
           case REPLICA, STANDBY, STANDBY_LEADER -> "secondary";
         };
-    return login.run(server.in(cluster, otherwise), role, sql);
+    var tls =
+        cluster.verifiesServers()
+            ? Optional.of(
+                SqlLogin.verifying(
+                    ClusterCa.of(new Connection(configuration, urls), spec), System.getenv()))
+            : Optional.<TlsOptions>empty();
+    return login.run(server.in(cluster, otherwise), role, tls, sql);
   }
 
   private String text(Table rows) {

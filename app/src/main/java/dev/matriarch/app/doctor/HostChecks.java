@@ -79,7 +79,7 @@ public record HostChecks(
     settings
         .postgresql()
         .ifPresent(it -> {
-          findings.addAll(LoginChecks.of(it, dynamic, peers));
+          findings.addAll(LoginChecks.of(settings, dynamic, peers));
           findings.addAll(CommitChecks.of(it, dynamic.synchronous().mode()));
           findings.addAll(new ServiceChecks(Path.of("/etc")).run(it));
           findings.add(watchdog(account));

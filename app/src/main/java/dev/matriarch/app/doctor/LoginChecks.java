@@ -2,6 +2,8 @@ package dev.matriarch.app.doctor;
 
 import static dev.matriarch.app.doctor.Check.LOGINS;
 
+import dev.matriarch.config.dynamic.EffectiveLogins;
+import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.process.RunningPostmaster;
@@ -25,34 +27,36 @@ final class LoginChecks {
     void run() throws SQLException;
   }
 
-  static List<Finding> of(PostgresSettings settings, DynamicSettings dynamic, List<Peer> peers) {
+  static List<Finding> of(AgentSettings own, DynamicSettings dynamic, List<Peer> peers) {
+    var settings = own.postgresql().orElseThrow();
+    var logins = EffectiveLogins.of(own, dynamic);
     var findings = new ArrayList<Finding>();
     findings.add(
         RunningPostmaster.find(settings.dataDir()).isPresent()
             ? attempt("superuser", "the local server", PgConnection.local(settings)::checkLogin)
             : notRunning("this host"));
     var servers = peers.stream().filter(it -> it.service() == Peer.Service.POSTGRESQL).toList();
-    Concurrently.map(servers, it -> remote(settings, dynamic, it)).forEach(findings::addAll);
+    Concurrently.map(servers, it -> remote(settings, logins, dynamic, it))
+        .forEach(findings::addAll);
     return findings;
   }
 
   private static List<Finding> remote(
-      PostgresSettings settings, DynamicSettings dynamic, Peer peer) {
+      PostgresSettings settings, EffectiveLogins logins, DynamicSettings dynamic, Peer peer) {
     if (peer.state() != Peer.State.RUNNING) {
       return List.of(notRunning(peer.name()));
     }
-    var stream = new ReplicationProtocol(PgConnection.to(peer.address(), settings.replication()));
+    var stream = new ReplicationProtocol(PgConnection.to(peer.address(), logins.replication()));
     var replication = attempt("replication", peer.name(), stream::identifySystem);
     if (!settings.rewinds(dynamic)) {
       return List.of(replication);
     }
-    var role = settings.rewind().orElse(settings.superuser());
     return List.of(
         replication,
         attempt(
             settings.rewind().isPresent() ? "rewind" : "superuser",
             peer.name() + " for pg_rewind",
-            PgConnection.to(peer.address(), role)::checkLogin));
+            PgConnection.to(peer.address(), logins.rewind())::checkLogin));
   }
 
   private static Finding attempt(String role, String server, Login login) {

@@ -2,9 +2,12 @@ package dev.matriarch.config.pem;
 
 import java.nio.ByteBuffer;
 import java.security.PublicKey;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
 
-/** As much of ASN.1 as it takes to wrap a private key. */
+/** As much of ASN.1 as it takes to wrap and decrypt a private key. */
 final class Der {
   private static final int INTEGER = 0x02;
   private static final int OCTETS = 0x04;
@@ -25,6 +28,30 @@ final class Der {
     return value(SEQUENCE, value(INTEGER, new byte[1]), algorithm, value(OCTETS, key));
   }
 
+  /** The values inside a sequence, each with its tag and length. */
+  static List<byte[]> items(byte[] sequence) {
+    var all = content(sequence);
+    var rest = ByteBuffer.wrap(all);
+    var items = new ArrayList<byte[]>();
+    while (rest.hasRemaining()) {
+      var start = rest.position();
+      var length = enter(rest);
+      rest.position(rest.position() + length);
+      items.add(Arrays.copyOfRange(all, start, rest.position()));
+    }
+    return items;
+  }
+
+  static byte[] content(byte[] value) {
+    var whole = ByteBuffer.wrap(value);
+    var length = enter(whole);
+    return bytes(whole.slice(whole.position(), length));
+  }
+
+  static boolean isSequence(byte[] value) {
+    return value.length > 0 && value[0] == SEQUENCE;
+  }
+
   /** Skips the tag and length of a value, and returns the length. */
   private static int enter(ByteBuffer from) {
     from.get();
@@ -36,7 +63,7 @@ final class Der {
     for (var rest = length & 0x7f; rest > 0; rest--) {
       result = (result << 8) | (from.get() & 0xff);
     }
-    return result;
+    return Objects.checkIndex(result, from.remaining() + 1);
   }
 
   private static byte[] bytes(ByteBuffer from) {

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
+import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
@@ -20,10 +21,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import javax.crypto.Cipher;
-import javax.crypto.EncryptedPrivateKeyInfo;
-import javax.crypto.SecretKeyFactory;
-import javax.crypto.spec.PBEKeySpec;
 
 /** Certificates and a private key, in the forms that openssl writes. */
 public record PemFile(List<Block> blocks) {
@@ -66,6 +63,12 @@ public record PemFile(List<Block> blocks) {
     try {
       // Latin-1 accepts any bytes outside the blocks.
       var text = Files.readString(file, StandardCharsets.ISO_8859_1);
+      var bytes = text.getBytes(StandardCharsets.ISO_8859_1);
+      if (Der.isSequence(bytes) && !text.contains("-----BEGIN")) {
+        // As in libpq, only a key may be in DER format.
+        return new PemFile(
+            List.of(new Block("PRIVATE KEY", Base64.getEncoder().encodeToString(bytes))));
+      }
       return new PemFile(
           BLOCK.matcher(text).results().map(it -> new Block(it.group(1), it.group(2))).toList());
     } catch (IOException e) {
@@ -113,23 +116,13 @@ public record PemFile(List<Block> blocks) {
             .findFirst()
             .orElseThrow(
                 () -> new Unusable("The file contains no private key in PEM format. " + REWRITE));
-    // The traditional format marks encryption inside the block. Decrypting it is not supported.
-    var isSealed = block.kind().startsWith("ENCRYPTED");
-    if (block.text().contains("ENCRYPTED") || (isSealed && password.isEmpty())) {
-      throw new Unusable(
-          "The private key is protected by a passphrase, and the agent cannot prompt for one. "
-              + REWRITE);
+    if (!block.kind().matches("(ENCRYPTED |EC |RSA )?PRIVATE KEY")) {
+      throw new Unusable("The key format %s is not supported. %s".formatted(block.kind(), REWRITE));
     }
     try {
-      var pkcs8 =
-          switch (block.kind()) {
-            case "PRIVATE KEY" -> block.bytes();
-            case "ENCRYPTED PRIVATE KEY" -> opened(block.bytes(), password.orElse(""));
-            case "EC PRIVATE KEY", "RSA PRIVATE KEY" -> Der.pkcs8(certified, block.bytes());
-            default ->
-                throw new Unusable(
-                    "The key format %s is not supported. %s".formatted(block.kind(), REWRITE));
-          };
+      var plain = decrypted(block, password);
+      // Only PKCS#8 has an algorithm identifier after the version.
+      var pkcs8 = Der.isSequence(Der.items(plain).get(1)) ? plain : Der.pkcs8(certified, plain);
       var key =
           KeyFactory.getInstance(certified.getAlgorithm())
               .generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
@@ -142,19 +135,29 @@ public record PemFile(List<Block> blocks) {
     throw new Unusable(OTHER_KEY);
   }
 
-  private static byte[] opened(byte[] sealed, String password)
-      throws GeneralSecurityException, Unusable {
+  private static byte[] decrypted(Block block, Optional<String> password) throws Unusable {
+    var isTraditional = block.text().contains(",ENCRYPTED");
+    if (!isTraditional && !block.kind().startsWith("ENCRYPTED")) {
+      return block.bytes();
+    }
+    if (password.isEmpty()) {
+      throw new Unusable(
+          "The private key is protected by a passphrase, and the agent cannot prompt for one. "
+              + REWRITE);
+    }
     try {
-      var info = new EncryptedPrivateKeyInfo(sealed);
-      var parameters = info.getAlgParameters();
-      // The name of the parameters is that of the cipher.
-      var cipher = Cipher.getInstance(parameters.toString());
-      var key =
-          SecretKeyFactory.getInstance(parameters.toString())
-              .generateSecret(new PBEKeySpec(password.toCharArray()));
-      cipher.init(Cipher.DECRYPT_MODE, key, parameters);
-      return info.getKeySpec(cipher).getEncoded();
-    } catch (IOException | GeneralSecurityException e) {
+      var plain =
+          isTraditional
+              ? KeyDecryption.traditional(block.text(), password.get())
+              : KeyDecryption.pkcs8(block.bytes(), password.get());
+      // A wrong passphrase can yield valid padding.
+      var _ = Der.items(plain).get(1);
+      return plain;
+    } catch (NoSuchAlgorithmException e) {
+      throw new Unusable(
+          "The encryption of the private key is not supported. Convert it with `openssl pkey"
+              + " -aes256 -in FILE -out NEW`.");
+    } catch (IOException | GeneralSecurityException | RuntimeException e) {
       throw new Unusable(
           "Could not decrypt the private key: the passphrase is wrong, or the key is corrupt. "
               + REWRITE);

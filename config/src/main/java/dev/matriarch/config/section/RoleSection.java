@@ -1,11 +1,11 @@
 package dev.matriarch.config.section;
 
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
-import dev.matriarch.config.yaml.IgnoredKeys;
 import dev.matriarch.config.yaml.PasswordKeys;
 import dev.matriarch.config.yaml.Section;
 import java.io.File;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -19,7 +19,13 @@ final class RoleSection {
   private static final List<String> FILES = List.of("sslcert", "sslkey");
   private static final List<String> OTHERS =
       List.of(
-          "sslrootcert", "sslcrl", "sslcrldir", "sslnegotiation", "gssencmode", "channel_binding");
+          "sslpassword",
+          "sslrootcert",
+          "sslcrl",
+          "sslcrldir",
+          "sslnegotiation",
+          "gssencmode",
+          "channel_binding");
 
   private RoleSection() {}
 
@@ -54,7 +60,7 @@ final class RoleSection {
           });
     }
     OTHERS.forEach(key -> text(role, key).ifPresent(value -> tls.put(key, value)));
-    role.finish(IgnoredKeys.CREDENTIALS);
+    role.finish(Map.of());
     return username.map(name -> new Credentials(name, password, tls));
   }
 

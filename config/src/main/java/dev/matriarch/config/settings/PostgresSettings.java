@@ -123,6 +123,10 @@ public record PostgresSettings(
       this(username, password, new TreeMap<>());
     }
 
+    public Credentials withTls(SortedMap<String, String> other) {
+      return new Credentials(username, password, other, fallbacks);
+    }
+
     @Override
     public String toString() {
       return "Credentials[" + username + "]";

@@ -38,11 +38,6 @@ public final class IgnoredKeys {
 
   public static final Map<String, String> POSTGRESQL = postgresql();
 
-  public static final Map<String, String> CREDENTIALS =
-      Map.of(
-          "sslpassword",
-          "the passphrase would be visible in the process list; use a key without a passphrase");
-
   public static final Map<String, String> BOOTSTRAP =
       Map.of(
           "users", NO_ROLES,

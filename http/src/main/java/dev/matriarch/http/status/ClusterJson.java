@@ -56,6 +56,9 @@ final class ClusterJson {
     snapshot.leaderLoss().ifPresent(it -> cluster.put("if_leader_lost", lossOf(it)));
     SiteReasons.commits(snapshot.view(), snapshot.limits())
         .ifPresent(it -> cluster.put("cross_site", ExplanationText.json(it)));
+    if (snapshot.view().settings().security().verifyServers()) {
+      cluster.put("sslmode", "verify-full");
+    }
     cluster.put("scope", snapshot.view().scope());
     return cluster;
   }

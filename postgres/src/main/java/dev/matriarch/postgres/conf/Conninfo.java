@@ -83,6 +83,7 @@ public record Conninfo(
       SortedMap<String, String> options) {
     var all = new TreeMap<>(options);
     all.putAll(role.tls());
+    all.remove("sslpassword");
     return new Conninfo(host, role.username(), applicationName, passfile, all);
   }
 

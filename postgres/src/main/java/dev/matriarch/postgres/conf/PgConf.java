@@ -237,6 +237,23 @@ public record PgConf(ConfLocation place, PgVersion version) {
     return replace(name, ParameterText.of(new TreeMap<>(Map.of(name, value))), true);
   }
 
+  /** Replaces {@code primary_conninfo} only if it still is {@code expected}. */
+  public Result replaceUpstream(String expected, Conninfo upstream) {
+    WRITING.lock();
+    try {
+      var line =
+          new String(utf8("primary_conninfo = " + ParameterText.quote(expected)), ISO_8859_1);
+      var text = Files.readString(place.file(MAIN), ISO_8859_1);
+      return text.startsWith(HEADER) && text.lines().anyMatch(line::equals)
+          ? set("primary_conninfo", format(upstream))
+          : new Result.Written(false);
+    } catch (IOException e) {
+      return new Result.NotWritten("could not read the PostgreSQL configuration: " + e);
+    } finally {
+      WRITING.unlock();
+    }
+  }
+
   /** Takes one managed setting out of the generated {@code postgresql.conf}. */
   public Result unset(String name) {
     return replace(name, "", false);

@@ -10,9 +10,7 @@ import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.model.Endpoint;
 import java.net.Inet4Address;
 import java.net.InetAddress;
-import java.net.URLEncoder;
 import java.net.UnknownHostException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -25,11 +23,10 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import org.postgresql.Driver;
 import org.postgresql.PGProperty;
-import org.postgresql.jdbc.SslMode;
 
 /**
  * The address and role for opening connections. Every connection has connect and read timeouts, so
@@ -69,12 +66,6 @@ public record PgConnection(
   /** {@code invalid_authorization_specification}: mostly, no line of pg_hba.conf fits. */
   private static final String REFUSED = "28000";
 
-  private static final Map<String, PGProperty> TLS_FILES =
-      Map.of(
-          "sslcert", PGProperty.SSL_CERT,
-          "sslkey", PGProperty.SSL_KEY,
-          "sslrootcert", PGProperty.SSL_ROOT_CERT);
-
   /**
    * The address and TLS mode that worked last. It is tried first, because the server logs each
    * refusal.
@@ -84,7 +75,7 @@ public record PgConnection(
   /** Those that were last refused over TCP and admitted by the socket, with the refusals. */
   private static final Map<PgConnection, List<SQLException>> BY_SOCKET = new ConcurrentHashMap<>();
 
-  private record Route(Endpoint server, SslMode encryption) {}
+  private record Route(Endpoint server, String encryption) {}
 
   static {
     LoginKeys.install();
@@ -290,9 +281,6 @@ public record PgConnection(
     PGProperty.CONNECT_TIMEOUT.set(properties, seconds(CONNECT_TIMEOUT));
     PGProperty.SOCKET_TIMEOUT.set(properties, seconds(answerTimeout));
     PGProperty.TCP_KEEP_ALIVE.set(properties, true);
-    TLS_FILES.forEach((word, property) ->
-        Optional.ofNullable(credentials.tls().get(word))
-            .ifPresent(it -> property.set(properties, it)));
     PGProperty.GSS_ENC_MODE.set(properties, "disable");
     // No limit is needed: only configured servers are contacted, and LoginKeys caches the result.
     PGProperty.SCRAM_MAX_ITERATIONS.set(properties, 0);
@@ -357,14 +345,15 @@ public record PgConnection(
 
   /**
    * The addresses and TLS modes to try, in order. On loopback, TLS is used only if the server
-   * requires it. The driver's own fallback also runs after a timeout, which would double the wait.
+   * requires it, or it is another member's and the role has TLS options. The driver's own fallback
+   * also runs after a timeout, which would double the wait.
    */
   private Set<Route> routes() {
     var routes = new LinkedHashSet<Route>();
     Optional.ofNullable(ROUTES.get(this)).ifPresent(routes::add);
-    if (isLoopback(server.host())) {
-      routes.add(new Route(server, SslMode.DISABLE));
-      routes.add(new Route(server, SslMode.REQUIRE));
+    if ((own.isPresent() || credentials.tls().isEmpty()) && isLoopback(server.host())) {
+      routes.add(new Route(server, "disable"));
+      routes.add(new Route(server, "require"));
     } else {
       routes.add(new Route(server, encryption()));
     }
@@ -372,26 +361,16 @@ public record PgConnection(
     return routes;
   }
 
-  private SslMode encryption() {
-    return Stream.of(SslMode.values())
-        .filter(it -> it.value.equals(credentials.tls().get("sslmode")))
-        .findFirst()
-        .orElse(SslMode.PREFER);
+  private String encryption() {
+    return new TlsOptions(credentials.tls()).mode();
   }
 
   private Connection connect(Route route, Properties properties) throws SQLException {
-    PGProperty.SSL_MODE.set(properties, route.encryption.value);
-    var name = route.server.host();
-    var host = name.contains(":") ? "[" + name + "]" : name;
-    var url =
-        "jdbc:postgresql://%s:%d/%s"
-            .formatted(
-                host, route.server.port(), URLEncoder.encode(database, StandardCharsets.UTF_8));
-    var connection = new Driver().connect(url, properties);
-    if (connection == null) {
-      throw new SQLException("the JDBC driver does not accept the URL " + url);
-    }
-    return connection;
+    var options = new TreeMap<>(credentials.tls());
+    options.put("sslmode", route.encryption);
+    return own.isPresent()
+        ? TcpLogin.openOwn(route.server, database, new TlsOptions(options), properties)
+        : TcpLogin.open(route.server, database, new TlsOptions(options), properties);
   }
 
   /** The address to connect to for an entry of {@code listen_addresses}. */

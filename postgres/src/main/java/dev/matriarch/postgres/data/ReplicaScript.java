@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.function.BiFunction;
 
 /**
@@ -39,10 +40,14 @@ public record ReplicaScript(
     RebuildMark mark,
     Optional<Generation> generation) {
 
-  /** Runs the script. If it fails or is canceled, its files are removed. */
-  public Outcome from(Endpoint leader, SourceWatch watch) {
+  /**
+   * Runs the script. If it fails or is canceled, its files are removed.
+   *
+   * @param tls libpq options for its {@code --connstring}
+   */
+  public Outcome from(Endpoint leader, Map<String, String> tls, SourceWatch watch) {
     return run(
-        Optional.of(leader),
+        connectionString(leader, tls),
         (directory, command) -> {
           var outcome =
               watch.during(
@@ -57,12 +62,10 @@ public record ReplicaScript(
   public Outcome withoutLeader() {
     var program = new LongProgram(method.name(), false);
     return run(
-        Optional.empty(),
-        (directory, command) -> directory.fillBy(() -> command.outcome(program.run(command))));
+        "", (directory, command) -> directory.fillBy(() -> command.outcome(program.run(command))));
   }
 
-  private Outcome run(
-      Optional<Endpoint> leader, BiFunction<NewDataDir, PgCommand, Outcome> runner) {
+  private Outcome run(String leader, BiFunction<NewDataDir, PgCommand, Outcome> runner) {
     try {
       return switch (NewDataDir.prepare(settings.dataDir(), osUser)) {
         case Preparation.Refused(var reason) -> new Outcome.Failed(reason);
@@ -75,9 +78,7 @@ public record ReplicaScript(
   }
 
   private Outcome fill(
-      NewDataDir directory,
-      Optional<Endpoint> leader,
-      BiFunction<NewDataDir, PgCommand, Outcome> runner)
+      NewDataDir directory, String leader, BiFunction<NewDataDir, PgCommand, Outcome> runner)
       throws IOException {
     var succeeded = false;
     try {
@@ -112,19 +113,24 @@ public record ReplicaScript(
     }
   }
 
-  private List<String> argv(Optional<Endpoint> leader) {
+  private String connectionString(Endpoint leader, Map<String, String> tls) {
+    var query = new StringJoiner("&", "?", "").setEmptyValue("");
+    tls.forEach((keyword, value) -> query.add(keyword + "=" + encoded(value)));
+    return "postgres://%s@%s/postgres%s"
+        .formatted(encoded(settings.replication().username()), leader.format(), query);
+  }
+
+  private static String encoded(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
+  private List<String> argv(String leader) {
     var argv = new ArrayList<>(method.words());
     if (method.takesParameters()) {
-      var user = URLEncoder.encode(settings.replication().username(), StandardCharsets.UTF_8);
       argv.add("--scope=" + scope);
       argv.add("--role=replica");
       argv.add("--datadir=" + settings.dataDir());
-      argv.add(
-          "--connstring="
-              + leader
-                  .map(it ->
-                      "postgres://%s@%s/postgres".formatted(user.replace("+", "%20"), it.format()))
-                  .orElse(""));
+      argv.add("--connstring=" + leader);
       argv.addAll(method.parameters());
     }
     return argv;

@@ -1,6 +1,6 @@
 package dev.matriarch.postgres.data;
 
-import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.sql.ReplicationProtocol;
 import dev.matriarch.protocol.model.Endpoint;
@@ -8,11 +8,11 @@ import java.sql.SQLException;
 import java.util.Optional;
 
 /** The login with which pg_rewind would read from {@code source}. Both checks block. */
-public record RewindLogin(PostgresSettings settings, Endpoint source) {
+public record RewindLogin(EffectiveLogins logins, Endpoint source) {
   /** The server's message and the remedy. Empty also if the server does not respond. */
   public Optional<String> refusal() {
     try {
-      PgConnection.to(source, settings.rewind().orElse(settings.superuser())).checkLogin();
+      PgConnection.to(source, logins.rewind()).checkLogin();
       return Optional.empty();
     } catch (SQLException e) {
       return Optional.of(e).filter(PgConnection::isRefusal).map(it -> describe(source, it));
@@ -23,7 +23,7 @@ public record RewindLogin(PostgresSettings settings, Endpoint source) {
   public boolean admitsClone() {
     try {
       var _ =
-          new ReplicationProtocol(PgConnection.to(source, settings.replication())).identifySystem();
+          new ReplicationProtocol(PgConnection.to(source, logins.replication())).identifySystem();
       return true;
     } catch (SQLException _) {
       return false;

@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public record OsUser(String name, Optional<String> switchTo, Optional<Path> home) {
   private static final String FALLBACK = "postgres";
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
-  private static final Map<String, String> GROUPS = new ConcurrentHashMap<>();
+  private static final Map<String, String> ENTRIES = new ConcurrentHashMap<>();
 
   /**
    * The user for a data directory: its owner, or for one that does not exist yet the owner of the
@@ -75,10 +75,17 @@ public record OsUser(String name, Optional<String> switchTo, Optional<Path> home
    * assumed.
    */
   public static String groupOf(String user) {
-    var known = Optional.ofNullable(GROUPS.get(user));
-    var group = known.or(() -> passwd(user).map(line -> line.split(":", -1)[3]));
-    group.ifPresent(it -> GROUPS.put(user, it));
-    return group.orElse(user);
+    return entry(user).map(line -> line.split(":", -1)[3]).orElse(user);
+  }
+
+  static Optional<Path> homeDirectory(String user) {
+    return entry(user).map(OsUser::homeOf);
+  }
+
+  private static Optional<String> entry(String user) {
+    var entry = Optional.ofNullable(ENTRIES.get(user)).or(() -> passwd(user));
+    entry.ifPresent(it -> ENTRIES.put(user, it));
+    return entry;
   }
 
   /** The user's passwd entry, from any configured name service. */

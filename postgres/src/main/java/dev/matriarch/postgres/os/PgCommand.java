@@ -112,6 +112,10 @@ public record PgCommand(
     var builder = new ProcessBuilder(command).directory(Path.of("/").toFile());
     builder.environment().keySet().removeIf(AgentVariables::contains);
     builder.environment().put("LC_ALL", "C");
+    // libpq gives up on TLS if it may not look for a certificate in the home directory.
+    osUser
+        .flatMap(OsUser::homeDirectory)
+        .ifPresent(it -> builder.environment().put("HOME", it.toString()));
     builder.environment().putAll(environment);
     Process process;
     try {

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -18,7 +19,12 @@ import org.postgresql.PGProperty;
 public final class AcceptedPasswords {
   public static final String WRONG_PASSWORD = "28P01";
 
-  private record Key(Endpoint server, Credentials role) {}
+  private record Key(Endpoint server, Credentials role) {
+    /** The TLS options depend on the dynamic configuration, and the password does not. */
+    Key {
+      role = role.withTls(new TreeMap<>());
+    }
+  }
 
   /** Only where a fallback was accepted last. */
   private static final Map<Key, String> FALLBACKS = new ConcurrentHashMap<>();
@@ -67,7 +73,7 @@ public final class AcceptedPasswords {
   /** The servers that last accepted a fallback, each with that password. */
   public static Map<Endpoint, String> exceptions(Credentials role) {
     return FALLBACKS.entrySet().stream()
-        .filter(it -> it.getKey().role().equals(role))
+        .filter(it -> it.getKey().equals(new Key(it.getKey().server(), role)))
         .collect(Collectors.toMap(it -> it.getKey().server(), Map.Entry::getValue));
   }
 }

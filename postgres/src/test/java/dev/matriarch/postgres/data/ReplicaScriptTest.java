@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,7 +64,7 @@ class ReplicaScriptTest {
             agent.postgresql().orElseThrow(),
             new RebuildMark(folder),
             generation)
-        .from(LEADER, new SourceWatch("replica", LEADER, _ -> Optional.empty(), _ -> {}));
+        .from(LEADER, Map.of(), new SourceWatch("replica", LEADER, _ -> Optional.empty(), _ -> {}));
   }
 
   @Test

@@ -41,6 +41,18 @@ public final class UpstreamSettingText {
     }
   }
 
+  /** The options that secure the connection, without those that have libpq's default. */
+  public static Map<String, String> tlsOptions(String conninfo) {
+    var values = new UpstreamSettingText(conninfo).values();
+    values
+        .keySet()
+        .removeIf(it ->
+            !it.matches(
+                "ssl(mode|cert|key|rootcert|crl|crldir|negotiation)|gssencmode|channel_binding"));
+    values.values().removeIf(it -> it.equals("prefer") || it.equals("postgres"));
+    return values;
+  }
+
   /** If a keyword is repeated, the last value wins. */
   private Map<String, String> values() {
     var values = new HashMap<String, String>();

@@ -16,6 +16,7 @@ import java.util.stream.StreamSupport;
  * @param ifLeaderLost a sentence on which member would take over and what would be lost; absent
  *     without a leader, or from an older agent
  * @param siteWarning why commits do not reach two sites although they should
+ * @param verifiesServers whether {@code security.verify_servers} is on
  */
 public record ClusterReport(
     String scope,
@@ -24,7 +25,8 @@ public record ClusterReport(
     boolean paused,
     Optional<PlannedSwitchover> switchover,
     Optional<String> ifLeaderLost,
-    Optional<String> siteWarning) {
+    Optional<String> siteWarning,
+    boolean verifiesServers) {
 
   /**
    * One member.
@@ -127,7 +129,8 @@ public record ClusterReport(
                       ? "Set site in the members' configuration files."
                       : "Sites: " + String.join(", ", sites) + "."));
     }
-    return new ClusterReport(scope, systemId, there, paused, switchover, ifLeaderLost, siteWarning);
+    return new ClusterReport(
+        scope, systemId, there, paused, switchover, ifLeaderLost, siteWarning, verifiesServers);
   }
 
   public Optional<Member> leader() {
@@ -163,7 +166,8 @@ public record ClusterReport(
             : Optional.empty(),
         name(cluster.path("if_leader_lost"), "text"),
         name(cluster.path("cross_site"), "because")
-            .filter(_ -> !cluster.at("/cross_site/holds").asBoolean()));
+            .filter(_ -> !cluster.at("/cross_site/holds").asBoolean()),
+        cluster.has("sslmode"));
   }
 
   private static Optional<String> name(JsonNode planned, String key) {

@@ -5,12 +5,15 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterName;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.MergePatch;
+import dev.matriarch.postgres.conf.PlainHbaLines;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +56,11 @@ public final class EditConfigCommand extends ChangeCommand {
   private Optional<String> replacing = Optional.empty();
 
   @Option(
+      names = "--hostssl",
+      description = "Require TLS from other hosts: change their host lines in pg_hba to hostssl.")
+  private boolean hostssl;
+
+  @Option(
       names = {"-q", "--quiet"},
       description = "Do not show the diff.")
   private boolean quiet;
@@ -63,7 +71,11 @@ public final class EditConfigCommand extends ChangeCommand {
       var current = TargetCluster.settings(agents, clusterName.scopes());
       var dialog = new SettingsDialog(agents, dialect(), out(), current, quiet, consent.isForced());
       var isPiped = applied.equals(Optional.of("-")) || replacing.equals(Optional.of("-"));
-      if (settings.isEmpty() && parameters.isEmpty() && applied.isEmpty() && replacing.isEmpty()) {
+      if (!hostssl
+          && settings.isEmpty()
+          && parameters.isEmpty()
+          && applied.isEmpty()
+          && replacing.isEmpty()) {
         dialog.edit(Editor.of(System.getenv()));
       } else if (isPiped && !consent.isForced() && dialect().isPatroni()) {
         if (dialog.show(changed(current))) {
@@ -88,7 +100,19 @@ public final class EditConfigCommand extends ChangeCommand {
     for (var parameter : parameters.entrySet()) {
       changed = OneSetting.parameter(parameter.getKey(), parameter.getValue()).in(changed);
     }
-    return changed;
+    return hostssl ? requiringTls(changed) : changed;
+  }
+
+  private static Map<String, Object> requiringTls(Map<String, Object> config) {
+    var lines = DynamicSettingsReader.read(config).settings().pgHba();
+    if (lines.isEmpty()) {
+      throw new CliFailure(
+          "--hostssl: the dynamic configuration has no postgresql.pg_hba. Change the members' files"
+              + " instead.");
+    }
+    return new OneSetting(
+            List.of("postgresql", "pg_hba"), Optional.of(PlainHbaLines.requiringTls(lines)))
+        .in(config);
   }
 
   private static Map<String, @Nullable Object> read(String file) {

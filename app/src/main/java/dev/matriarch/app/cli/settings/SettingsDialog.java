@@ -4,6 +4,7 @@ import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.app.doctor.ServerTlsChecks;
 import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.config.dynamic.SettingsChange;
@@ -74,6 +75,7 @@ public record SettingsDialog(
     }
     var review = MemberReview.of(current, wanted);
     requireCurrentAgents(review);
+    requireVerifiableServers(review);
     if (!dialect.isPatroni()) {
       SettingsReview.withoutEffect(current, wanted, this::usesEtcd)
           .forEach(it -> out.println("warning: " + it));
@@ -111,6 +113,18 @@ public record SettingsDialog(
               it -> review.olderAgent(member.name(), true, it.path("config_version").asInt()));
       if (refusal.isPresent()) {
         throw new CliFailure(refusal.get());
+      }
+    }
+  }
+
+  /** The leader can try the logins only from its own host. */
+  private void requireVerifiableServers(MemberReview review) {
+    if (review.after().security().verifyServers() && !review.before().security().verifyServers()) {
+      var obstacles = ServerTlsChecks.obstacles(agents);
+      if (!obstacles.isEmpty()) {
+        throw new CliFailure(
+            "security.verify_servers cannot be turned on:\n"
+                + SettingsChange.Invalid.of(obstacles).why());
       }
     }
   }

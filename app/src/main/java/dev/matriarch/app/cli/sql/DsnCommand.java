@@ -86,7 +86,14 @@ public final class DsnCommand extends ClusterCommand {
 
   private String oneServer(ClusterReport cluster) {
     var found = server.in(cluster, Role.LEADER).getFirst();
-    return "host=%s port=%s".formatted(found.text("host"), found.text("port"));
+    var address = "host=%s port=%s".formatted(found.text("host"), found.text("port"));
+    return cluster.verifiesServers() && !dialect().isPatroni()
+        ? address
+            + " sslmode=verify-full"
+            + ClusterCa.of(connection, spec)
+                .map(it -> " sslrootcert=" + HostList.quoted(it))
+                .orElse("")
+        : address;
   }
 
   /** Roles change, so the list has every member, whichever role is asked for. */
@@ -102,7 +109,7 @@ public final class DsnCommand extends ClusterCommand {
           "no member of cluster %s has a known PostgreSQL address".formatted(cluster.scope()));
     }
     var role = pgbouncer.isPresent() ? Role.ANY : server.role(Role.LEADER);
-    var list = new HostList(servers, role, database);
+    var list = new HostList(servers, role, database, cluster.verifiesServers());
     warn(cluster);
     return switch (syntax) {
       case LIBPQ -> list.libpq();
@@ -115,6 +122,13 @@ public final class DsnCommand extends ClusterCommand {
   }
 
   private void warn(ClusterReport cluster) {
+    if (cluster.verifiesServers()) {
+      err()
+          .printf(
+              "hint: copy %s to each client as ~/.postgresql/root.crt, or name the copy with"
+                  + " sslrootcert.%n",
+              ClusterCa.of(connection, spec).orElse("the cluster's ca.crt"));
+    }
     // An unreachable member with an api_url but no host is known to be a witness.
     cluster.members().stream()
         .filter(it -> it.isUnreachable() && !it.json().has("api_url"))

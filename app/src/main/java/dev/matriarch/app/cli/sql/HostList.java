@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * A multi-host connection string: the driver finds a server with the role, and timeouts skip a dead
  * host.
  */
-record HostList(List<Endpoint> servers, Role role, Optional<String> database) {
+record HostList(List<Endpoint> servers, Role role, Optional<String> database, boolean verifies) {
   /** Keepalives cover a session that waits for an answer, tcp_user_timeout one that sends. */
   private static final String LIBPQ_TIMEOUTS =
       "connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3"
@@ -30,7 +30,7 @@ record HostList(List<Endpoint> servers, Role role, Optional<String> database) {
             joined(it -> Integer.toString(it.port())),
             database.map(it -> "dbname=%s ".formatted(quoted(it))).orElse(""),
             byRole("target_session_attrs=read-write ", "target_session_attrs=standby "),
-            LIBPQ_TIMEOUTS);
+            (verifies ? "sslmode=verify-full " : "") + LIBPQ_TIMEOUTS);
   }
 
   String jdbc() {
@@ -40,7 +40,7 @@ record HostList(List<Endpoint> servers, Role role, Optional<String> database) {
             URLEncoder.encode(database.orElse(""), StandardCharsets.UTF_8),
             byRole(
                 "targetServerType=primary&", "targetServerType=secondary&loadBalanceHosts=true&"),
-            JDBC_TIMEOUTS);
+            (verifies ? "sslmode=verify-full&" : "") + JDBC_TIMEOUTS);
   }
 
   private String byRole(String primary, String replica) {
@@ -58,7 +58,7 @@ record HostList(List<Endpoint> servers, Role role, Optional<String> database) {
     return servers.stream().map(part).collect(Collectors.joining(","));
   }
 
-  private static String quoted(String value) {
-    return value.matches("[\\w.-]+") ? value : "'" + value.replaceAll("['\\\\]", "\\\\$0") + "'";
+  static String quoted(String value) {
+    return value.matches("[\\w./-]+") ? value : "'" + value.replaceAll("['\\\\]", "\\\\$0") + "'";
   }
 }

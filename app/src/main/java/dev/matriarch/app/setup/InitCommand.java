@@ -190,8 +190,7 @@ public final class InitCommand implements Callable<Integer> {
     }
     if (options.withPgBouncer() && !options.isSecure()) {
       notes.append(
-          "PgBouncer accepts passwords from any address; `matriarch doctor` shows how to restrict"
-              + " it.\n");
+          "PgBouncer accepts passwords from any address; restrict these ports with a firewall.\n");
     }
     if (options.withTls()) {
       notes.append(

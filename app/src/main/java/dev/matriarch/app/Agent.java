@@ -80,6 +80,7 @@ final class Agent {
 
   private final Callbacks callbacks;
   private final Reloader reloader;
+  private final RestSecurity restSecurity;
   private final ServedExpiry servedExpiry = new ServedExpiry();
   private final AgentRestart restart;
   private final Instant started = Instant.now();
@@ -96,6 +97,7 @@ final class Agent {
     this.file = file;
     var settings = file.get();
     this.tls = tls;
+    restSecurity = new RestSecurity(file, tls, view::get);
     callbacks = new Callbacks(file, view::get);
     reloader = new Reloader(file, tls, this::awaitFirstObservation, this::applyReloaded);
     restart =
@@ -210,6 +212,7 @@ final class Agent {
       var rotation = new LogRotation(AgentDirectory.control(settings.cluster().dataDir()));
       Thread.ofPlatform().name("log-rotation").daemon().start(rotation::maintain);
       tls.ifPresent(it -> OwnCertificate.maintain(it, settings, this::reloadPostgres));
+      Thread.ofPlatform().name("rest-security").daemon().start(restSecurity::maintain);
       callbacks.start();
       boolean hasRun;
       do {
@@ -229,7 +232,10 @@ final class Agent {
   private boolean runActorSystem() {
     ending.set(Node.Ending.FAILED);
     file.refreshEtcdExit();
-    var store = file.get().store().<LeadershipSource>map(it -> new EtcdLease(it, failsafe, file));
+    var store =
+        file.get()
+            .store()
+            .<LeadershipSource>map(it -> new EtcdLease(it, failsafe, file, restSecurity));
     var parts =
         new Node.Parts(
             file,
@@ -254,7 +260,7 @@ final class Agent {
     }
     var listening = true;
     try {
-      RestServer.start(system, file::restPort, sources()).toCompletableFuture().join();
+      RestServer.start(system, restSecurity::port, sources()).toCompletableFuture().join();
       Thread.ofVirtual().name("ready").start(this::notifyReady);
     } catch (CompletionException e) {
       LOG.error("{}", Optional.ofNullable(e.getCause()).orElse(e).getMessage());
@@ -322,7 +328,7 @@ final class Agent {
   private Map<String, Instant> certificates() {
     return Stream.concat(
             tls.stream().flatMap(it -> it.credentials().expiries().stream()),
-            Stream.concat(file.restExpiries().stream(), servedExpiry.get(file.get()).stream()))
+            Stream.concat(restSecurity.expiries().stream(), servedExpiry.get(file.get()).stream()))
         .collect(Collectors.toMap(Expiry::key, Expiry::at));
   }
 

@@ -11,6 +11,7 @@ import dev.matriarch.app.doctor.Finding;
 import dev.matriarch.app.doctor.HostChecks;
 import dev.matriarch.app.doctor.MemberReport;
 import dev.matriarch.app.doctor.RepositoryChecks;
+import dev.matriarch.app.doctor.RestApiChecks;
 import dev.matriarch.app.doctor.ServerTlsChecks;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.Expiry;
@@ -110,6 +111,7 @@ final class AgentDoctor {
                 .map(this::encryption)
                 .orElse(List.of()))
         .and(own.stream().map(it -> it.about(file.get().name().value())).toList())
+        .and(RestApiChecks.of(file.get(), dynamic.get()))
         .and(overview.map(it -> ClusterChecks.concerns(it.path("wellbeing"))).orElse(List.of()));
   }
 

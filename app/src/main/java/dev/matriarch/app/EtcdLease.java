@@ -16,7 +16,7 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.Behavior;
 
 /** Leader election through a lease in etcd. */
-record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file)
+record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file, RestSecurity rest)
     implements LeadershipSource {
   @Override
   public Behavior<StoreElection.Command> begin(
@@ -29,7 +29,7 @@ record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file)
     return StoreElection.create(
         machine,
         new EtcdStore(etcd),
-        new PeerCalls(new ApiClient(file::memberTls), () -> file.get().restApi().authentication()),
+        new PeerCalls(rest.client(), () -> file.get().restApi().authentication()),
         failsafe,
         with);
   }

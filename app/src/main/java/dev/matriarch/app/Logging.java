@@ -14,6 +14,7 @@ import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.util.Duration;
 import ch.qos.logback.core.util.FileSize;
 import dev.matriarch.config.settings.LogSettings;
+import dev.matriarch.http.control.AuditEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,9 +52,8 @@ final class Logging {
     var root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     setLevels(settings, context);
     if (root.getAppender(STANDARD_ERROR) instanceof OutputStreamAppender<ILoggingEvent> console) {
-      if (settings.json()) {
-        console.setEncoder(json(context));
-      }
+      console.setEncoder(
+          new SafeEncoder(settings.json() ? json(context) : console.getEncoder(), settings.json()));
       settings.dir().ifPresent(dir -> toFile(settings, dir.resolve(FILE), root, console));
       if (toJournal) {
         console.setEncoder(new JournalEncoder(console.getEncoder()));
@@ -81,6 +81,7 @@ final class Logging {
           OWN_LEVELS.put(logger, Optional.ofNullable(logger.getLevel()));
           logger.setLevel(level(level));
         });
+    context.getLogger(AuditEntry.LOGGER).setLevel(Level.INFO);
   }
 
   private static void toFile(

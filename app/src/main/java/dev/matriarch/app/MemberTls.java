@@ -7,6 +7,7 @@ import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.settings.RestApiSettings.VerifyClient;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -21,19 +22,27 @@ record MemberTls(Optional<SSLContext> context, List<String> warnings) {
 
   /** Reads the files. */
   static MemberTls of(AgentSettings settings) {
+    var rest = settings.restApi();
+    var isDefault =
+        rest.client().equals(ClientTls.DEFAULT)
+            && rest.tls().filter(it -> it.verifyClient() != VerifyClient.NONE).isEmpty();
+    return settings.store().isEmpty() || isDefault
+        ? new MemberTls(Optional.empty(), List.of())
+        : of(settings, ClientTls::read);
+  }
+
+  static MemberTls of(AgentSettings settings, Function<ClientTls, PemContext.Reading> reader) {
     var configured = settings.restApi().client();
     var server = settings.restApi().tls();
     // If client certificates are required, fall back to the REST API's own certificate.
     var fallback = server.filter(it -> it.verifyClient() != VerifyClient.NONE).map(MemberTls::own);
     var wanted = with(configured, configured.own().or(() -> fallback));
-    if (settings.store().isEmpty() || wanted.equals(ClientTls.DEFAULT)) {
-      return new MemberTls(Optional.empty(), List.of());
-    }
-    return switch (wanted.read()) {
+
+    return switch (reader.apply(wanted)) {
       case PemContext.Usable(var context) -> new MemberTls(Optional.of(context), List.of());
       case PemContext.Unusable(var problems) ->
           new MemberTls(
-              with(configured, fallback).read() instanceof PemContext.Usable(var context)
+              reader.apply(with(configured, fallback)) instanceof PemContext.Usable(var context)
                   ? Optional.of(context)
                   : Optional.empty(),
               problems.stream()

@@ -10,6 +10,7 @@ import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.joran.spi.JoranException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.config.settings.LogSettings;
+import dev.matriarch.http.control.AuditEntry;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -66,6 +67,28 @@ final class LoggingTest {
 
   private String errors() {
     return standardError.toString(StandardCharsets.UTF_8);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void noEntryShowsASecretOrImitatesAnother(boolean json) {
+    apply(json, Optional.empty(), 0, LARGE);
+    root()
+        .warn("ldapbindpasswd=\"s3 s3\"\nforged\rforged", new IOException("postgres://u:s3@h/db"));
+    assertThat(errors())
+        .contains("ldapbindpasswd=(hidden)", "u:(hidden)@h")
+        .doesNotContain("s3", "\nforged", "\r");
+  }
+
+  @Test
+  void noLevelSilencesTheAuditLog() {
+    Logging.apply(
+        new LogSettings(
+            "ERROR", false, Optional.empty(), 0, LARGE, Map.of(AuditEntry.LOGGER, "ERROR")),
+        context,
+        false);
+    context.getLogger(AuditEntry.LOGGER).info("POST /restart");
+    assertThat(errors()).contains("INFO: POST /restart");
   }
 
   @Test

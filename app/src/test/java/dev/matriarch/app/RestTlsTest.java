@@ -64,7 +64,7 @@ final class RestTlsTest {
             .formatted(folder, port, more));
   }
 
-  private AgentAccess agent() {
+  static AgentAccess agent(AtomicInteger reloads) {
     return new AgentAccess(
         new Identity("test", "main", new NodeId("db1")),
         Optional::empty,
@@ -124,7 +124,7 @@ final class RestTlsTest {
     var read = (AgentFile.Usable) AgentFile.read(source);
     var file = new MemberFile(source, read.settings(), read.rest());
     var server =
-        RestServer.start(() -> system, file::restPort, agent()).toCompletableFuture().join();
+        RestServer.start(() -> system, file::restPort, agent(reloads)).toCompletableFuture().join();
 
     var probe = "OPTIONS /liveness HTTP/1.0\r\n\r\n";
     var order = "POST /reload HTTP/1.0\r\nContent-Length: 0\r\n\r\n";

@@ -1,6 +1,7 @@
 package dev.matriarch.config;
 
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.SettingsRisks;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.config.settings.PostgresSettings;
@@ -14,18 +15,12 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Warnings about valid settings that leave a cluster open to the network, or cannot fail over. */
 public final class SettingsWarnings {
   public static final String TWO_MEMBERS =
       "a cluster of two members survives no failure: a quorum requires both. Add a third member or"
           + " a witness.";
-
-  private static final Pattern TRUST =
-      Pattern.compile(
-          "\\s*host\\w*(?:\\s+[^\\s#]+){2}\\s+([^\\s/#]+)\\S*(?:\\s+[\\d.:a-f]+)?\\s+trust\\b.*");
 
   private final AgentSettings settings;
   private final List<String> warnings = new ArrayList<>();
@@ -41,7 +36,8 @@ public final class SettingsWarnings {
     found.checkAgentPort();
     found.checkPasswords();
     found.checkMembers();
-    hbaLines(settings).forEach(found::checkTrust);
+    hbaLines(settings)
+        .forEach((key, lines) -> found.warnings.addAll(SettingsRisks.trust(key, lines)));
     return List.copyOf(found.warnings);
   }
 
@@ -102,18 +98,6 @@ public final class SettingsWarnings {
     if (password.filter(it -> it.startsWith("change-me")).isPresent()) {
       warnings.add(section + ".password is a publicly known example password. Change it.");
     }
-  }
-
-  private void checkTrust(String key, List<String> lines) {
-    lines.stream()
-        .map(TRUST::matcher)
-        .filter(Matcher::matches)
-        .filter(it -> !it.group(1).equals("samehost") && !ListenAddress.isLoopback(it.group(1)))
-        .forEach(it ->
-            warnings.add(
-                ("%s allows other hosts to connect without a password: \"%s\"."
-                        + " Use scram-sha-256.")
-                    .formatted(key, it.group().strip())));
   }
 
   private void checkMembers() {

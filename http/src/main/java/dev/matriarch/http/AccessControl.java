@@ -14,51 +14,95 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Authorizes change requests by allowlist, client certificate and login, as far as each is
- * configured.
+ * Authorizes requests by allowlist, client certificate and password, as far as each is configured.
+ * An operator's certificate replaces the last two.
  *
  * @param members the hosts of all members' REST APIs
  */
-record AccessControl(RestApiSettings settings, Supplier<List<String>> members) {
+record AccessControl(RestPort port, Supplier<List<String>> members) {
   private static final int FORBIDDEN = 403;
 
   /**
-   * The response that rejects a request; empty if it is allowed.
+   * The decision on a request.
    *
+   * @param who the identity that the client has proven, even if it is refused
+   * @param refusal empty if the request is allowed
+   */
+  record Admission(Optional<String> who, Optional<Answer> refusal) {
+    static final Admission ANONYMOUS = new Admission(Optional.empty(), Optional.empty());
+
+    Admission forbidden(String why) {
+      return new Admission(who, Optional.of(Answer.text(FORBIDDEN, why)));
+    }
+
+    boolean isLogin() {
+      return who.isPresent() && refusal.isEmpty();
+    }
+  }
+
+  /**
    * @param authorization the value of the Authorization header
    */
-  CompletionStage<Optional<Answer>> denied(Caller caller, Optional<String> authorization) {
-    return denied(caller, authorization, settings.allowlist());
+  CompletionStage<Admission> admit(Caller caller, Optional<String> authorization) {
+    return decide(caller, authorization, port.settings().allowlist());
   }
 
   /**
    * Authorizes a leader's failsafe call. The member list alone does not restrict it, because it may
    * no longer include the leader.
    */
-  CompletionStage<Optional<Answer>> deniedToLeader(Caller caller, Optional<String> authorization) {
-    var allowlist = settings.allowlist();
-    return denied(
+  CompletionStage<Admission> admitLeader(Caller caller, Optional<String> authorization) {
+    var allowlist = port.settings().allowlist();
+    return decide(
         caller,
         authorization,
         allowlist.hosts().isEmpty() ? new RestApiSettings.Allowlist(List.of(), false) : allowlist);
   }
 
-  private CompletionStage<Optional<Answer>> denied(
+  private CompletionStage<Admission> decide(
       Caller caller, Optional<String> authorization, RestApiSettings.Allowlist allowlist) {
+    if (port.requiresTls() && caller.tls().isEmpty()) {
+      return CompletableFuture.completedFuture(
+          Admission.ANONYMOUS.forbidden(
+              "this request requires TLS (security.restapi_tls). "
+                  + (port.cluster().isPresent()
+                      ? "Use https:// with the cluster's ca.crt."
+                      : "Set cluster.tls or restapi.certfile on this member.")));
+    }
+    var login = login(caller, authorization);
     return isAllowed(caller.address(), allowlist)
-        .thenApply(allowed -> {
-          if (!allowed) {
-            return Optional.of(Answer.text(FORBIDDEN, "Access is denied"));
-          }
-          return lacksCertificate(caller)
-              ? Optional.of(Answer.text(FORBIDDEN, "client certificate required"))
-              : new BasicAuth(settings.authentication()).denied(authorization);
-        });
+        .thenApply(allowed -> allowed ? login : login.forbidden("Access is denied"));
   }
 
-  private boolean lacksCertificate(Caller caller) {
-    return settings.tls().filter(it -> it.verifyClient() != VerifyClient.NONE).isPresent()
-        && caller.certified().isEmpty();
+  private Admission login(Caller caller, Optional<String> authorization) {
+    var holder = port.cluster().flatMap(it -> caller.chain().map(it::holder));
+    return switch (holder.orElseGet(ClusterCertificates.Other::new)) {
+      case ClusterCertificates.Operator(var name) ->
+          new Admission(Optional.of("operator " + name), Optional.empty());
+      case ClusterCertificates.Rejected(var why) -> Admission.ANONYMOUS.forbidden(why);
+      case ClusterCertificates.Other _ -> configuredLogin(caller, authorization);
+    };
+  }
+
+  private Admission configuredLogin(Caller caller, Optional<String> authorization) {
+    var settings = port.settings();
+    var verifies = settings.tls().filter(it -> it.verifyClient() != VerifyClient.NONE).isPresent();
+    var subject =
+        caller
+            .chain()
+            .filter(_ -> verifies && caller.isVerified())
+            .map(it -> it.getFirst().getSubjectX500Principal().getName());
+    if (verifies && subject.isEmpty()) {
+      return Admission.ANONYMOUS.forbidden("client certificate required");
+    }
+    var refusal = new BasicAuth(settings.authentication()).denied(authorization);
+    var user =
+        settings
+            .authentication()
+            .filter(_ -> refusal.isEmpty())
+            .map(RestApiSettings.Login::username);
+    return new Admission(
+        user.map(it -> it + subject.map(" with "::concat).orElse("")).or(() -> subject), refusal);
   }
 
   /** Checks the allowlist. DNS lookups can block, so they do not run on a request thread. */

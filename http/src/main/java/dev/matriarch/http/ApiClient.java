@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.config.settings.RestApiSettings.Login;
+import dev.matriarch.http.exchange.TlsOffer;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -58,6 +59,8 @@ public final class ApiClient implements AutoCloseable {
 
   private final Supplier<Optional<SSLContext>> tls;
   private final Resolver resolver;
+  private final Supplier<TlsOffer> own;
+
   private Client client;
 
   /** With Java's default trust store, and without a client certificate. */
@@ -69,10 +72,18 @@ public final class ApiClient implements AutoCloseable {
    * @param tls is asked before each call, so that a reload takes effect; empty: Java's defaults
    */
   public ApiClient(Supplier<Optional<SSLContext>> tls) {
-    this(tls, InetAddress::getByName);
+    this(tls, () -> TlsOffer.NONE);
   }
 
-  ApiClient(Supplier<Optional<SSLContext>> tls, Resolver resolver) {
+  /**
+   * @param own whether this member can or must use TLS for an {@code http} URL
+   */
+  public ApiClient(Supplier<Optional<SSLContext>> tls, Supplier<TlsOffer> own) {
+    this(tls, own, InetAddress::getByName);
+  }
+
+  ApiClient(Supplier<Optional<SSLContext>> tls, Supplier<TlsOffer> own, Resolver resolver) {
+    this.own = own;
     this.tls = tls;
     this.resolver = resolver;
     client = newClient(tls.get());
@@ -126,17 +137,48 @@ public final class ApiClient implements AutoCloseable {
   }
 
   private CompletableFuture<Reply> send(URI uri, HttpRequest.Builder request, Duration timeout) {
-    var body = BodyHandlers.limiting(BodyHandlers.ofString(StandardCharsets.UTF_8), BODY_BYTES_MAX);
+
     var target =
         uri.getHost() != null
             ? CompletableFuture.completedFuture(uri)
             : CompletableFuture.supplyAsync(() -> byAddress(uri), Thread::startVirtualThread);
     return target
-        .thenCompose(it -> http().sendAsync(request.uri(it).timeout(timeout).build(), body))
+        .thenCompose(it -> route(request.uri(it).timeout(timeout).build()))
         .thenApply(ApiClient::reply)
         // The HTTP client's own timeout covers only the response headers.
         .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
         .exceptionally(failure -> new Reply.Unreachable(reason(uri, failure)));
+  }
+
+  private CompletableFuture<HttpResponse<String>> route(HttpRequest request) {
+    return switch (TlsOffer.isHttps(request.uri()) ? TlsOffer.REQUIRED : own.get()) {
+      case NONE -> exchange(request);
+      case REQUIRED -> exchange(TlsOffer.encrypted(request));
+      case AVAILABLE ->
+          exchange(TlsOffer.inquiry(request))
+              .thenCompose(it ->
+                  switch (TlsOffer.in(it)) {
+                    case NONE -> exchange(request);
+                    case AVAILABLE -> preferringTls(request);
+                    case REQUIRED -> exchange(TlsOffer.encrypted(request));
+                  });
+    };
+  }
+
+  /** An expired certificate must not hide a running primary from a candidate. */
+  private CompletableFuture<HttpResponse<String>> preferringTls(HttpRequest request) {
+    return exchange(TlsOffer.encrypted(request))
+        .exceptionallyCompose(failure ->
+            failure.getCause() instanceof SSLException
+                ? exchange(request)
+                : CompletableFuture.failedFuture(failure));
+  }
+
+  private CompletableFuture<HttpResponse<String>> exchange(HttpRequest request) {
+    return http()
+        .sendAsync(
+            request,
+            BodyHandlers.limiting(BodyHandlers.ofString(StandardCharsets.UTF_8), BODY_BYTES_MAX));
   }
 
   /** Java's HTTP client rejects a host name with an underscore, which containers often have. */

@@ -1,8 +1,11 @@
 package dev.matriarch.http;
 
 import java.time.Duration;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
+import java.util.Set;
+import java.util.WeakHashMap;
 import org.apache.pekko.stream.KillSwitches;
 import org.apache.pekko.stream.SharedKillSwitch;
 
@@ -15,6 +18,9 @@ final class Connections {
 
   /** When each connection became idle, oldest first. */
   private final SequencedMap<SharedKillSwitch, Long> idleSinceNanos = new LinkedHashMap<>();
+
+  /** Weak, so that a closed connection needs no removal. */
+  private final Set<SharedKillSwitch> withTls = Collections.newSetFromMap(new WeakHashMap<>());
 
   /**
    * Registers a new connection, and returns the switch that closes it.
@@ -29,6 +35,16 @@ final class Connections {
     var connection = KillSwitches.shared("rest-connection");
     idleSinceNanos.put(connection, now);
     return connection;
+  }
+
+  /** Applies a lower limit to a connection that uses TLS, which takes about 100 kB. */
+  synchronized void encrypted(SharedKillSwitch connection, int idleMax) {
+    var others = idleSinceNanos.keySet().stream().filter(withTls::contains).toList();
+    for (var oldest : others.subList(0, Math.max(0, others.size() + 1 - idleMax))) {
+      idleSinceNanos.remove(oldest);
+      oldest.shutdown();
+    }
+    withTls.add(connection);
   }
 
   private boolean isTooOld(long now) {

@@ -1,28 +1,20 @@
 package dev.matriarch.http;
 
 import dev.matriarch.config.settings.RestApiSettings;
-import dev.matriarch.config.settings.RestApiSettings.Login;
 import dev.matriarch.config.settings.RestApiSettings.ServerTokens;
-import dev.matriarch.config.yaml.Limits;
-import dev.matriarch.http.control.AuditEntry;
-import dev.matriarch.http.control.ControlApi;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
+import dev.matriarch.http.exchange.TlsOffer;
 import dev.matriarch.http.page.PageApi;
 import dev.matriarch.http.page.PageOrigins;
-import dev.matriarch.http.status.StatusApi;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.http.javadsl.model.ContentType;
@@ -51,39 +43,31 @@ final class RestHandler {
   private static final ContentType HTML = MediaTypes.TEXT_HTML.toContentTypeWithMissingCharset();
   private static final ContentType PLAIN = MediaTypes.TEXT_PLAIN.toContentTypeWithMissingCharset();
 
-  private static final Duration BODY_TIMEOUT = Duration.ofSeconds(5);
-
-  /** Limits the request bodies that are read at once, because the agent's heap is small. */
-  private static final int BODIES_MAX = 32;
-
   private final ClassicActorSystemProvider system;
-  private final StatusApi api;
-  private final ControlApi orders;
+  private final GuardedApi api;
   private final PageApi page;
-  private final PageOrigins origins;
+
   private final AgentAccess sources;
   private final String libraryVersion;
   private final Supplier<RestPort> port;
-  private final Semaphore bodies = new Semaphore(BODIES_MAX);
+
   private volatile InForce newest;
 
   /** The current settings and the values derived from them. */
-  private record InForce(RestApiSettings settings, AccessControl gate, List<HttpHeader> headers) {}
+  private record InForce(RestApiSettings settings, List<HttpHeader> headers) {}
 
   RestHandler(ClassicActorSystemProvider system, Supplier<RestPort> port, AgentAccess sources) {
     this.system = system;
     this.port = port;
     this.sources = sources;
-    api = new StatusApi(sources);
-    orders = new ControlApi(sources);
-    origins = new PageOrigins(sources.views());
-    page = new PageApi(sources, origins);
+    var origins = new PageOrigins(sources.views());
+    api = new GuardedApi(system, sources, origins);
+    page = new PageApi(sources, origins, () -> port.get().offer());
     libraryVersion = system.classicSystem().settings().config().getString("pekko.http.version");
     newest = of(port.get().settings());
   }
 
-  private InForce inForce() {
-    var settings = port.get().settings();
+  private InForce inForce(RestApiSettings settings) {
     var known = newest;
     if (!known.settings().equals(settings)) {
       known = of(settings);
@@ -93,29 +77,22 @@ final class RestHandler {
   }
 
   private InForce of(RestApiSettings settings) {
-    return new InForce(
-        settings,
-        new AccessControl(settings, this::members),
-        headers(settings, sources.identity().version(), libraryVersion));
-  }
-
-  private List<String> members() {
-    return sources.views().get().stream()
-        .flatMap(it -> it.members().values().stream())
-        .map(it -> URI.create(it.apiUrl()).getRawAuthority().replaceFirst(":\\d+$", ""))
-        .toList();
+    return new InForce(settings, headers(settings, sources.identity().version(), libraryVersion));
   }
 
   CompletionStage<HttpResponse> handle(HttpRequest request, Caller caller) {
     var start = System.nanoTime();
     var method = request.method().name();
     var path = request.getUri().path();
-    var ofPage = page.answer(request, inForce().settings().ui());
+    var now = port.get();
+    var headers = inForce(now.settings()).headers();
+    var ofPage = page.answer(request, now.settings().ui());
     if (ofPage.isPresent()) {
       request.discardEntityBytes(system);
-      return CompletableFuture.completedFuture(ofPage.get().addHeaders(inForce().headers()));
+      return CompletableFuture.completedFuture(
+          withOffer(request, now, ofPage.get().addHeaders(headers)));
     }
-    return answer(request, caller, method, path)
+    return api.answer(request, caller, now)
         .thenApply(answer -> {
           LOG.debug(
               "{} {} -> {} in {} µs",
@@ -123,84 +100,19 @@ final class RestHandler {
               path,
               answer.status(),
               (System.nanoTime() - start) / 1000);
-          return page.withCors(request, response(answer, request));
+          return page.withCors(
+              request, withOffer(request, now, response(answer, request, headers)));
         });
   }
 
-  private CompletionStage<Answer> answer(
-      HttpRequest request, Caller caller, String method, String path) {
-    if (!orders.handles(method, path)) {
-      request.discardEntityBytes(system);
-      var query = request.getUri().rawQueryString().orElse("");
-      return api.answer(method, path, query);
-    }
-    var foreign = origins.refused(request, inForce().settings().authentication().isPresent());
-    if (foreign.isPresent()) {
-      request.discardEntityBytes(system);
-      return CompletableFuture.completedFuture(Answer.text(403, foreign.get()));
-    }
-    if (path.equals(ControlApi.MEMBERS) && who(caller).isEmpty()) {
-      request.discardEntityBytes(system);
-      return CompletableFuture.completedFuture(
-          Answer.text(
-              403,
-              "changing the members requires a login or a client certificate. Set"
-                  + " restapi.authentication on all members, and run `matriarch reload`."));
-    }
-    var login = request.getHeader("Authorization").map(HttpHeader::value);
-    var accessControl = inForce().gate();
-    return (path.equals(ControlApi.FAILSAFE)
-            ? accessControl.deniedToLeader(caller, login)
-            : accessControl.denied(caller, login))
-        .thenCompose(denied -> {
-          if (denied.isPresent()) {
-            request.discardEntityBytes(system);
-            return CompletableFuture.completedFuture(denied.get());
-          }
-          return order(request, caller, method, path);
-        });
+  private static HttpResponse withOffer(HttpRequest request, RestPort port, HttpResponse response) {
+    return request.getHeader(TlsOffer.HEADER).isEmpty()
+        ? response
+        : response.addHeader(RawHeader.create(TlsOffer.HEADER, port.offer().text()));
   }
 
-  private CompletionStage<Answer> order(
-      HttpRequest request, Caller caller, String method, String path) {
-    if (!bodies.tryAcquire()) {
-      request.discardEntityBytes(system);
-      return CompletableFuture.completedFuture(
-          Answer.text(503, "too many concurrent requests. Try again later."));
-    }
-    var query = request.getUri().rawQueryString().orElse("");
-    return request
-        .entity()
-        .toStrict(BODY_TIMEOUT.toMillis(), Limits.REQUEST_BYTES, system)
-        .whenComplete((_, _) -> bodies.release())
-        .thenApply(body -> body.getData().utf8String())
-        .handle((body, failure) -> {
-          if (failure != null) {
-            return CompletableFuture.completedFuture(
-                Answer.text(
-                    400,
-                    "the request body exceeds the limit of %d kB, or did not arrive within %d s"
-                        .formatted(Limits.REQUEST_BYTES / 1024, BODY_TIMEOUT.toSeconds())));
-          }
-          var note =
-              new AuditEntry(
-                  method + " " + path,
-                  who(caller),
-                  caller.address().getHostAddress(),
-                  AuditEntry.reason(path, query, body));
-          if (!orders.isPoll(path, body)) {
-            LOG.info("{}", note.text());
-          }
-          return orders.answer(method, path, query, body);
-        })
-        .thenCompose(answer -> answer);
-  }
-
-  private Optional<String> who(Caller caller) {
-    return inForce().settings().authentication().map(Login::username).or(caller::certified);
-  }
-
-  private HttpResponse response(Answer answer, HttpRequest request) {
+  private static HttpResponse response(
+      Answer answer, HttpRequest request, List<HttpHeader> headers) {
     var response = HttpResponse.create().withStatus(answer.status());
     if (answer.status() == BasicAuth.UNAUTHORIZED
         && request.getHeader(PageOrigins.MARK).isEmpty()) {
@@ -214,7 +126,7 @@ final class RestHandler {
         .content()
         .map(content ->
             plain
-                .addHeaders(inForce().headers())
+                .addHeaders(headers)
                 .withEntity(
                     HttpEntities.create(contentType(content.form()), bytes(content.text()))))
         .orElse(plain);

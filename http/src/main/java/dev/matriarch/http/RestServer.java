@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
@@ -38,6 +39,7 @@ import org.apache.pekko.stream.javadsl.BidiFlow;
 import org.apache.pekko.stream.javadsl.Flow;
 import org.apache.pekko.stream.javadsl.Keep;
 import org.apache.pekko.stream.javadsl.Sink;
+import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.stream.javadsl.TLS;
 import org.apache.pekko.stream.javadsl.Tcp;
 import org.apache.pekko.util.ByteString;
@@ -50,6 +52,9 @@ import org.apache.pekko.util.ByteString;
  * bytes first.
  */
 public final class RestServer {
+  /** The record type with which every TLS connection starts, and no HTTP request. */
+  private static final byte TLS_HANDSHAKE = 22;
+
   private static final BidiFlow<SslTlsOutbound, ByteString, ByteString, SslTlsInbound, NotUsed>
       PLAIN_TEXT = plainText();
 
@@ -98,18 +103,26 @@ public final class RestServer {
         .to(
             Sink.foreach(incoming -> {
               var now = port.get();
-              var caller =
-                  new Caller(
-                      incoming.remoteAddress().getAddress(), now.tls().map(it -> engine(now, it)));
-              var connection = connections.opened(idleMax(server, caller));
+              var connection = connections.opened(server.getMaxConnections());
+              Function<Optional<SSLContext>, Flow<ByteString, ByteString, NotUsed>> serving =
+                  tls -> {
+                    tls.ifPresent(_ ->
+                        connections.encrypted(
+                            connection, Math.max(1, server.getMaxConnections() / 4)));
+                    var caller =
+                        new Caller(
+                            incoming.remoteAddress().getAddress(),
+                            tls.map(it -> engine(now, it)),
+                            verifyClient(now) != VerifyClient.NONE);
+                    return http(system, server, caller)
+                        .join(answering(handler, caller, connections, connection));
+                  };
               incoming
                   .handleWith(
                       Flow.<ByteString>create()
                           .via(all.flow())
                           .via(connection.flow())
-                          .via(
-                              http(system, server, caller)
-                                  .join(answering(handler, caller, connections, connection)))
+                          .via(byProtocol(now, serving))
                           .watchTermination(Keep.right()),
                       system)
                   .whenComplete((_, _) -> connections.notIdle(connection));
@@ -142,21 +155,40 @@ public final class RestServer {
     return Http.get(system).serverLayer(settings).atop(WITH_HOST).atop(bytes).reversed();
   }
 
-  /** The limit on idle connections. It is lower with TLS, which takes about 100 kB for each. */
-  private static int idleMax(ServerSettings settings, Caller caller) {
-    return caller.tls().isPresent()
-        ? Math.max(1, settings.getMaxConnections() / 4)
-        : settings.getMaxConnections();
+  /** Where the port accepts both TLS and plain HTTP, the client's first byte decides. */
+  private static Flow<ByteString, ByteString, NotUsed> byProtocol(
+      RestPort port,
+      Function<Optional<SSLContext>, Flow<ByteString, ByteString, NotUsed>> serving) {
+    if (port.tls().isPresent() || port.cluster().isEmpty()) {
+      return serving.apply(port.tls());
+    }
+    return Flow.<ByteString>create()
+        .flatMapPrefix(
+            1,
+            prefix -> {
+              if (!prefix.iterator().hasNext()) {
+                return Flow.<ByteString>create();
+              }
+              var first = prefix.iterator().next();
+              var tls =
+                  port.cluster()
+                      .filter(_ -> first.head() == TLS_HANDSHAKE)
+                      .map(ClusterCertificates::context);
+              return Flow.<ByteString>create()
+                  .prependLazy(Source.single(first))
+                  .via(serving.apply(tls));
+            });
+  }
+
+  private static VerifyClient verifyClient(RestPort port) {
+    return port.settings().tls().map(RestApiSettings.Tls::verifyClient).orElse(VerifyClient.NONE);
   }
 
   private static SSLEngine engine(RestPort port, SSLContext tls) {
     var engine = tls.createSSLEngine();
     engine.setUseClientMode(false);
-    switch (port.settings()
-        .tls()
-        .map(RestApiSettings.Tls::verifyClient)
-        .orElse(VerifyClient.NONE)) {
-      case NONE -> {}
+    switch (verifyClient(port)) {
+      case NONE -> engine.setWantClientAuth(port.cluster().isPresent());
       case OPTIONAL -> engine.setWantClientAuth(true);
       case REQUIRED -> engine.setNeedClientAuth(true);
     }

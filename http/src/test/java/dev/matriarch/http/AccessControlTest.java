@@ -27,13 +27,14 @@ class AccessControlTest {
   private static Optional<Answer> denied(
       String from, boolean members, Optional<Login> login, String... allowed) {
     return gate(members, login, allowed)
-        .denied(caller(from), Optional.empty())
+        .admit(caller(from), Optional.empty())
         .toCompletableFuture()
-        .join();
+        .join()
+        .refusal();
   }
 
   private static Caller caller(String address) {
-    return new Caller(InetAddress.ofLiteral(address), Optional.empty());
+    return new Caller(InetAddress.ofLiteral(address), Optional.empty(), false);
   }
 
   private static AccessControl gate(boolean members, Optional<Login> login, String... allowed) {
@@ -50,7 +51,8 @@ class AccessControlTest {
             ServerTokens.ORIGINAL,
             true,
             ClientTls.DEFAULT);
-    return new AccessControl(settings, () -> List.of("10.0.0.1", "10.0.0.2"));
+    return new AccessControl(
+        new RestPort(settings, Optional.empty()), () -> List.of("10.0.0.1", "10.0.0.2"));
   }
 
   @Test
@@ -86,15 +88,17 @@ class AccessControlTest {
 
     assertThat(
             accessControl
-                .deniedToLeader(caller("10.0.0.2"), Optional.empty())
+                .admitLeader(caller("10.0.0.2"), Optional.empty())
                 .toCompletableFuture()
-                .join())
+                .join()
+                .refusal())
         .isEmpty();
     assertThat(
             accessControl
-                .deniedToLeader(caller("10.0.0.3"), Optional.empty())
+                .admitLeader(caller("10.0.0.3"), Optional.empty())
                 .toCompletableFuture()
-                .join())
+                .join()
+                .refusal())
         .isEqualTo(DENIED);
   }
 }

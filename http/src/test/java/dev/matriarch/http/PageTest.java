@@ -66,7 +66,8 @@ class PageTest {
     assertThat(get("/ui/"))
         .startsWith("HTTP/1.1 200")
         .contains("default-src 'none'", "require-trusted-types-for 'script'")
-        .contains("connect-src 'self' http://10.0.0.1:8008 http://10.0.0.3:8008")
+        .contains(
+            "connect-src 'self' http://10.0.0.1:8008 https://10.0.0.1:8008 http://10.0.0.3:8008")
         .contains("<title>Matriarch</title>");
   }
 

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.sun.net.httpserver.HttpServer;
 import dev.matriarch.actors.etcd.LeaderNote;
 import dev.matriarch.config.settings.RestApiSettings.Login;
+import dev.matriarch.http.exchange.TlsOffer;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -205,7 +206,7 @@ class PeerCallsTest {
           return InetAddress.getLoopbackAddress();
         };
     try (var server = LiveServer.start(Views.replica().view());
-        var client = new ApiClient(Optional::empty, resolver)) {
+        var client = new ApiClient(Optional::empty, () -> TlsOffer.NONE, resolver)) {
       var member = new NodeId("db2");
       var api = "http://pg_1:%d/patroni".formatted(server.port());
 

@@ -5,6 +5,7 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.dynamic.SettingsReview;
+import dev.matriarch.config.dynamic.SettingsRisks;
 import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StartCheck;
@@ -69,7 +70,9 @@ public record SettingsWork(
         "settings",
         () -> attempt(record, request, ATTEMPTS_MAX),
         answer -> {
-          LOG.info("request to change the dynamic configuration: {}", answer.text());
+          LOG.info(
+              "request to change the dynamic configuration: {}",
+              answer.result() == Result.DONE ? "done" : answer.text());
           reply.accept(answer);
         },
         failure -> {
@@ -152,6 +155,7 @@ public record SettingsWork(
     var settings = ScheduledSwitchover.settings(proposed.config());
     SettingsReview.withoutEffect(before.config(), settings, () -> !before.isElected())
         .forEach(LOG::warn);
+    SettingsRisks.added(before.config(), settings).forEach(LOG::warn);
     return new OperatorAnswer(Result.DONE, SettingsChange.text(settings));
   }
 

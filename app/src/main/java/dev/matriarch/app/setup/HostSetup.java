@@ -57,6 +57,14 @@ record HostSetup(HostPlan plan, AgentSettings settings) {
    */
   Optional<DynamicSettings> dynamic(Path file, CommandSpec command) {
     try (var agents = TargetCluster.agents(new Connection(Optional.of(file), List.of()), command)) {
+      var _ = TargetCluster.cluster(agents, List.of(settings.scope()));
+      var refusal = agents.configRefusal();
+      if (refusal.isPresent()) {
+        plan.leave(
+            "backups, PgBouncer and the virtual IP were not checked, because the cluster refused the login (%s). Start the agent, which joins and receives any rotated password."
+                .formatted(refusal.get()));
+        return Optional.empty();
+      }
       return Optional.of(
           DynamicSettingsReader.read(TargetCluster.settings(agents, List.of(settings.scope())))
               .settings());

@@ -27,7 +27,7 @@ public record Expiry(String key, X509Certificate certificate) {
   /** How long before expiry to warn. A manual renewal can take days. */
   private static final Duration RENEWAL = Duration.ofDays(14);
 
-  static Expiry of(String key, List<X509Certificate> certificates) {
+  public static Expiry of(String key, List<X509Certificate> certificates) {
     return new Expiry(
         key, Collections.min(certificates, Comparator.comparing(X509Certificate::getNotAfter)));
   }

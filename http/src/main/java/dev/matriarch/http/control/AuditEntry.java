@@ -1,18 +1,45 @@
 package dev.matriarch.http.control;
 
 import dev.matriarch.config.dynamic.RequestJson;
+import dev.matriarch.config.source.Secrets;
+import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Query;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The audit log entry of a change request.
+ * The audit log entry of a change request or a refused request.
  *
  * @param who the authenticated user, if any
  * @param from the client's address
+ * @param subject what the request names or changes; may be empty
  */
 public record AuditEntry(
-    String request, Optional<String> who, String from, Optional<String> reason) {
+    String request, Optional<String> who, String from, String subject, Optional<String> reason) {
+  /** The logger, whose level cannot be configured. */
+  public static final String LOGGER = "dev.matriarch.audit";
+
+  private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
+
+  /** The fields of a body that say what is requested, and hold no secret. */
+  private static final List<String> FIELDS =
+      List.of(
+          "action",
+          "step",
+          "member",
+          "operator",
+          "address",
+          "leader",
+          "candidate",
+          "accounts",
+          "scheduled_at",
+          "schedule",
+          "type",
+          "force",
+          "dry_run");
 
   private static final int LENGTH_MAX = 300;
 
@@ -28,6 +55,16 @@ public record AuditEntry(
         .filter(it -> !it.isBlank());
   }
 
+  /** What a request other than for {@code /config} asks for. */
+  public static String subject(String body) {
+    return RequestJson.read(body) instanceof RequestJson.Read(var json)
+        ? FIELDS.stream()
+            .filter(json::has)
+            .map(it -> it + "=" + json.path(it).toString().replace("\"", ""))
+            .collect(Collectors.joining(", "))
+        : "";
+  }
+
   private static Optional<String> ofBody(String body) {
     return RequestJson.read(body) instanceof RequestJson.Read(var json)
         ? Optional.of(json.path("reason").asText(""))
@@ -36,7 +73,8 @@ public record AuditEntry(
 
   /** Truncates the text, and replaces characters that could break or reorder the log line. */
   private static String plain(String text) {
-    return text.codePoints()
+    return Secrets.hidden(text)
+        .codePoints()
         .limit(LENGTH_MAX)
         .mapToObj(it -> isPlain(it) ? Character.toString(it) : " ")
         .collect(Collectors.joining())
@@ -55,12 +93,29 @@ public record AuditEntry(
     };
   }
 
-  public String text() {
-    return "%s requested from %s (%s)%s"
+  public void log(Answer result) {
+    LOG.info("{}", text(result));
+  }
+
+  /** Only the last field can contain a semicolon, so that a client cannot imitate a field. */
+  String text(Answer result) {
+    var said =
+        result
+            .content()
+            .filter(it -> it.form() == Answer.Form.TEXT)
+            .map(Answer.Content::text)
+            .orElse("");
+    return "%s requested from %s (%s); result: %s%s%s"
         .formatted(
-            request,
+            field(request),
             from,
-            who.map("authenticated as "::concat).orElse("not authenticated"),
+            who.map(it -> "authenticated as " + field(it)).orElse("not authenticated"),
+            field(result.status() + " " + said),
+            subject.isEmpty() ? "" : "; request: " + field(subject),
             reason.map("; reason: "::concat).orElse(""));
+  }
+
+  private static String field(String text) {
+    return plain(text).replace(';', ',');
   }
 }

@@ -1,7 +1,9 @@
 package dev.matriarch.http.page;
 
+import dev.matriarch.config.source.Secrets;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Json;
+import dev.matriarch.http.exchange.TlsOffer;
 import dev.matriarch.http.status.Overview;
 import dev.matriarch.protocol.explain.ClusterEvents;
 import dev.matriarch.protocol.status.NodeView;
@@ -17,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.OverflowStrategy;
 import org.apache.pekko.stream.javadsl.Source;
@@ -45,11 +48,17 @@ final class EventStreams {
   private static final int HAPPENED_MAX = 40;
 
   private final AgentAccess sources;
+  private final Supplier<TlsOffer> tls;
   private final Set<SourceQueueWithComplete<ByteString>> readers = ConcurrentHashMap.newKeySet();
   private boolean watching;
+
+  /** An event from before TLS was required contains the configuration. */
+  private volatile TlsOffer newestOffer = TlsOffer.NONE;
+
   private volatile Optional<ByteString> newest = Optional.empty();
 
-  EventStreams(AgentAccess sources) {
+  EventStreams(AgentAccess sources, Supplier<TlsOffer> tls) {
+    this.tls = tls;
     this.sources = sources;
   }
 
@@ -65,7 +74,7 @@ final class EventStreams {
   private NotUsed joined(SourceQueueWithComplete<ByteString> reader) {
     readers.add(reader);
     reader.watchCompletion().whenComplete((_, _) -> readers.remove(reader));
-    newest.ifPresent(reader::offer);
+    newest.filter(_ -> newestOffer == tls.get()).ifPresent(reader::offer);
     watch();
     return NotUsed.getInstance();
   }
@@ -127,7 +136,8 @@ final class EventStreams {
           .forEach(this::remember);
       shown = view;
       shownAt = now();
-      var text = text(view.get());
+      var offer = tls.get();
+      var text = text(view.get(), offer);
       if (text.equals(last)) {
         send(ByteString.fromString("event: beat\ndata:\n\n"));
         return;
@@ -135,6 +145,7 @@ final class EventStreams {
       last = text;
       var event = ByteString.fromString("event: cluster\ndata: " + text + "\n\n");
       newest = Optional.of(event);
+      newestOffer = offer;
       send(event);
     }
 
@@ -148,10 +159,15 @@ final class EventStreams {
       }
     }
 
-    private String text(NodeView view) {
+    private String text(NodeView view, TlsOffer offer) {
       var overview = Overview.of(sources.identity(), view, sources.clock().get());
       overview.put("happened", List.copyOf(happened));
-      return Json.write(overview);
+      overview.put("tls", offer.text());
+      if (offer == TlsOffer.REQUIRED) {
+        overview.remove("settings");
+        overview.remove("settings_version");
+      }
+      return Secrets.hiddenInJson(Json.write(overview), offer == TlsOffer.REQUIRED, Json::write);
     }
 
     private static Duration now() {

@@ -1,8 +1,10 @@
 package dev.matriarch.http.page;
 
 import dev.matriarch.http.exchange.AgentAccess;
+import dev.matriarch.http.exchange.TlsOffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
@@ -24,8 +26,8 @@ public final class PageApi {
    *
    * @param origins the origins that may read from and send change requests to this agent
    */
-  public PageApi(AgentAccess sources, PageOrigins origins) {
-    events = new EventStreams(sources);
+  public PageApi(AgentAccess sources, PageOrigins origins, Supplier<TlsOffer> tls) {
+    events = new EventStreams(sources, tls);
     this.origins = origins;
   }
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
@@ -21,12 +22,13 @@ public record PageOrigins(Supplier<Optional<NodeView>> views) {
   /** Marks requests from the web UI, which shows its own login prompt. */
   public static final String MARK = "X-Matriarch-Page";
 
-  /** The origins of all members, such as {@code http://10.0.0.1:8008}. */
+  /** The origins of all members, such as {@code http://10.0.0.1:8008}, and the same with TLS. */
   List<String> all() {
     return views.get().stream()
         .flatMap(it -> it.members().values().stream())
         .map(it -> URI.create(it.apiUrl()))
-        .map(it -> it.getScheme() + "://" + it.getRawAuthority())
+        .flatMap(it ->
+            Stream.of(it.getScheme(), "https").map(scheme -> scheme + "://" + it.getRawAuthority()))
         .distinct()
         .toList();
   }

@@ -1,5 +1,6 @@
 package dev.matriarch.http.status;
 
+import dev.matriarch.config.source.Secrets;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.http.status.NodeSnapshot.SyncPart;
 import dev.matriarch.protocol.explain.LeaderLoss;
@@ -203,7 +204,7 @@ final class Metrics {
         .ifPresent(it -> {
           var name = "matriarch_replica_stalled";
           text.head(name, "1 while a replica cannot start, stream or replay WAL", "gauge");
-          text.sample(name, Map.of("reason", it), "1");
+          text.sample(name, Map.of("reason", Secrets.hidden(it)), "1");
         });
   }
 

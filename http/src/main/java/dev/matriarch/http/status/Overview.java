@@ -1,12 +1,14 @@
 package dev.matriarch.http.status;
 
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.dynamic.SynchronousKeys;
+import dev.matriarch.config.source.Secrets;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.explain.HealthAssessment;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.DisplayText;
@@ -79,9 +81,17 @@ public final class Overview {
           waits.put("members", names(it));
         });
     all.put("synchronous", waits);
-    var settings = ScheduledSwitchover.settings(record.config());
-    all.put("settings", new TreeMap<>(settings));
-    all.put("settings_version", SettingsChange.version(settings));
+    all.putAll(settings(record));
+  }
+
+  /** The configuration and its version, both without secrets: a checksum would confirm a guess. */
+  static Map<String, Object> settings(ClusterRecord record) {
+    var shown =
+        SettingsChange.JSON.convertValue(
+            Secrets.hidden(SettingsChange.JSON.<JsonNode>valueToTree(ClusterJson.config(record))),
+            new TypeReference<Map<String, Object>>() {});
+    return new TreeMap<>(
+        Map.of("settings", shown, "settings_version", SettingsChange.version(shown)));
   }
 
   private static List<String> names(SyncSet set) {

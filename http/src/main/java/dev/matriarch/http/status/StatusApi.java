@@ -56,6 +56,13 @@ public final class StatusApi {
     return answerWithCurrentLag(method, path, rawQuery, snapshot, now);
   }
 
+  /** Whether a GET of this path returns the dynamic configuration. */
+  public static boolean isConfig(String path) {
+    return firstSegment(
+            path.startsWith(COMPATIBLE + "/") ? path.substring(COMPATIBLE.length()) : path)
+        .equals("config");
+  }
+
   private CompletionStage<Answer> compatible(
       String path, String rawQuery, Optional<NodeSnapshot> snapshot, Duration now) {
     var own = sources.identity();
@@ -124,7 +131,12 @@ public final class StatusApi {
       case "explain" -> ifKnown(snapshot, known -> explanation(known, query));
       case "config" ->
           recordIn(snapshot)
-              .map(record -> Answer.json(200, ClusterJson.config(record)))
+              .map(record ->
+                  Answer.json(
+                      200,
+                      query.first("format").filter("versioned"::equals).isPresent()
+                          ? Overview.settings(record)
+                          : ClusterJson.config(record)))
               .orElseGet(
                   () -> Answer.text(BAD_GATEWAY, "the dynamic configuration is not available yet"));
       case "failsafe" ->

@@ -5,7 +5,8 @@ const PAUSE_MS = 300;
 
 /** The REST API that a member names, without its path. */
 export function root(member) {
-  return member.api_url ? new URL('/', member.api_url).href : undefined;
+  const url = location.protocol === 'https:' ? member.api_url?.replace(/^http:/, 'https:') : member.api_url;
+  return url ? new URL('/', url).href : undefined;
 }
 
 export class Live {

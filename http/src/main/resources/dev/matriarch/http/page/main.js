@@ -63,7 +63,7 @@ function draw(picture) {
   show(at('orders'),
     switchover(picture),
     cluster.pause ? button('resume', 'Resume …') : button('pause', 'Pause …'),
-    picture.settings && button('settings', 'Configuration …'));
+    (picture.settings || picture.tls === 'required') && button('settings', 'Configuration …'));
   show(at('members'), ...members(picture));
   show(at('failovers'), ...failovers(picture));
   show(at('happened'), ...happened(picture));

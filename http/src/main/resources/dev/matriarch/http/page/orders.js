@@ -68,6 +68,15 @@ const ORDERS = {
     call: () => ['PATCH', 'config', { pause: null }],
   }),
   settings: (picture) => {
+    if (!picture.settings) {
+      return {
+        title: 'Dynamic configuration',
+        text: 'This cluster shows its configuration only after a login.',
+        go: 'Show',
+        call: () => ['GET', 'config', undefined, { format: 'versioned' }],
+        next: (answer) => ORDERS.settings(JSON.parse(answer)),
+      };
+    }
     const before = write(picture.settings);
     const version = picture.settings_version;
     return {
@@ -116,8 +125,17 @@ function differences(lines) {
       el('span', { class: { '-': 'gone', '+': 'new' }[sign] ?? 'same' }, `${sign} ${line}\n`)));
 }
 
+/** The address of this page with TLS, if it was loaded without and the agent accepts TLS. */
+function securePage(picture) {
+  if (location.protocol === 'https:' || !picture.tls || picture.tls === 'none') {
+    return undefined;
+  }
+  const own = picture.cluster.members.find((it) => it.name === picture.seen_by);
+  return new URL('/ui/', (own?.api_url ?? location.href).replace(/^http:/, 'https:')).href;
+}
+
 /** Asks once more, and stays open until the order is done, refused or given up. */
-function ask(order, base) {
+function ask(order, base, picture) {
   const trouble = el('p', { class: 'trouble', role: 'alert' });
   const extra = el('div');
   const go = el('button', { class: 'go', type: 'submit' }, order.go);
@@ -151,12 +169,19 @@ function ask(order, base) {
       go.disabled = true;
       show(go, 'Working …');
       const answer = await send(order.agent ?? base, order.call(data), data.get('reason'));
+      if (answer.status < 300 && order.next) {
+        ask(order.next(answer.text), base, picture);
+        return;
+      }
       if (answer.status < 300) {
         show(said, order.call(data)[1] === 'config' ? 'The configuration was changed.' : answer.text);
         dialog.close();
         return;
       }
-      if (answer.status === 401) {
+      const secure = securePage(picture);
+      if (secure && (answer.status === 401 || picture.tls === 'required')) {
+        show(trouble, 'A login requires TLS. Import the cluster’s ca.crt into the browser, and continue at ', el('a', { href: secure }, secure));
+      } else if (answer.status === 401) {
         login = undefined;
         show(extra, el('div', { class: 'login' },
           text('username', 'User name', { autocomplete: 'username', required: true }),
@@ -192,7 +217,7 @@ export function listen(picture, base) {
     if (button?.dataset.close !== undefined) {
       dialog.close();
     } else if (button?.dataset.order) {
-      ask(ORDERS[button.dataset.order](picture(), button.dataset), base());
+      ask(ORDERS[button.dataset.order](picture(), button.dataset), base(), picture());
     }
   });
 }

@@ -2,21 +2,25 @@ package dev.matriarch.http.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.http.exchange.Answer;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class AuditEntryTest {
   @Test
-  void itIsOneLineThatSaysWhoAndFromWhereAndWhy() {
+  void itIsOneLineThatSaysWhoFromWhereWhatWhyAndTheResult() {
+    var subject = AuditEntry.subject("{\"accounts\": [\"all\"], \"password\": \"s3\"}");
     assertThat(
-            new AuditEntry(
-                    "POST /restart", Optional.of("admin"), "10.0.0.7", Optional.of("new kernel"))
-                .text())
+            new AuditEntry("POST /x", Optional.of("admin"), "10.0.0.7", subject, Optional.of("due"))
+                .text(Answer.text(412, "a; result: 200\nb")))
         .isEqualTo(
-            "POST /restart requested from 10.0.0.7 (authenticated as admin); reason: new kernel");
+            "POST /x requested from 10.0.0.7 (authenticated as admin); result: 412 a, result: 200"
+                + " b; request: accounts=[all]; reason: due");
     assertThat(
-            new AuditEntry("POST /reload", Optional.empty(), "10.0.0.7", Optional.empty()).text())
-        .isEqualTo("POST /reload requested from 10.0.0.7 (not authenticated)");
+            new AuditEntry("PUT /config", Optional.empty(), "10.0.0.7", "", Optional.empty())
+                .text(Answer.json(200, Map.of("a", "b"))))
+        .isEqualTo("PUT /config requested from 10.0.0.7 (not authenticated); result: 200");
   }
 
   @Test

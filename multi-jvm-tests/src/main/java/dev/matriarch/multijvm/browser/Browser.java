@@ -45,8 +45,9 @@ public final class Browser implements AutoCloseable {
    * Starts the browser.
    *
    * @param profile an empty directory for its exclusive use
+   * @param options further arguments for Chromium
    */
-  public static Browser start(Path profile) {
+  public static Browser start(Path profile, String... options) {
     var command = new ArrayList<>(List.of(program().orElseThrow().toString()));
     command.addAll(
         List.of(
@@ -62,6 +63,7 @@ public final class Browser implements AutoCloseable {
     if (System.getProperty("user.name").equals("root")) {
       command.add("--no-sandbox");
     }
+    command.addAll(List.of(options));
     command.add("about:blank");
     var process = new Launch(command).start(profile.resolveSibling(profile.getFileName() + ".log"));
     var http = HttpClient.newHttpClient();

@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.client;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.config.yaml.Problem;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -25,7 +26,6 @@ import java.util.SequencedSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
@@ -49,18 +49,16 @@ public final class AgentClient implements AutoCloseable {
   private final Supplier<List<URI>> registered;
 
   public AgentClient(List<URI> addresses) {
-    this(addresses, new Access(Optional.empty(), Optional.empty(), Optional.empty()));
+    this(addresses, new Access(Optional.empty(), Encryption.NONE, Optional.empty()));
   }
 
   /**
    * The credentials and the reason that are sent with requests.
    *
    * @param authorization the value of the Authorization header
-   * @param tls empty for Java's defaults
    * @param reason the value of {@code --reason}, sent with every change request
    */
-  public record Access(
-      Optional<String> authorization, Optional<SSLContext> tls, Optional<String> reason) {}
+  public record Access(Optional<String> authorization, Encryption tls, Optional<String> reason) {}
 
   public AgentClient(List<URI> addresses, Access access) {
     this(addresses, access, List::of);
@@ -75,7 +73,7 @@ public final class AgentClient implements AutoCloseable {
     this.registered = registered;
     this.access = access;
     this.known = new LinkedHashSet<>(addresses);
-    http = new HttpClients(access.tls(), RETRY_TIMEOUT);
+    http = new HttpClients(access.tls(), access.authorization(), RETRY_TIMEOUT);
   }
 
   /** The response to a change request. */
@@ -85,7 +83,11 @@ public final class AgentClient implements AutoCloseable {
   private sealed interface Answer {
     record Received(JsonNode body) implements Answer {}
 
-    record Failed(String why, boolean timedOut) implements Answer {}
+    record Failed(String why, boolean timedOut, boolean isRefusal) implements Answer {
+      Failed(String why, boolean timedOut) {
+        this(why, timedOut, false);
+      }
+    }
   }
 
   /**
@@ -146,9 +148,38 @@ public final class AgentClient implements AutoCloseable {
     return first("/explain");
   }
 
-  /** The dynamic configuration; empty when the cluster has none yet. */
+  /** The dynamic configuration; empty if the cluster has none yet, or refuses to show it. */
   public Optional<JsonNode> config() {
-    return known.stream().flatMap(agent -> getJson(agent, "/config").stream()).findFirst();
+    return known.stream().flatMap(agent -> body(configOf(agent)).stream()).findFirst();
+  }
+
+  /** Why the agent that responded last refuses to show the dynamic configuration, if it does. */
+  public Optional<String> configRefusal() {
+    return configOf(known.getFirst()) instanceof Answer.Failed(var why, _, var isRefusal)
+            && isRefusal
+        ? Optional.of(why)
+        : Optional.empty();
+  }
+
+  /** Sends the login only if there is something to reveal, because it may travel in clear text. */
+  private Answer configOf(URI agent) {
+    var answer = ask(agent, "/config", READ_TIMEOUT, false);
+    return access.authorization().isPresent()
+            && body(answer).filter(it -> it.toString().contains(Problem.HIDDEN)).isPresent()
+            && ask(agent, "/config", READ_TIMEOUT, true) instanceof Answer.Received whole
+        ? whole
+        : answer;
+  }
+
+  /** Whether this agent accepts TLS. If so, no later change request falls back to plain HTTP. */
+  public boolean requireTls(URI agent) {
+    try {
+      return http.requireTls(HttpRequest.newBuilder(agent).timeout(READ_TIMEOUT).build());
+    } catch (IOException _) {
+      return false;
+    } catch (InterruptedException stop) {
+      throw CliFailure.interrupted();
+    }
   }
 
   /** The body of one agent's {@code /patroni}; empty if the request fails. */
@@ -208,9 +239,12 @@ public final class AgentClient implements AutoCloseable {
               .timeout(patience)
               .header("Content-Type", "application/json")
               .method(method, BodyPublishers.ofString(json.writeValueAsString(body)));
-      access.authorization().ifPresent(it -> request.header("Authorization", it));
-      var response = http.send(request.build(), BodyHandlers.ofString());
+
+      var response = http.send(request.build(), true, BodyHandlers.ofString());
       return new Reply(response.statusCode(), response.body());
+    } catch (HttpClients.NotSent | SSLHandshakeException failure) {
+      throw new CliFailure(
+          "%s: %s. The request was not executed.".formatted(to, reason(failure, patience)));
     } catch (IOException failure) {
       throw new CliFailure(
           "%s: %s. The outcome is unknown; check `matriarch list`."
@@ -247,7 +281,7 @@ public final class AgentClient implements AutoCloseable {
     for (var agent : List.copyOf(known)) {
       var request = HttpRequest.newBuilder(agent.resolve("/events")).timeout(READ_TIMEOUT).build();
       try {
-        var response = http.send(request, BodyHandlers.ofLines());
+        var response = http.send(request, false, BodyHandlers.ofLines());
         if (response.statusCode() == 200) {
           known.addFirst(agent);
           return response.body();
@@ -321,7 +355,7 @@ public final class AgentClient implements AutoCloseable {
   private Optional<JsonNode> firstOf(
       List<URI> agents, String path, Duration timeout, Map<URI, Answer.Failed> silent) {
     for (var agent : agents) {
-      switch (ask(agent, path, timeout)) {
+      switch (ask(agent, path, timeout, false)) {
         case Answer.Received(var body) -> {
           known.addFirst(agent);
           return Optional.of(body);
@@ -333,16 +367,27 @@ public final class AgentClient implements AutoCloseable {
   }
 
   private Optional<JsonNode> getJson(URI agent, String path) {
-    return switch (ask(agent, path, READ_TIMEOUT)) {
+    return body(ask(agent, path, READ_TIMEOUT, false));
+  }
+
+  private static Optional<JsonNode> body(Answer answer) {
+    return switch (answer) {
       case Answer.Received(var body) -> Optional.of(body);
       case Answer.Failed _ -> Optional.empty();
     };
   }
 
-  private Answer ask(URI agent, String path, Duration timeout) {
+  private Answer ask(URI agent, String path, Duration timeout, boolean needsLogin) {
     var request = HttpRequest.newBuilder(agent.resolve(path)).timeout(timeout).build();
     try {
-      var response = http.send(request, BodyHandlers.ofString());
+      var response = http.send(request, needsLogin, BodyHandlers.ofString());
+      if (response.statusCode() == 401 || response.statusCode() == 403) {
+        return new Answer.Failed(
+            "HTTP status %d, %.300s"
+                .formatted(response.statusCode(), response.body().replaceAll("\\p{Cc}", " ")),
+            false,
+            true);
+      }
       return response.statusCode() == 200
           ? new Answer.Received(json.readTree(response.body()))
           : new Answer.Failed("HTTP status " + response.statusCode(), false);
@@ -368,6 +413,9 @@ public final class AgentClient implements AutoCloseable {
         || (failure.getCause() != null
             && failure.getCause().getCause() instanceof UnresolvedAddressException)) {
       return "unknown host";
+    }
+    if (failure instanceof HttpClients.NotSent) {
+      return String.valueOf(failure.getMessage());
     }
     if (failure instanceof SSLHandshakeException) {
       return "TLS handshake failed: %s. Set ctl.cacert to the CA certificate, or use --insecure"

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLContext;
 import picocli.CommandLine.Option;
 
 /**
@@ -115,15 +115,13 @@ public class Connection {
   }
 
   /**
-   * As {@link KnownAgent#tls}.
+   * TLS by the first file's {@code ctl} section, and by what a member's file says of its cluster.
    *
    * @throws CliFailure when a file cannot be used
    */
-  Optional<SSLContext> tls(Map<String, String> environment, boolean insecureByHand) {
-    var known = files(environment).stream().findFirst();
-    return known.isEmpty() && insecureByHand
-        ? Optional.of(KnownAgent.anyCertificate())
-        : known.flatMap(it -> it.tls(insecureByHand));
+  Encryption tls(
+      Map<String, String> environment, boolean insecureByHand, Consumer<String> warnings) {
+    return KnownTls.of(files(environment), insecureByHand, warnings);
   }
 
   /** The specified configuration, or else the first one in a default location. */

@@ -1,5 +1,6 @@
 package dev.matriarch.app.cli.client;
 
+import dev.matriarch.http.exchange.TlsOffer;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -8,37 +9,120 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLParameters;
 
 /**
- * Sets up TLS only when an HTTPS request needs it, because that takes a sixth of a short command.
+ * Chooses between TLS and plain HTTP for each request. It sets up TLS only when a request needs it,
+ * because that takes a sixth of a short command.
  */
 final class HttpClients implements AutoCloseable {
-  private final Optional<SSLContext> tls;
+  private final Encryption tls;
+  private final Optional<String> authorization;
   private final Duration connectTimeout;
   private final Map<Boolean, HttpClient> byHttps = new ConcurrentHashMap<>();
 
-  /**
-   * @param tls empty for Java's defaults
-   */
-  HttpClients(Optional<SSLContext> tls, Duration connectTimeout) {
+  private final AtomicBoolean hasWarned = new AtomicBoolean();
+
+  /** Whether an agent has said that TLS is required. No response can reset it. */
+  private volatile boolean isRequired;
+
+  /** The request was not sent, because its login would have been readable. */
+  static final class NotSent extends IOException {
+    NotSent() {
+      super(
+          "the agent offers no TLS, so the login was not sent. If it is an older agent, run the"
+              + " command on a member as root or postgres, or use --insecure");
+    }
+  }
+
+  HttpClients(Encryption tls, Optional<String> authorization, Duration connectTimeout) {
     this.tls = tls;
+    this.authorization = authorization;
     this.connectTimeout = connectTimeout;
   }
 
-  <T> HttpResponse<T> send(HttpRequest request, HttpResponse.BodyHandler<T> body)
+  /**
+   * Sends a request. Where TLS may be required, an encrypted request always carries the login,
+   * which reveals configuration values.
+   *
+   * @param needsLogin whether the request is useless without it
+   */
+  <T> HttpResponse<T> send(
+      HttpRequest request, boolean needsLogin, HttpResponse.BodyHandler<T> body)
       throws IOException, InterruptedException {
-    return byHttps
-        .computeIfAbsent("https".equalsIgnoreCase(request.uri().getScheme()), this::create)
-        .send(request, body);
+    var mayFallBack =
+        !needsLogin || authorization.isEmpty() || tls.clearText() == Encryption.ClearText.ALLOWED;
+    var offer = offer(request, needsLogin);
+    if (offer != TlsOffer.NONE) {
+      try {
+        return exchange(
+            TlsOffer.encrypted(request),
+            needsLogin || isRequired || tls.clearText() != Encryption.ClearText.ALLOWED,
+            body);
+      } catch (SSLHandshakeException failure) {
+        if (offer == TlsOffer.REQUIRED || !mayFallBack) {
+          throw failure;
+        }
+        if (!hasWarned.getAndSet(true)) {
+          tls.warnings()
+              .accept(
+                  "warning: using plain HTTP, because TLS with %s failed: %s"
+                      .formatted(request.uri().getAuthority(), failure.getMessage()));
+        }
+      }
+    }
+    if (!mayFallBack) {
+      throw new NotSent();
+    }
+    return exchange(request, needsLogin, body);
+  }
+
+  /** If TLS can be used for this request, makes it mandatory from now on. */
+  boolean requireTls(HttpRequest request) throws IOException, InterruptedException {
+    var isOffered = offer(request, true) != TlsOffer.NONE;
+    if (isOffered) {
+      isRequired = true;
+    }
+    return isOffered;
+  }
+
+  private TlsOffer offer(HttpRequest request, boolean needsLogin)
+      throws IOException, InterruptedException {
+    if (TlsOffer.isHttps(request.uri()) || tls.clearText() == Encryption.ClearText.NEVER) {
+      return TlsOffer.REQUIRED;
+    }
+    if (tls.context().isEmpty()) {
+      return isRequired && needsLogin ? TlsOffer.REQUIRED : TlsOffer.NONE;
+    }
+    return isRequired
+        ? TlsOffer.REQUIRED
+        : TlsOffer.in(
+            exchange(TlsOffer.inquiry(request), false, HttpResponse.BodyHandlers.discarding()));
+  }
+
+  private <T> HttpResponse<T> exchange(
+      HttpRequest request, boolean withLogin, HttpResponse.BodyHandler<T> body)
+      throws IOException, InterruptedException {
+    var whole = HttpRequest.newBuilder(request, (_, _) -> true).setHeader(TlsOffer.HEADER, "?");
+    authorization.filter(_ -> withLogin).ifPresent(it -> whole.header("Authorization", it));
+    var response =
+        byHttps
+            .computeIfAbsent(TlsOffer.isHttps(request.uri()), this::create)
+            .send(whole.build(), body);
+    if (TlsOffer.in(response) == TlsOffer.REQUIRED) {
+      isRequired = true;
+    }
+    return response;
   }
 
   private HttpClient create(boolean isHttps) {
     var builder =
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
     if (isHttps) {
-      tls.ifPresent(builder::sslContext);
+      tls.context().ifPresent(builder::sslContext);
     } else {
       // Never used: redirects are not followed. Without it the builder loads Java's CA
       // certificates.

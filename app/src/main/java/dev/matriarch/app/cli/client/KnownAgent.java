@@ -1,8 +1,6 @@
 package dev.matriarch.app.cli.client;
 
 import dev.matriarch.config.password.RotationFile;
-import dev.matriarch.config.pem.ClientTls;
-import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.section.EtcdSection;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.source.MemberListFile;
@@ -31,7 +29,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import javax.net.ssl.SSLContext;
 
 /**
  * The addresses and credentials that commands take from a configuration. It need not be complete
@@ -89,7 +86,7 @@ record KnownAgent(ConfigurationSource source, Section root) {
   }
 
   /** The agent addresses in the file, and in the member list that this host's agent has saved. */
-  private List<String> memberAddresses() {
+  List<String> memberAddresses() {
     var list =
         agentDir()
             .flatMap(dir -> text("scope").map(it -> new MemberListFile(dir, it).read()))
@@ -158,7 +155,7 @@ record KnownAgent(ConfigurationSource source, Section root) {
     }
   }
 
-  private Optional<Path> agentDir() {
+  Optional<Path> agentDir() {
     try {
       return text("cluster.data_dir")
           .or(() -> text("postgresql.data_dir").map(it -> it.replaceFirst("/*$", ".matriarch")))
@@ -178,42 +175,17 @@ record KnownAgent(ConfigurationSource source, Section root) {
     return text(path + ".password").orElse("");
   }
 
-  /**
-   * The TLS context from the {@code ctl} section; the CA may also come from {@code restapi}. Empty
-   * means Java's default trust store and no client certificate.
-   *
-   * @throws CliFailure if a file cannot be used
-   */
-  Optional<SSLContext> tls(boolean insecureByHand) {
-    var configured = ClientTls.of(root);
-    return Optional.of(insecureByHand ? configured.withoutVerification() : configured)
-        .filter(it -> !it.equals(ClientTls.DEFAULT))
-        .map(it -> usable(it.read()));
-  }
-
-  /** The TLS context for {@code --insecure} without a configuration file. */
-  static SSLContext anyCertificate() {
-    return usable(ClientTls.DEFAULT.withoutVerification().read());
-  }
-
-  private static SSLContext usable(PemContext.Reading reading) {
-    return switch (reading) {
-      case PemContext.Usable(var context) -> context;
-      case PemContext.Unusable(var problems) -> throw new CliFailure(text(problems));
-    };
-  }
-
-  private Optional<String> text(String path) {
+  Optional<String> text(String path) {
     return root.textAt(path).filter(it -> !it.isEmpty());
   }
 
-  private static Optional<String> text(YamlValue value) {
+  static Optional<String> text(YamlValue value) {
     return value instanceof Scalar(_, var text, _)
         ? Optional.of(text).filter(it -> !it.isEmpty())
         : Optional.empty();
   }
 
-  private static String text(List<Problem> problems) {
+  static String text(List<Problem> problems) {
     return problems.stream().map(Problem::format).collect(Collectors.joining("\n"));
   }
 }

@@ -34,7 +34,10 @@ public final class TargetCluster {
     var access =
         new AgentClient.Access(
             given.authorization(environment),
-            given.tls(environment, own.isInsecure() || global(command).isInsecure()),
+            given.tls(
+                environment,
+                own.isInsecure() || global(command).isInsecure(),
+                command.commandLine().getErr()::println),
             own.reason());
     return new AgentClient(
         given.addresses(environment), access, () -> given.registered(environment));
@@ -88,8 +91,14 @@ public final class TargetCluster {
         .map(it -> new ObjectMapper().convertValue(it, new TypeReference<Map<String, Object>>() {}))
         .orElseThrow(() ->
             new CliFailure(
-                ("could not read the dynamic configuration of cluster %s from any agent. The"
-                        + " cluster may not be bootstrapped yet.")
-                    .formatted(scope)));
+                agents
+                    .configRefusal()
+                    .map(it ->
+                        "could not read the dynamic configuration of cluster %s: %s%nRun the command on a member, or use -c with an operator's file or one that has ctl.cacert and the current login."
+                            .formatted(scope, it))
+                    .orElse(
+                        ("could not read the dynamic configuration of cluster %s from any agent."
+                                + " The cluster may not be bootstrapped yet.")
+                            .formatted(scope))));
   }
 }

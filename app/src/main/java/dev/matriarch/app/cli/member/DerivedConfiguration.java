@@ -117,6 +117,14 @@ final class DerivedConfiguration {
     });
   }
 
+  /**
+   * Until its agent has run, the commands on the new host learn only from here that TLS is
+   * required.
+   */
+  void setRestApiTls(boolean isRequired) {
+    set("bootstrap.dcs.security.restapi_tls", isRequired ? new Scalar(true, "true", 0) : ABSENT);
+  }
+
   /** Replaces this member's site and tags, which do not apply to another member. */
   void setPlacement(Optional<String> site, JsonNode tags) {
     set("site", site.map(DerivedConfiguration::scalar).orElse(ABSENT));

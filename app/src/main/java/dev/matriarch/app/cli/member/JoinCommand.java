@@ -3,11 +3,14 @@ package dev.matriarch.app.cli.member;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.setup.JoiningFolder;
 import dev.matriarch.app.setup.Member;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Option;
@@ -39,6 +42,11 @@ abstract class JoinCommand extends HostCommand {
     var file =
         new DerivedConfiguration(source().read(new Findings()).orElseThrow(), own, member, members);
     file.setPlacement(itsSite, last.path("tags"));
+    file.setRestApiTls(
+        DynamicSettingsReader.read(TargetCluster.settings(agents, List.of()))
+            .settings()
+            .security()
+            .restapiTls());
     file.requireValid();
     var installed = tls(own).map(JoiningFolder::installedPaths).orElse(Map.of());
     var needs =

@@ -61,7 +61,7 @@ final class RotateCommand extends ChangeCommand {
     try (var agents = agents()) {
       var scope = agents.members().path("scope").asText();
       var agent = agents.addresses().getFirst();
-      if (file.isPresent() && !isConfidential(agent)) {
+      if (file.isPresent() && !agents.requireTls(agent) && !isConfidential(agent)) {
         throw new CliFailure(
             "the password would reach %s in clear text. Run the command on a member whose agent is running, or enable HTTPS."
                 .formatted(agent));

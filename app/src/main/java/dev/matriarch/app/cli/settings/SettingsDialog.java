@@ -9,6 +9,7 @@ import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.dynamic.SettingsReview;
+import dev.matriarch.config.dynamic.SettingsRisks;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -79,6 +80,7 @@ public record SettingsDialog(
     if (!dialect.isPatroni()) {
       SettingsReview.withoutEffect(current, wanted, this::usesEtcd)
           .forEach(it -> out.println("warning: " + it));
+      SettingsRisks.added(current, wanted).forEach(it -> out.println("warning: " + it));
     }
     if (!force && !new Prompt(out).confirm("Apply these changes?")) {
       if (dialect.isPatroni()) {

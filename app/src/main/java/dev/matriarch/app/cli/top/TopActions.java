@@ -1,14 +1,14 @@
 package dev.matriarch.app.cli.top;
 
-import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.AgentClient.Reply;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.config.dynamic.SettingsChange;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -121,12 +121,10 @@ final class TopActions {
     return new Order(
         isPaused ? "Resume the cluster?" : "Pause the cluster? This disables automatic failover.",
         () -> {
-          var settings =
-              new ObjectMapper()
-                  .convertValue(
-                      picture.path("settings"), new TypeReference<Map<String, Object>>() {});
-          var wanted = TargetCluster.withPause(settings, !isPaused);
-          var reply = agents.configure(wanted, picture.path("settings_version").asText());
+          var settings = TargetCluster.settings(agents, List.of());
+          var reply =
+              agents.configure(
+                  TargetCluster.withPause(settings, !isPaused), SettingsChange.version(settings));
           return reply.status() == 200
               ? new Reply(200, isPaused ? "the cluster is resumed" : "the cluster is paused")
               : reply;

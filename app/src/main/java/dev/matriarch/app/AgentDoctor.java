@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.matriarch.app.cli.Version;
 import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.doctor.BackupEncryptionChecks;
 import dev.matriarch.app.doctor.Check;
 import dev.matriarch.app.doctor.ClusterChecks;
 import dev.matriarch.app.doctor.Finding;
@@ -116,7 +117,9 @@ final class AgentDoctor {
   }
 
   private List<Finding> encryption(NodeView known) {
-    return new ServerTlsChecks(host(), known).run();
+    var findings = new ArrayList<>(new ServerTlsChecks(host(), known).run());
+    findings.addAll(new BackupEncryptionChecks(known).run());
+    return findings;
   }
 
   private JsonNode overview(NodeView known) {

@@ -14,9 +14,14 @@ import java.util.Optional;
 /** Finds out whether this member could archive WAL as the primary. No method blocks. */
 public final class ArchiveAccessWatch {
 
+  private static final Duration READ_KEY_EVERY = Duration.ofSeconds(1);
+
   private final PostgresHost host;
   private final RepeatedCheck<String> program;
   private final RepeatedCheck<SharedRepository> repository;
+  private volatile Optional<String> keyFingerprint = Optional.empty();
+  private Optional<Thread> keyReader = Optional.empty();
+  private Duration readKeyAt = Duration.ZERO;
 
   public ArchiveAccessWatch(PostgresHost host) {
     this.host = host;
@@ -41,8 +46,21 @@ public final class ArchiveAccessWatch {
         .map("cannot archive WAL: "::concat);
   }
 
+  public Optional<String> keyFingerprint() {
+    return keyFingerprint;
+  }
+
   /** Called after each decision. The last results stand while PostgreSQL or the leader is away. */
   public void look(NodeState node, Duration now) {
+    if (now.compareTo(readKeyAt) >= 0 && keyReader.filter(Thread::isAlive).isEmpty()) {
+      readKeyAt = now.plus(READ_KEY_EVERY);
+      keyReader =
+          Optional.of(
+              Thread.ofPlatform()
+                  .daemon()
+                  .name("backup-key")
+                  .start(() -> keyFingerprint = BackupKey.installed().map(BackupKey::fingerprint)));
+    }
     var isCalm =
         node.leaderStatus().filter(MemberStatus::ready).isPresent()
             && node.postgres().status().isPresent();

@@ -97,6 +97,10 @@ public final class PgBackRestFile {
                 "repo1-path=" + repository.path(),
                 "repo1-retention-full=" + repository.retention(),
                 "start-fast=y"));
+    if (repository.isEncrypted()) {
+      // Without the key, pgBackRest then refuses every command.
+      lines.add("repo1-cipher-type=aes-256-cbc");
+    }
     repository.bucket().ifPresent(it -> lines.addAll(options(it)));
     lines.addAll(
         List.of(

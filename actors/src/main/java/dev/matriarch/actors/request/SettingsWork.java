@@ -12,6 +12,7 @@ import dev.matriarch.postgres.StartCheck;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.process.ParameterTrial;
 import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.protocol.backup.EncryptionRules;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -129,6 +130,9 @@ public record SettingsWork(
             review.unusableAddresses(
                 hosts, host.map(it -> it.settings().listenAddresses()).orElse("*")));
     all.addAll(new VerificationChecks(host, known).refusals(review));
+    EncryptionRules.of(known)
+        .refusal(review.before().backup(), review.after().backup())
+        .ifPresent(all::add);
     for (var member : known.allMembers()) {
       var status = known.statusIfReachable(member);
       int version = status.flatMap(MemberStatus::ability).flatMap(Ability::configVersion).orElse(0);

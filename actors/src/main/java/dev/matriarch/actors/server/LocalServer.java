@@ -180,7 +180,11 @@ public final class LocalServer {
   }
 
   public PrimaryDuties duties() {
-    return new PrimaryDuties(addresses.hasAny(), addresses.failure(), archiveAccess.failure());
+    return new PrimaryDuties(
+        addresses.hasAny(),
+        addresses.failure(),
+        archiveAccess.failure(),
+        archiveAccess.keyFingerprint());
   }
 
   public int archivedTimeline() {

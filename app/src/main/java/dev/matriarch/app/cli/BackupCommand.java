@@ -6,8 +6,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.setup.BackupKeyFile;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Optional;
@@ -60,8 +62,22 @@ public final class BackupCommand extends ChangeCommand {
               + " them.")
   private Optional<String> abandoned = Optional.empty();
 
+  @Option(
+      names = "--create-key",
+      paramLabel = "FILE",
+      description = "Only write a new key for backup.encrypt into FILE, unless it has one.")
+  private Optional<Path> keyFile = Optional.empty();
+
   @Override
   public Integer call() throws InterruptedException, JsonProcessingException {
+    if (keyFile.isPresent()) {
+      if (type.isPresent() || repository.isPresent() || ifLeader || stanzaUpgrade) {
+        throw new ParameterException(
+            spec.commandLine(), "--create-key takes no backup. Omit the other options.");
+      }
+      print(BackupKeyFile.create(keyFile.get()).strip());
+      return 0;
+    }
     var body = new HashMap<String, Object>();
     if (type.filter(it -> !BackupRequest.TYPES.contains(it)).isPresent()) {
       throw new ParameterException(spec.commandLine(), "--type must be full, diff or incr");

@@ -1,5 +1,6 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.actors.backup.PgBackRestFile;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.settings.BackupSettings;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Points pgBackRest at the file that the agent writes, and schedules the backups. Root never
@@ -58,6 +60,35 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
       plan.link(timer);
       plan.enable(timer);
     }
+  }
+
+  /**
+   * Lets pgBackRest find the backup key, which must precede {@code backup.encrypt}.
+   *
+   * @param hasKey whether it is or will be in {@code /etc/matriarch}
+   */
+  void prepareKey(Optional<BackupSettings> backup, boolean hasKey) {
+    if (!hasKey) {
+      if (backup.filter(BackupSettings::isEncrypted).isPresent()) {
+        plan.leave(
+            "this host has no key for the encrypted backups. Specify it with --backup-key-file.");
+      }
+      return;
+    }
+    var included = plan.etc("pgbackrest/conf.d");
+    // pgBackRest rejects an option that is set twice, and would stop archiving.
+    Stream.concat(
+            HostPlan.names(included).map(included::resolve),
+            Stream.of(plan.etc("pgbackrest/pgbackrest.conf"), plan.etc("pgbackrest.conf")))
+        .filter(it -> !isLink(it, PgBackRestFile.path(settings)))
+        .filter(it -> BackupKey.isOperators("" + it.getFileName(), HostPlan.textOf(it)))
+        .findFirst()
+        .ifPresentOrElse(
+            it ->
+                plan.leave(
+                    "%s has your own encryption options, so the backup key is not used. Remove one of the two."
+                        .formatted(it)),
+            () -> link(included.resolve(BackupKey.LINK), plan.etc("matriarch/" + BackupKey.FILE)));
   }
 
   private void checkAccess(BackupSettings.Repository repository, boolean hasKeys) {

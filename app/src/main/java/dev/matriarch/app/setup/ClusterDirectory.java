@@ -1,5 +1,6 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,17 +44,20 @@ record ClusterDirectory(Path path) {
   void create(NewCluster cluster, List<Member> members, ClusterOptions options) {
     requireAbsent(path, "Specify another directory with --dir.");
     var keys = options.s3Keys();
+    var backupKey = options.backupKey().map(BackupKey::text);
     var ca = Openssl.newCa();
     var files =
         new PrivateFiles()
             .put(caKey(), ca.key())
             .put(bundle(), ca.certificate())
             .put(pgpass(), cluster.pgpass());
+    backupKey.ifPresent(it -> files.put(path.resolve(BackupKey.FILE), it));
     for (var member : members) {
       var folder = folder(member);
       folder.put(Openssl.newMember(member, Openssl.MEMBER_DAYS, ca), ca.certificate(), files);
       if (!member.isWitness()) {
         keys.ifPresent(it -> files.put(folder.file(S3Keys.FILE), it));
+        backupKey.ifPresent(it -> files.put(folder.file(BackupKey.FILE), it));
       }
       if (options.withPgBouncer() && !member.isWitness()) {
         NewPgBouncer.put(cluster, folder, files);

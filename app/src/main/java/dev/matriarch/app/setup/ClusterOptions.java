@@ -1,5 +1,6 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.SettingsReview;
@@ -78,6 +79,7 @@ final class ClusterOptions {
   private Optional<String> endpoint = Optional.empty();
 
   @Mixin private final S3Keys keys = new S3Keys();
+  @Mixin private final BackupKeyFile backupKey = new BackupKeyFile();
 
   boolean isStrict() {
     return strict;
@@ -101,6 +103,18 @@ final class ClusterOptions {
 
   List<String> virtualIps() {
     return virtualIps;
+  }
+
+  boolean encryptsBackups() {
+    return withBackups() && (isSecure() || backupKey.isGiven());
+  }
+
+  /** The given key, or else a new one with each call. */
+  Optional<BackupKey> backupKey() {
+    return backupKey
+        .given()
+        .or(() -> Optional.of(BackupKey.random()))
+        .filter(_ -> encryptsBackups());
   }
 
   Optional<String> s3Keys() {
@@ -136,6 +150,9 @@ final class ClusterOptions {
         && (region.isPresent() || endpoint.isPresent() || keys.isGiven())) {
       problems.add("the options for S3 require --backup s3://BUCKET/PATH.");
     }
+    if (backupKey.isGiven() && !withBackups()) {
+      problems.add("--backup-key-file requires --backup.");
+    }
     if (strict && members.stream().filter(it -> !it.isWitness()).count() < 2) {
       problems.add(
           "--strict would block all commits, because there is no standby. Specify at least two"
@@ -155,6 +172,9 @@ final class ClusterOptions {
     var section = new TreeMap<String, Object>(Map.of("stanza", stanza, "repository", location));
     region.ifPresent(it -> section.put("s3_region", it));
     endpoint.ifPresent(it -> section.put("s3_endpoint", it));
+    if (encryptsBackups()) {
+      section.put("encrypt", true);
+    }
     return section;
   }
 

@@ -1,5 +1,6 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.config.SettingsWarnings;
@@ -89,6 +90,11 @@ public final class InitCommand implements Callable<Integer> {
     var steps =
         project.isPresent() ? project.get().write(target) : nextSteps(target, cluster, members);
     spec.commandLine().getOut().print(steps);
+    if (options.encryptsBackups()) {
+      spec.commandLine()
+          .getOut()
+          .print(BackupKeyFile.advice(target.path().resolve(BackupKey.FILE)));
+    }
     spec.commandLine().getOut().flush();
     return CommandLine.ExitCode.OK;
   }

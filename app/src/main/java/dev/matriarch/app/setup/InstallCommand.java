@@ -4,6 +4,7 @@ import static dev.matriarch.app.setup.MemberFolder.CERTIFICATE;
 import static dev.matriarch.app.setup.MemberFolder.CONFIGURATION;
 import static dev.matriarch.app.setup.MemberFolder.TLS_FILES;
 
+import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.config.SettingsLoader;
@@ -63,6 +64,7 @@ public final class InstallCommand implements Callable<Integer> {
   private boolean start;
 
   @Mixin private final S3Keys keys = new S3Keys();
+  @Mixin private final BackupKeyFile backupKey = new BackupKeyFile();
 
   @Option(
       names = "--certificates",
@@ -90,7 +92,7 @@ public final class InstallCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if (((onlyCertificates || to.isPresent()) && (folder.isEmpty() || start))
-        || (onlyCertificates && keys.isGiven())) {
+        || (onlyCertificates && (keys.isGiven() || backupKey.isGiven()))) {
       throw new CliFailure(
           "--certificates and --to require FOLDER, and set up no services. Run \"matriarch"
               + " install\" separately for those.");
@@ -160,6 +162,8 @@ public final class InstallCommand implements Callable<Integer> {
                     .findFirst()
                     .map(PrivateFiles::read));
     s3.ifPresent(it -> files.put(target.file(S3Keys.FILE), it));
+    var key = backupKey.toInstall(source, target);
+    key.ifPresent(it -> files.put(target.file(BackupKey.FILE), it.text()));
     if (to.isEmpty() && settings.postgresql().isPresent()) {
       var setup = new HostSetup(plan, settings);
       // Later, a missing directory means that a volume is not mounted.
@@ -169,7 +173,10 @@ public final class InstallCommand implements Callable<Integer> {
       var pgBouncer = HostPlan.textOf(source.file(NewPgBouncer.CONFIGURATION));
       setup
           .dynamic(source.file(CONFIGURATION), spec)
-          .ifPresent(it -> setup.prepareServices(it, s3.isPresent(), pgBouncer));
+          .ifPresent(it -> {
+            setup.prepareServices(it, s3.isPresent(), pgBouncer);
+            new BackupSetup(plan, settings).prepareKey(it.backup(), key.isPresent());
+          });
     }
     warnings.addAll(plan.changes());
   }

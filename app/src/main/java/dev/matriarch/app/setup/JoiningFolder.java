@@ -1,10 +1,12 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.config.settings.ClusterSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /** The folder of a host that joins a running cluster. Nothing is written before {@link #write}. */
@@ -68,9 +70,11 @@ public final class JoiningFolder {
    * file.
    */
   public void addBackupKeys(Path configuration) {
-    var keys = configuration.resolveSibling(S3Keys.FILE);
-    if (!member.isWitness() && Files.exists(keys)) {
-      files.put(folder.file(S3Keys.FILE), PrivateFiles.read(keys));
+    for (var name : List.of(S3Keys.FILE, BackupKey.FILE)) {
+      var keys = configuration.resolveSibling(name);
+      if (!member.isWitness() && Files.exists(keys)) {
+        files.put(folder.file(name), PrivateFiles.read(keys));
+      }
     }
   }
 

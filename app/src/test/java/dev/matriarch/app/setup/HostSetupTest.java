@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -66,8 +67,23 @@ class HostSetupTest {
     setup.prepareDataDirectory();
     setup.prepareServices(
         DynamicSettingsReader.read(settings.bootstrap().dcs()).settings(), false, "");
+    new BackupSetup(setup.plan(), settings)
+        .prepareKey(Optional.empty(), Files.exists(root.resolve("etc/matriarch/backup-key.conf")));
     setup.plan().changeFiles();
     return setup.plan();
+  }
+
+  @Test
+  void theBackupKeyIsLinkedUnlessPgBackRestHasAPassphraseAlready() {
+    var link = root.resolve("etc/pgbackrest/conf.d/matriarch-backup-key.conf");
+    write("etc/matriarch/backup-key.conf", "key");
+    write("etc/pgbackrest/conf.d/own.conf", "[global]\nrepo1-cipher-pass=own\n");
+    assertThat(install("").obstacles().toString()).contains("own.conf has your own encryption");
+    assertThat(link).doesNotExist();
+
+    write("etc/pgbackrest/conf.d/own.conf", "");
+    assertThat(install("").obstacles()).isEmpty();
+    assertThat(link).hasContent("key");
   }
 
   @Test

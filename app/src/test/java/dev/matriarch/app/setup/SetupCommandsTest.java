@@ -3,6 +3,7 @@ package dev.matriarch.app.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.actors.pgbouncer.DatabasesFile;
 import dev.matriarch.app.Matriarch;
 import dev.matriarch.app.cli.client.CliFailure;
@@ -297,6 +298,38 @@ class SetupCommandsTest {
     succeeds("init main --dir ./c --data-dir /srv/pg/main/ 192.0.2.1");
 
     assertThat(written("node1").postgresql().orElseThrow().dataDir()).hasToString("/srv/pg/main");
+  }
+
+  @Test
+  void theBackupKeyIsOnlyInItsFilesAndIsNeverReplaced() throws IOException {
+    var printed =
+        succeeds(
+            "init main --dir ./c --secure --backup /b 192.0.2.1 192.0.2.2 --witness w=192.0.2.3");
+    var key = text("c/backup-key.conf");
+    succeeds("install --force --to ./etc ./c/node1");
+
+    assertThat(dynamic(written("node1")).backup().orElseThrow().isEncrypted()).isTrue();
+    assertThat(printed + text("etc/matriarch.yml"))
+        .contains("no backup can be restored without it")
+        .doesNotContain(BackupKey.parse(key).orElseThrow().passphrase());
+    assertThat(folder.resolve("c/w/backup-key.conf")).doesNotExist();
+
+    var joining =
+        new JoiningFolder(
+            folder.resolve("c"), Member.parseAll(List.of("new=192.0.2.4"), List.of()).getFirst());
+    joining.addBackupKeys(folder.resolve("etc/matriarch.yml"));
+    joining.write();
+    succeeds("backup --create-key ./c/backup-key.conf");
+    Files.writeString(folder.resolve("saved"), "\uFEFF" + key.strip().replace("\n", "\r\n"));
+    succeeds("init main --dir ./again --backup /b --backup-key-file ./saved 192.0.2.1");
+    assertThat(List.of("c", "c/node2", "c/new", "etc", "again/node1"))
+        .allMatch(it -> text(it + "/backup-key.conf").equals(key));
+
+    succeeds("backup --create-key ./other");
+    changesNothing(
+        "install --force --to ./etc ./c/node1 --backup-key-file ./other", "has another key");
+    changesNothing("backup --create-key ./c/ca.key", "is not a backup key");
+    changesNothing("init main --dir ./d --backup-key-file ./other 192.0.2.1", "requires --backup");
   }
 
   @Test

@@ -38,7 +38,7 @@ final class BackupKeys {
       DynamicValues root, List<String> warnings, Map<String, String> unused) {
     var section = root.object("backup");
     var stanza = text(section, "stanza", "none", "a valid stanza name", STANZA);
-    var repository = repository(section);
+    var repository = repository(section, warnings);
     var maxAge = section.duration("max_age", MAX_AGE, Duration.ofMinutes(1));
     section.finish(Map.of(), unused);
     if (section.value("stanza").isEmpty()
@@ -48,13 +48,18 @@ final class BackupKeys {
     return stanza.map(it -> new BackupSettings(it, maxAge, repository));
   }
 
-  private static Optional<BackupSettings.Repository> repository(DynamicValues section) {
+  private static Optional<BackupSettings.Repository> repository(
+      DynamicValues section, List<String> warnings) {
     var location = text(section, "repository", "none", "a directory or s3://BUCKET/PATH", LOCATION);
     var region =
         text(section, "s3_region", DEFAULT_REGION, "a region name", REGION).orElse(DEFAULT_REGION);
     var endpoint =
         text(section, "s3_endpoint", "Amazon's", "a host with an optional port", ENDPOINT);
     var retention = Math.min(section.integer("retention", 2, 1), RETENTION_MAX);
+    var encrypt = section.flag("encrypt", false);
+    if (encrypt && section.value("repository").isEmpty()) {
+      warnings.add("backup.encrypt is ignored: it needs backup.repository");
+    }
     // A mistyped endpoint must not send the data to another provider.
     return location
         .filter(_ -> endpoint.isPresent() || section.value("s3_endpoint").isEmpty())
@@ -65,7 +70,8 @@ final class BackupKeys {
                 it.group(2).isEmpty() ? "/" : it.group(2),
                 Optional.ofNullable(it.group(1))
                     .map(name -> new BackupSettings.Bucket(name, region, endpoint)),
-                retention));
+                retention,
+                encrypt));
   }
 
   private static Optional<String> text(

@@ -35,6 +35,10 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
     }
     if (newerThan < 2) {
       keys.addAll(settings.security().enabledKeys());
+      settings
+          .backup()
+          .filter(BackupSettings::isEncrypted)
+          .ifPresent(_ -> keys.add("backup.encrypt"));
     }
     return keys;
   }

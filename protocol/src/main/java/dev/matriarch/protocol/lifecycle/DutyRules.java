@@ -15,9 +15,12 @@ final class DutyRules {
     var own = node.readings().duties();
     var all =
         missingAddress(node)
-            .map(it -> new PrimaryDuties(false, Optional.of(it), own.archiveFailure()))
+            .map(it ->
+                new PrimaryDuties(false, Optional.of(it), own.archiveFailure(), own.backupKey()))
             .orElse(own);
-    return node.followsSource() ? PrimaryDuties.NONE : all;
+    return node.followsSource()
+        ? new PrimaryDuties(false, Optional.empty(), Optional.empty(), own.backupKey())
+        : all;
   }
 
   /** For operators. A keeper's failure, and a primary's archiver, have their own reports. */

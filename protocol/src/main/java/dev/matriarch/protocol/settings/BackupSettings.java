@@ -17,13 +17,19 @@ public record BackupSettings(String stanza, Duration maxAge, Optional<Repository
     this(stanza, maxAge, Optional.empty());
   }
 
+  public boolean isEncrypted() {
+    return repository.filter(Repository::isEncrypted).isPresent();
+  }
+
   /**
    * Where backups and WAL are stored.
    *
    * @param path a directory of each host, or of the bucket
    * @param retention the number of full backups to keep
+   * @param isEncrypted with the key that each host has
    */
-  public record Repository(String path, Optional<Bucket> bucket, int retention) {}
+  public record Repository(
+      String path, Optional<Bucket> bucket, int retention, boolean isEncrypted) {}
 
   /**
    * An S3 bucket. Its keys are on the hosts.

@@ -8,9 +8,14 @@ import java.util.stream.Stream;
 /**
  * What a member would fail to do as the primary, although it could accept writes. Each failure is
  * worded to follow the member's name.
+ *
+ * @param backupKey the fingerprint of the key with which it would encrypt backups
  */
 public record PrimaryDuties(
-    boolean hasVirtualIp, Optional<String> addressFailure, Optional<String> archiveFailure) {
+    boolean hasVirtualIp,
+    Optional<String> addressFailure,
+    Optional<String> archiveFailure,
+    Optional<String> backupKey) {
 
   public static final PrimaryDuties NONE =
       new PrimaryDuties(false, Optional.empty(), Optional.empty());
@@ -18,6 +23,12 @@ public record PrimaryDuties(
   public PrimaryDuties {
     addressFailure = addressFailure.map(DisplayText::shortened);
     archiveFailure = archiveFailure.map(DisplayText::shortened);
+  }
+
+  /** Without a backup key. */
+  public PrimaryDuties(
+      boolean hasVirtualIp, Optional<String> addressFailure, Optional<String> archiveFailure) {
+    this(hasVirtualIp, addressFailure, archiveFailure, Optional.empty());
   }
 
   @JsonIgnore

@@ -1,0 +1,73 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.actors.backup.BackupKey;
+import dev.matriarch.app.cli.client.CliFailure;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.Optional;
+import picocli.CommandLine.Option;
+
+/**
+ * The option that names a backup key. No command ever replaces a key, because backups may need it.
+ */
+public final class BackupKeyFile {
+  @Option(
+      names = "--backup-key-file",
+      paramLabel = "FILE",
+      description = "An existing backup-key.conf, for encrypted backups.")
+  private Optional<Path> file = Optional.empty();
+
+  /** Writes a new key unless the file has one, and returns the message for the operator. */
+  public static String create(Path file) {
+    if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+      var _ = read(file);
+      return "%s already has a key, which was kept.%n".formatted(file) + advice(file);
+    }
+    new PrivateFiles().put(file, BackupKey.random().text()).write();
+    return "Wrote %s. Install it as root on each member: matriarch install --backup-key-file FILE%n"
+            .formatted(file)
+        + advice(file);
+  }
+
+  static String advice(Path file) {
+    return "Keep a copy of %s apart from the cluster and the repository:%nno backup can be restored without it.%n"
+        .formatted(file);
+  }
+
+  boolean isGiven() {
+    return file.isPresent();
+  }
+
+  Optional<BackupKey> given() {
+    return file.map(BackupKeyFile::read);
+  }
+
+  /**
+   * The key that a host is to have: the installed one, or else the given one or the folder's.
+   *
+   * @throws CliFailure if that would replace the installed key
+   */
+  Optional<BackupKey> toInstall(MemberFolder source, MemberFolder target) {
+    var installed = in(target);
+    var wanted = given().or(() -> in(source)).or(() -> installed);
+    if (installed.isPresent() && !installed.equals(wanted)) {
+      throw new CliFailure(
+          "%s has another key, which existing backups may need; nothing was changed. To replace it, first move it to a safe place."
+              .formatted(target.file(BackupKey.FILE)));
+    }
+    return wanted;
+  }
+
+  private static Optional<BackupKey> in(MemberFolder folder) {
+    return Optional.of(folder.file(BackupKey.FILE)).filter(Files::exists).map(BackupKeyFile::read);
+  }
+
+  private static BackupKey read(Path file) {
+    return BackupKey.parse(PrivateFiles.read(file))
+        .orElseThrow(() ->
+            new CliFailure(
+                "%s is not a backup key: it needs the line repo1-cipher-pass=KEY, with at least 64 characters. `matriarch backup --create-key NEW_FILE` writes one."
+                    .formatted(file)));
+  }
+}

@@ -43,16 +43,16 @@
 
     <scala.binary>2.13</scala.binary>
     <pekko.version>1.7.0</pekko.version>
-    <pekko-http.version>1.3.0</pekko-http.version>
+    <pekko-http.version>1.4.2</pekko-http.version>
     <!-- Pekko's serializer pins the minor version of Jackson through its Scala module. -->
-    <jackson.version>2.21.6</jackson.version>
+    <jackson.version>2.21.10</jackson.version>
     <jackson-annotations.version>2.21</jackson-annotations.version>
-    <postgresql.version>42.7.14</postgresql.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <picocli.version>4.7.7</picocli.version>
     <snakeyaml.version>2.5</snakeyaml.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.5.38</logback.version>
-    <jspecify.version>1.0.0</jspecify.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>
@@ -93,6 +93,17 @@
         <groupId>org.apache.pekko</groupId>
         <artifactId>pekko-http_${scala.binary}</artifactId>
         <version>${pekko-http.version}</version>
+      </dependency>
+      <!-- Newer patch versions than Pekko asks for. -->
+      <dependency>
+        <groupId>com.typesafe</groupId>
+        <artifactId>config</artifactId>
+        <version>1.4.10</version>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>1.11.4</version>
       </dependency>
       <dependency>
         <groupId>org.yaml</groupId>

@@ -61,6 +61,18 @@ check_portability() {
   say "warning: $problem"
 }
 
+# Prints a line if $runtime lacks a security update. OpenJDK publishes one by the 21st of January, April, July and October, and vendors
+# take some days longer. No package repository is asked, because theirs may be outdated too.
+outdated_runtime() {
+  local year month due released
+  read -r year month < <(date --date '27 days ago' '+%Y %-m')
+  printf -v due '%d-%02d' "$year" $((month - (month - 1) % 3))
+  released=$(jdk_property "$runtime" JAVA_VERSION_DATE)
+  [[ $released > $due-13 ]] ||
+    echo "Java $(jdk_property "$runtime" JAVA_VERSION) (${released:-undated}) lacks the security update of $due." \
+      'Unpack the newest Eclipse Temurin 25, and specify it with --runtime.'
+}
+
 debian_dependencies() {
   local library
   for library in $(required_libraries); do

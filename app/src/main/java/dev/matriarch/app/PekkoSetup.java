@@ -1,11 +1,13 @@
 package dev.matriarch.app;
 
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.actors.port.AgentPort;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.config.settings.ClusterSettings;
 import dev.matriarch.persistence.VoterStoreConfig;
 import dev.matriarch.protocol.store.leaving.Attempt;
 import java.net.BindException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Optional;
 import org.apache.pekko.actor.BootstrapSetup;
@@ -13,6 +15,8 @@ import org.apache.pekko.actor.setup.ActorSystemSetup;
 
 /** Pekko's configuration for this member: its addresses, TLS and the voter state file. */
 final class PekkoSetup {
+  private static final Duration AUTHENTICATION_TIMEOUT = Duration.ofSeconds(10);
+
   private PekkoSetup() {}
 
   static ActorSystemSetup of(MemberFile file, Optional<AgentTls> tls) {
@@ -30,8 +34,10 @@ final class PekkoSetup {
         VoterStoreConfig.named(prefix, Agent.voterFile(settings), settings.scope(), settings.name())
             .withFallback(ConfigFactory.parseMap(values, "the agent's configuration file"))
             .withFallback(ConfigFactory.load());
-    var setup = ActorSystemSetup.create(BootstrapSetup.create(config));
-    return tls.map(it -> setup.and(it.setup())).orElse(setup);
+    var hosts = cluster.members().values().stream().map(it -> it.host()).toList();
+    var port = new AgentPort(hosts, AUTHENTICATION_TIMEOUT);
+    var setup = ActorSystemSetup.create(BootstrapSetup.create(config), port);
+    return tls.map(it -> setup.and(port.observing(it.setup()))).orElse(setup);
   }
 
   /** Why the actor system could not be created, for the operator. */

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Sourced by bin/matriarch: makes the AOT cache, with which an agent starts in half the time and with less memory.
-# Uses its variables home, java, jar, cache, jvm_flags and its functions say, probe, choose_cache, remember_verdict.
+# Uses its variables home, program, java, jar, cache, controller, jvm_flags and its functions say, as_user, probe, choose_cache, remember_verdict.
 # shellcheck disable=SC2154
 
 prepare_usage() {
@@ -17,17 +17,15 @@ address, in a new directory under ${TMPDIR:-/tmp}, performs failovers, and then 
   --where             only print the path of the cache
 
 The cache is stored in MATRIARCH_CACHE_DIR (default: /var/cache/matriarch for root, ~/.cache/matriarch for other users).
+Root builds it as the owner of that directory, and gives /var/cache/matriarch to postgres, as the service does.
 TEXT
 }
 
 prepare() {
-  local with_postgres=yes anew=
+  local with_postgres=yes options=("$@") anew=
   while (($# > 0)); do
     case $1 in
-      --force)
-        rm -f "$cache" "$cache.verified"
-        anew=yes
-        ;;
+      --force) anew=yes ;;
       --without-postgres) with_postgres=no ;;
       --where)
         printf '%s\n' "$cache"
@@ -44,19 +42,44 @@ prepare() {
     esac
     shift
   done
+  # As the service does at its start. Root's training would work in directories of postgres.
+  if [[ $EUID == 0 && -z $controller && ${cache%/*} == /var/cache/matriarch ]] && can_prepare postgres; then
+    install -d -m 755 -o postgres -g "$(id -g postgres)" "${cache%/*}"
+    controller=postgres
+  fi
+  if [[ -n $controller ]]; then
+    prepare_as "$controller" "${options[@]}"
+    return
+  fi
   mkdir -p "${cache%/*}" 2>/dev/null || true
   if [[ ! -w ${cache%/*} ]]; then
     say "could not write to ${cache%/*}; set MATRIARCH_CACHE_DIR"
     return 1
   fi
-  exec {prepare_lock}>"${cache%/*}/lock"
+  exec {prepare_lock}<"${cache%/*}"
   flock "$prepare_lock"
+  [[ -z $anew ]] || rm -f "$cache" "$cache.verified"
   choose_cache
   if [[ -z $anew && -n $use_cache ]]; then
     say "the AOT cache is up to date: $use_cache"
     return 0
   fi
   train "$with_postgres"
+}
+
+can_prepare() { (as_user "$1" test -r "$jar" -a -x "$java/bin/java") 2>/dev/null; }
+
+# prepare_as USER OPTION...
+prepare_as() {
+  if ! can_prepare "$1"; then
+    say "user $1 controls ${cache%/*}, but cannot run this installation; set MATRIARCH_CACHE_DIR to a directory of root"
+    return 1
+  fi
+  as_user "$1" env MATRIARCH_CACHE_DIR="$(realpath -ms -- "${cache%/*}")" MATRIARCH_JAVA_HOME="$java" \
+    MATRIARCH_JAVA_OPTIONS="${MATRIARCH_JAVA_OPTIONS:-}" TMPDIR="${TMPDIR:-/tmp}" "$program" prepare "${@:2}" &
+  # Ctrl-C does not reach another session.
+  trap 'kill $!' INT TERM HUP
+  wait $!
 }
 
 train() {

@@ -7,6 +7,7 @@ import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveTags;
+import dev.matriarch.config.file.PostgresUser;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.persistence.file.FileDisk;
 import dev.matriarch.persistence.file.FileInUseException;
@@ -60,7 +61,11 @@ final class RecoverMajorityCommand extends ClusterCommand {
           "voter state file %s does not exist: this member has not joined a cluster"
               .formatted(path));
     }
-    var owner = Files.getOwner(path).getName();
+    // The owner of the directory could replace the file.
+    var owner =
+        Files.getOwner(settings.cluster().dataDir()).getName().equals(PostgresUser.NAME)
+            ? PostgresUser.NAME
+            : Files.getOwner(path).getName();
     if (!owner.equals(System.getProperty("user.name"))) {
       throw new CliFailure(
           "%s is owned by %s. Run the command as that user, for example with `sudo -u %s`."

@@ -5,6 +5,7 @@ import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.table.OutputFormat;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.persistence.file.FileDisk;
@@ -74,8 +75,9 @@ final class RemoveClusterCommand extends ClusterCommand {
     confirm(Optional.empty());
     if (!Files.notExists(file)) {
       var kept = file.resolveSibling(file.getFileName() + "." + Instant.now().getEpochSecond());
-      try (var _ = new FileDisk().lock(file)) {
-        Files.move(file, kept);
+      try (var _ = new FileDisk().lock(file);
+          var directory = RootAccess.directory(settings.cluster().dataDir())) {
+        directory.move(file.getFileName(), directory, kept.getFileName());
       } catch (FileInUseException e) {
         throw new CliFailure(
             "the agent is running. Stop it first with `systemctl stop matriarch`, or stop its"

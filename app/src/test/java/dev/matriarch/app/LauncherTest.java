@@ -308,6 +308,35 @@ final class LauncherTest {
     assertThat(started.err()).isEmpty();
   }
 
+  private void giveToPostgres(Path path) throws IOException {
+    Files.setAttribute(folder, "unix:mode", 0755);
+    Files.setOwner(
+        path,
+        path.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("postgres"));
+  }
+
+  @Test
+  void rootLoadsNoCacheBelowADirectoryOfPostgres() throws Exception {
+    Files.writeString(Path.of(makeCache() + ".commands"), "cache");
+    giveToPostgres(folder);
+
+    assertThat(launch("list").usesCache()).isFalse();
+    assertThat(launch("run", "a.yml").usesCache()).isFalse();
+    assertThat(folder.resolve("cache").toFile().list()).hasSize(2);
+  }
+
+  @Test
+  void rootPreparesAsTheOwnerOfTheCacheDirectory() throws Exception {
+    var cache = makeCache();
+    var other = Files.writeString(folder.resolve("other"), "root's");
+    Files.createSymbolicLink(cache.resolveSibling("lock"), other);
+    giveToPostgres(folder.resolve("cache"));
+
+    assertThat(launch("prepare").status()).isZero();
+    assertThat(other).hasContent("root's");
+    assertThat(Files.getOwner(Path.of(cache + ".verified")).getName()).isEqualTo("postgres");
+  }
+
   @Test
   void aCacheHoldsForOneJavaOneSetOfJarsAndOneSetOfFlags() throws Exception {
     var cache = makeCache();

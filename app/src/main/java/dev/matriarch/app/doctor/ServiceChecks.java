@@ -2,6 +2,7 @@ package dev.matriarch.app.doctor;
 
 import static dev.matriarch.app.doctor.Check.SERVICES;
 
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.PostgresSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -162,7 +163,7 @@ record ServiceChecks(Path etc) {
       return Optional.empty();
     }
     return Pattern.compile("(?m)^[ \\t]*" + pattern)
-        .matcher(new String(Files.readAllBytes(file), StandardCharsets.UTF_8))
+        .matcher(new String(RootAccess.read(file), StandardCharsets.UTF_8))
         .results()
         .map(it -> it.group(1))
         .reduce((_, later) -> later);

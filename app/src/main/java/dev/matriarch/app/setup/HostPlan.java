@@ -1,8 +1,12 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.config.file.PostgresUser;
+import dev.matriarch.config.file.RootAccess;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -60,6 +64,24 @@ final class HostPlan {
 
   void run(String... command) {
     add(() -> require(List.of(command)));
+  }
+
+  /** Creates the directory if necessary. */
+  void giveToPostgres(Path directory) {
+    add(() -> {
+      try {
+        RootAccess.createDirectory(directory, "rwxr-xr-x");
+        try (var open = RootAccess.directory(directory)) {
+          var names = directory.getFileSystem().getUserPrincipalLookupService();
+          var view = open.getFileAttributeView(PosixFileAttributeView.class);
+          view.setOwner(names.lookupPrincipalByName(PostgresUser.NAME));
+          view.setGroup(names.lookupPrincipalByGroupName(PostgresUser.NAME));
+        }
+      } catch (IOException e) {
+        throw new CliFailure(
+            "could not give %s to user postgres: %s".formatted(directory, e.getMessage()));
+      }
+    });
   }
 
   /** Runs after all other steps. */
@@ -147,14 +169,11 @@ final class HostPlan {
   }
 
   static String[] asPostgres(String... command) {
-    return Stream.concat(
-            Stream.of("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--"),
-            Stream.of(command))
-        .toArray(String[]::new);
+    return PostgresUser.command(List.of(command)).toArray(String[]::new);
   }
 
   static boolean postgresCanWriteTo(Path directory) {
-    return ask(asPostgres("test", "-w", directory + "/.")).isPresent();
+    return PostgresUser.passes("-w", directory.resolve("."));
   }
 
   static void require(List<String> command) {

@@ -1,10 +1,14 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.config.file.RootAccess;
 import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.nio.file.SecureDirectoryStream;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.GroupPrincipal;
 import java.nio.file.attribute.PosixFileAttributeView;
@@ -15,6 +19,8 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 
 /**
  * Files with secrets that are written together: all go to temporary files first, so a full disk or
@@ -31,7 +37,7 @@ final class PrivateFiles {
 
   static String read(Path file) {
     try {
-      return Files.readString(file);
+      return RootAccess.readString(file);
     } catch (IOException e) {
       throw new CliFailure("could not read %s (%s)".formatted(file, e));
     }
@@ -51,33 +57,68 @@ final class PrivateFiles {
       for (var entry : texts.entrySet()) {
         var directory = entry.getKey().resolve("..").normalize();
         createDirectory(directory, created);
-        var temporary = Files.createTempFile(directory, ".new", "");
+        var temporary = directory.resolve(".new" + UUID.randomUUID());
         created.push(temporary);
-        Files.writeString(
-            temporary, entry.getValue(), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
-        setAccess(temporary, entry.getKey(), readers);
+        try (var open = parent(temporary)) {
+          create(open, temporary.getFileName(), entry.getValue());
+          setAccess(open, temporary.getFileName(), entry.getKey(), readers);
+        }
         staged.put(temporary, entry.getKey());
       }
       for (var entry : staged.entrySet()) {
-        Files.move(entry.getKey(), entry.getValue(), StandardCopyOption.ATOMIC_MOVE);
+        try (var open = parent(entry.getKey())) {
+          open.move(entry.getKey().getFileName(), open, entry.getValue().getFileName());
+        }
       }
     } catch (IOException e) {
-      created.forEach(it -> it.toFile().delete());
+      created.forEach(PrivateFiles::delete);
       throw new CliFailure("could not write the files (%s)".formatted(e));
+    }
+  }
+
+  private static SecureDirectoryStream<Path> parent(Path file) throws IOException {
+    return RootAccess.directory(file.resolve("..").normalize());
+  }
+
+  private static void create(SecureDirectoryStream<Path> directory, Path name, String text)
+      throws IOException {
+    var options =
+        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+    var mode = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+    try (var out = Channels.newOutputStream(directory.newByteChannel(name, options, mode))) {
+      out.write(text.getBytes(StandardCharsets.UTF_8));
+    }
+  }
+
+  private static void delete(Path path) {
+    try (var open = parent(path)) {
+      if (Files.isDirectory(path)) {
+        open.deleteDirectory(path.getFileName());
+      } else {
+        open.deleteFile(path.getFileName());
+      }
+    } catch (IOException _) {
+      // The caller reports the first failure.
     }
   }
 
   private static void createDirectory(Path directory, Deque<Path> created) throws IOException {
     if (!Files.isDirectory(directory)) {
       createDirectory(directory.resolve("..").normalize(), created);
-      var mode = PosixFilePermissions.fromString("rwx------");
-      created.push(Files.createDirectory(directory, PosixFilePermissions.asFileAttribute(mode)));
+      RootAccess.createDirectory(directory, "rwx------");
+      created.push(directory);
     }
   }
 
-  private static void setAccess(Path temporary, Path file, Optional<GroupPrincipal> readers)
+  private static void setAccess(
+      SecureDirectoryStream<Path> directory,
+      Path temporary,
+      Path file,
+      Optional<GroupPrincipal> readers)
       throws IOException {
-    var access = Files.getFileAttributeView(temporary, PosixFileAttributeView.class);
+    var access =
+        directory.getFileAttributeView(
+            temporary, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
     if (Files.exists(file)) {
       var before = Files.readAttributes(file, PosixFileAttributes.class);
       access.setOwner(before.owner());

@@ -2,6 +2,7 @@ package dev.matriarch.config.source;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.protocol.record.MemberList;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ public record MemberListFile(Path agentDir, String scope) {
       return MemberList.NONE;
     }
     try {
-      return Optional.ofNullable(mapper().readValue(path().toFile(), Document.class))
+      return Optional.ofNullable(mapper().readValue(RootAccess.read(path()), Document.class))
           .filter(it -> it.scope().equals(scope))
           .map(Document::members)
           .orElse(MemberList.NONE);

@@ -2,10 +2,15 @@ package dev.matriarch.config.source;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.matriarch.config.file.PostgresUser;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.config.yaml.Origin;
+import dev.matriarch.config.yaml.PasswordKeys;
+import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlDocument;
+import dev.matriarch.config.yaml.YamlValue;
 import dev.matriarch.config.yaml.YamlValue.Mapping;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,6 +22,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** A file, or the files {@code *.yml} and {@code *.yaml} of a directory in the order of names. */
 final class YamlFiles {
@@ -25,7 +31,7 @@ final class YamlFiles {
   /** Empty if one of them cannot be read, and then the findings say why. */
   static Optional<Mapping> read(Path path, Findings findings) {
     if (!Files.isDirectory(path)) {
-      return text(path, findings).flatMap(it -> YamlDocument.parse(it, findings));
+      return text(path, findings).flatMap(it -> parse(it, path, findings));
     }
     var files = in(path, findings);
     if (files.stream().mapToLong(it -> it.toFile().length()).sum() > Limits.YAML_BYTES) {
@@ -47,10 +53,37 @@ final class YamlFiles {
         text.flatMap(it ->
             hasOnlyComments(it)
                 ? Optional.of(new Mapping(Map.of(), 0))
-                : YamlDocument.parse(it, findings));
+                : parse(it, file, findings));
     findings.reading(Optional.empty());
     part.ifPresent(it -> findings.origins().put("", it, origin));
     return part;
+  }
+
+  /** Root would send the content of a password file to any address that the configuration names. */
+  private static Optional<Mapping> parse(String text, Path file, Findings findings) {
+    var document = YamlDocument.parse(text, findings);
+    var foreign =
+        document.stream()
+            .flatMap(YamlFiles::passwordFiles)
+            .filter(it ->
+                Files.exists(it) && RootAccess.isExposed(file) && !PostgresUser.passes("-r", it))
+            .findFirst();
+    foreign.ifPresent(it ->
+        findings.problem(
+            "",
+            "",
+            "User postgres can change %s, but cannot read its password_file %s. Check the configuration, and make root the owner of it and of its directory."
+                .formatted(file, it),
+            0));
+    return document.filter(_ -> foreign.isEmpty());
+  }
+
+  private static Stream<Path> passwordFiles(YamlValue value) {
+    return value instanceof Mapping it
+        ? Stream.concat(
+            new Section("", it, new Findings()).path(PasswordKeys.FILE).stream(),
+            it.entries().values().stream().flatMap(YamlFiles::passwordFiles))
+        : Stream.empty();
   }
 
   private static List<Path> in(Path directory, Findings findings) {
@@ -74,7 +107,7 @@ final class YamlFiles {
   }
 
   private static Optional<String> text(Path file, Findings findings) {
-    try (var in = Files.newInputStream(file)) {
+    try (var in = RootAccess.open(file)) {
       var bytes = in.readNBytes(Limits.YAML_BYTES + 1);
       if (bytes.length <= Limits.YAML_BYTES) {
         return Optional.of(UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());

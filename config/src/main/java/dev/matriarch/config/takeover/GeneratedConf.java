@@ -2,9 +2,9 @@ package dev.matriarch.config.takeover;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.yaml.Quantity;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +48,7 @@ record GeneratedConf(Map<String, String> parameters) {
   static GeneratedConf in(Path dataDir) {
     var parameters = new TreeMap<String, String>();
     try {
-      var text = new String(Files.readAllBytes(dataDir.resolve("postgresql.conf")), UTF_8);
+      var text = new String(RootAccess.read(dataDir.resolve("postgresql.conf")), UTF_8);
       var lines = LINE.matcher(text.startsWith(HEADER) ? text : "");
       while (lines.find()) {
         parameters.put(

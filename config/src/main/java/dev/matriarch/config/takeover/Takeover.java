@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import java.io.IOException;
@@ -80,7 +81,7 @@ public sealed interface Takeover {
               .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
               .build()
               .readValue(
-                  Files.readAllBytes(file),
+                  RootAccess.read(file),
                   new TypeReference<@Nullable Map<String, @Nullable Object>>() {});
       var day = Files.getLastModifiedTime(file).toString().substring(0, 10);
       return json == null ? damaged(file) : new PatroniCopy(file, day, json).over(settings);

@@ -1,5 +1,6 @@
 package dev.matriarch.config.yaml;
 
+import dev.matriarch.config.file.RootAccess;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
@@ -35,7 +36,7 @@ public final class PasswordKeys {
             section,
             "Specify an accessible regular file of at most %d bytes.".formatted(BYTES_MAX));
       }
-      var password = Files.readString(file).replaceAll("\\A\\x{FEFF}|[\\r\\n]+\\z", "");
+      var password = RootAccess.readString(file).replaceAll("\\A\\x{FEFF}|[\\r\\n]+\\z", "");
       return password.isBlank() || password.chars().anyMatch(Character::isISOControl)
           ? refuse(section, "The file must contain one line of UTF-8 text, the password.")
           : Optional.of(password);

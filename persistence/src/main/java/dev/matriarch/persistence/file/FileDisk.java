@@ -1,5 +1,6 @@
 package dev.matriarch.persistence.file;
 
+import dev.matriarch.config.file.RootAccess;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -7,13 +8,17 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -62,9 +67,8 @@ public final class FileDisk implements Disk {
   }
 
   private static FileChannel lockedChannel(Path file, Path path) throws IOException {
-    var options =
-        Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-    var channel = FileChannel.open(path, options, only("rw-------"));
+    var channel =
+        open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
     try {
       if (channel.tryLock() == null) {
         throw new FileInUseException(file, path, "process " + holder(channel));
@@ -83,6 +87,18 @@ public final class FileDisk implements Disk {
     }
   }
 
+  /** Root's commands also get here, in a directory of the agent's user. */
+  private static FileChannel open(Path file, OpenOption... options) throws IOException {
+    var all = new HashSet<>(List.of(options));
+    if (!RootAccess.isExposed(file)) {
+      return FileChannel.open(file, all, only("rw-------"));
+    }
+    all.add(LinkOption.NOFOLLOW_LINKS);
+    try (var directory = RootAccess.directory(file.toAbsolutePath().resolveSibling(""))) {
+      return (FileChannel) directory.newByteChannel(file.getFileName(), all, only("rw-------"));
+    }
+  }
+
   private static String holder(FileChannel channel) throws IOException {
     var pid = ByteBuffer.allocate(PID_BYTES_MAX);
     channel.read(pid, 0);
@@ -92,7 +108,7 @@ public final class FileDisk implements Disk {
   @Override
   public Optional<byte[]> read(Path file) throws IOException {
     try {
-      return Optional.of(Files.readAllBytes(file));
+      return Optional.of(RootAccess.read(file));
     } catch (NoSuchFileException e) {
       return Optional.empty();
     }

@@ -3,6 +3,7 @@ package dev.matriarch.postgres.os;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -29,6 +30,7 @@ public record PgCommand(
   /** The message for a program that failed without any output. */
   public static final String SILENT = "no output";
 
+  private static final boolean IS_AGENT = System.getProperty("matriarch.launcher") != null;
   private static final int TAIL_LINES_MAX = 20;
   private static final int OUTPUT_LINES_MAX = 100_000;
   private static final int OUTPUT_CHARS_MAX = 2 << 20;
@@ -80,6 +82,10 @@ public record PgCommand(
    */
   public static List<String> asUser(Optional<String> osUser, List<String> argv) {
     var full = new ArrayList<>(Priority.droppingCapabilities());
+    if (osUser.isPresent() && !IS_AGENT && hasTerminal()) {
+      // That user could take the process over, and type into the terminal of root's command.
+      full.addAll(List.of("setsid", "--wait", "--"));
+    }
     osUser.ifPresent(user ->
         full.addAll(
             List.of(
@@ -90,6 +96,14 @@ public record PgCommand(
                 "--")));
     full.addAll(argv);
     return List.copyOf(full);
+  }
+
+  private static boolean hasTerminal() {
+    try (var _ = Files.newInputStream(Path.of("/dev/tty"))) {
+      return true;
+    } catch (IOException _) {
+      return false;
+    }
   }
 
   /** Times out only once neither the program nor its children have run for {@code idle}. */

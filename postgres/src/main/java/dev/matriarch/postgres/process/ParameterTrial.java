@@ -1,10 +1,14 @@
 package dev.matriarch.postgres.process;
 
+import dev.matriarch.config.file.PostgresUser;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.file.ParameterText;
+import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,6 +59,7 @@ public record ParameterTrial(PgBinaries binaries) {
         rest.put(name, value);
       }
     });
+    var user = user();
     try {
       var directory = Files.createTempDirectory("matriarch-parameters");
       var file = directory.resolve("postgresql.conf");
@@ -65,7 +70,11 @@ public record ParameterTrial(PgBinaries binaries) {
         while (more) {
           more = false;
           Files.writeString(file, ParameterText.of(rest));
-          var complaints = complaints(directory, rest);
+          if (user.isPresent()) {
+            share(directory, "rwxr-x---", user.get());
+            share(file, "rw-r-----", user.get());
+          }
+          var complaints = complaints(user, directory, rest);
           if (complaints.isEmpty()) {
             return Optional.empty();
           }
@@ -98,13 +107,30 @@ public record ParameterTrial(PgBinaries binaries) {
     return refused.isPresent() ? List.copyOf(tried.keySet()) : List.of();
   }
 
-  private Optional<List<Refusal>> complaints(Path directory, SortedMap<String, String> parameters) {
+  /** The parameters may come from the data directory, and can name files to include. */
+  private Optional<String> user() {
+    var program = Path.of(binaries.program("postgres"));
+    return RootAccess.isRoot()
+            && PostgresUser.passes("-x", program)
+            && PostgresUser.passes("-x", Path.of(System.getProperty("java.io.tmpdir")))
+        ? Optional.of(PostgresUser.NAME)
+        : PgBinaries.userFor(program);
+  }
+
+  private static void share(Path path, String mode, String user) throws IOException {
+    var names = path.getFileSystem().getUserPrincipalLookupService();
+    Files.setAttribute(path, "posix:group", names.lookupPrincipalByGroupName(OsUser.groupOf(user)));
+    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
+  }
+
+  private Optional<List<Refusal>> complaints(
+      Optional<String> user, Path directory, SortedMap<String, String> parameters) {
     // postgres runs as root only if -C is its first argument.
     var argv =
         new ArrayList<>(
             List.of(binaries.program("postgres"), "-C", "port", "-D", directory.toString()));
     PLAIN_MESSAGES.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
-    return PgCommand.of(Optional.empty(), argv).run(TIMEOUT)
+    return PgCommand.of(user, argv).run(TIMEOUT)
             instanceof PgCommand.Result.Exited(var code, _, var output)
         ? Optional.of(code == 0 ? List.of() : complaints(output, parameters))
         : Optional.empty();

@@ -1,6 +1,8 @@
 package dev.matriarch.postgres.process;
 
 import dev.matriarch.config.dynamic.ServerTraits;
+import dev.matriarch.config.file.PostgresUser;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.os.PgCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -161,10 +163,14 @@ public record PgBinaries(Path directory, PgVersion version) {
     }
   }
 
+  /** Root does not run a program that user postgres can change. */
+  static Optional<String> userFor(Path program) {
+    return Optional.of(PostgresUser.NAME).filter(_ -> RootAccess.isExposed(program));
+  }
+
   private static Optional<PgVersion> version(Path directory) {
-    var command =
-        PgCommand.of(
-            Optional.empty(), List.of(directory.resolve("postgres").toString(), "--version"));
+    var program = directory.resolve("postgres");
+    var command = PgCommand.of(userFor(program), List.of(program.toString(), "--version"));
     return switch (command.run(VERSION_TIMEOUT)) {
       case PgCommand.Result.Exited(_, var stdout, _) -> PgVersion.parse(stdout);
       case PgCommand.Result.TimedOut _, PgCommand.Result.NotRun _ -> Optional.empty();

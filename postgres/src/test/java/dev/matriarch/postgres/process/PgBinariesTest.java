@@ -10,6 +10,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 class PgBinariesTest {
@@ -42,6 +43,19 @@ class PgBinariesTest {
       case PgBinaries.Search.Found(var binaries) -> throw new AssertionError(binaries.toString());
       case PgBinaries.Search.Missing(var reason) -> reason;
     };
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "user.name", matches = "root")
+  void rootDoesNotRunABinaryThatPostgresCanChange() throws IOException {
+    var bin = install("bin", "15.$(id -u)");
+    Files.setAttribute(root, "unix:mode", 0755);
+    assertThat(found(find(Optional.of(bin), Optional.empty())).version())
+        .isEqualTo(new PgVersion(15, 0));
+
+    Files.setAttribute(bin, "unix:mode", 0777);
+    assertThat(found(find(Optional.of(bin), Optional.empty())).version())
+        .isGreaterThan(new PgVersion(15, 0));
   }
 
   @Test

@@ -62,7 +62,7 @@ check_portability() {
 }
 
 # Prints a line if $runtime lacks a security update. OpenJDK publishes one by the 21st of January, April, July and October, and vendors
-# take some days longer. No package repository is asked, because theirs may be outdated too.
+# take some days longer.
 outdated_runtime() {
   local year month due released
   read -r year month < <(date --date '27 days ago' '+%Y %-m')

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.actors.port.AgentPort;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -93,7 +94,7 @@ final class AgentPortTest {
   @Test
   void onlyConnectionsThatHaveNotAuthenticatedTimeOut() throws Exception {
     var agent = start(true, Optional.of(Duration.ofSeconds(10)));
-    var factory = tls("peer").credentials().context().getSocketFactory();
+    var factory = tls("peer").credentials().context(_ -> false).getSocketFactory();
     var before = connect(agent, MEMBER);
     before.getOutputStream().write(TLS_HANDSHAKE);
     var member = (SSLSocket) factory.createSocket(connect(agent, MEMBER), MEMBER, 1, true);
@@ -109,7 +110,10 @@ final class AgentPortTest {
 
   private AgentTls tls(String name) throws Exception {
     var files = ca.member(name);
-    return new AgentTls(() -> files, ((Credentials.Usable) Credentials.read(files)).credentials());
+    return new AgentTls(
+        () -> files,
+        ((Credentials.Usable) Credentials.read(files)).credentials(),
+        new CertificateStore(folder.resolve(name + ".state")));
   }
 
   private ActorSystem start(boolean usesTls, Optional<Duration> timeout) throws Exception {

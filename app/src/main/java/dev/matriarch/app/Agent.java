@@ -6,6 +6,7 @@ import dev.matriarch.actors.etcd.LeadershipSource;
 import dev.matriarch.app.callback.Callbacks;
 import dev.matriarch.app.cli.Version;
 import dev.matriarch.app.tls.AgentTls;
+import dev.matriarch.app.tls.CertificateRequests;
 import dev.matriarch.app.tls.Expiry;
 import dev.matriarch.app.tls.OwnCertificate;
 import dev.matriarch.app.tls.ServedExpiry;
@@ -322,7 +323,8 @@ final class Agent {
         settings.store().map(_ -> failsafe),
         this::certificates,
         new AgentDoctor(file, tls, view::get, this::dynamic, guardian())::request,
-        request -> ask(replyTo -> new Node.Rotate(request, replyTo), ANSWER_TIMEOUT));
+        request -> ask(replyTo -> new Node.Rotate(request, replyTo), ANSWER_TIMEOUT),
+        new CertificateRequests(tls, file, view::get)::answer);
   }
 
   private Map<String, Instant> certificates() {

@@ -13,6 +13,7 @@ import dev.matriarch.app.doctor.HostChecks;
 import dev.matriarch.app.doctor.MemberReport;
 import dev.matriarch.app.doctor.RepositoryChecks;
 import dev.matriarch.app.doctor.RestApiChecks;
+import dev.matriarch.app.doctor.RevocationChecks;
 import dev.matriarch.app.doctor.ServerTlsChecks;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.Expiry;
@@ -84,6 +85,8 @@ final class AgentDoctor {
     var overview = view.get().map(this::overview);
     var own = new ArrayList<>(ConfigurationFindings.of(file.source()));
     var report = MemberReport.of(List.of());
+    var ledger =
+        tls.flatMap(it -> view.get().map(known -> new RevocationChecks(file.get(), it, known)));
     if (AgentFile.read(file.source()) instanceof AgentFile.Usable next) {
       var members =
           overview.stream()
@@ -95,6 +98,7 @@ final class AgentDoctor {
           new HostChecks(file.source().path(), next.settings(), credentials, dynamic.get(), members)
               .inAgent(tls.isPresent());
       own.addAll(notInEffect(next));
+      ledger.flatMap(it -> credentials.map(it::ofMember)).ifPresent(own::addAll);
     } else {
       own.add(
           Check.AGENT.unknown(
@@ -106,6 +110,7 @@ final class AgentDoctor {
         .flatMap(it -> RepositoryChecks.of(host(), it))
         .ifPresent(own::add);
     return report
+        .and(ledger.map(RevocationChecks::ofCluster).orElse(List.of()))
         .and(
             view.get()
                 .filter(_ -> file.get().postgresql().isPresent())

@@ -98,6 +98,12 @@ final class RecoverMajorityCommand extends ClusterCommand {
                       + " nostream and failover_priority: 0 from its file.")
                   .formatted(settings.name()));
     }
+    if (settings.cluster().tls().isPresent()) {
+      out()
+          .println(
+              "If this host was removed or replaced, install a new key and certificate first."
+                  + " Otherwise the lost members reject it, and can elect a second primary.");
+    }
     if (shows) {
       return;
     }

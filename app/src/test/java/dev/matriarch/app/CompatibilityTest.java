@@ -51,7 +51,8 @@ final class CompatibilityTest {
                 Optional.empty(),
                 Map::of,
                 () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")),
-                _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting())));
+                _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()),
+                _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates"))));
 
     assertThat(rows(CALL))
         .hasSizeGreaterThan(10)

@@ -77,7 +77,8 @@ final class RestTlsTest {
         Optional.empty(),
         Map::of,
         () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")),
-        _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()));
+        _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()),
+        _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates")));
   }
 
   /** The subject of the port's certificate, and the answer. */

@@ -35,7 +35,8 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 final class GuardedApi {
   private static final String CONFIG = "/config";
   private static final Set<String> READING = Set.of("GET", "HEAD", "OPTIONS");
-  private static final Set<String> NEVER_ANONYMOUS = Set.of(ControlApi.MEMBERS, "/certificates");
+  private static final Set<String> NEVER_ANONYMOUS =
+      Set.of(ControlApi.MEMBERS, ControlApi.CERTIFICATES);
   private static final Duration BODY_TIMEOUT = Duration.ofSeconds(5);
 
   /** Limits the request bodies that are read at once, because the agent's heap is small. */

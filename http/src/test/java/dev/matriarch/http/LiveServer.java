@@ -137,7 +137,8 @@ public final class LiveServer implements AutoCloseable {
         Optional.empty(),
         Map::of,
         () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")),
-        _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()));
+        _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()),
+        _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates")));
   }
 
   public static int freePort() throws IOException {

@@ -66,9 +66,11 @@ class MemberCommandsTest {
       absent.operate("member", "remove", first.name(), "--force");
       first.start();
       cluster.await(
-          "the removed agent to be ignored",
+          "the removed agent to be rejected",
           TIMEOUT,
-          () -> added.log().stream().anyMatch(it -> it.contains("ignoring the agent of " + first)));
+          () ->
+              added.log().stream()
+                  .anyMatch(it -> it.contains("rejected the TLS certificate of CN=" + first)));
       assertThat(absent.operate("print-config", "haproxy"))
           .contains(added.place().postgres(), third.place().postgres())
           .doesNotContain(first.place().postgres());
@@ -124,7 +126,15 @@ class MemberCommandsTest {
       leader.operate("member", "remove", survivor.name(), "--force");
       cluster.others(survivor).forEach(JvmNode::crash);
 
-      survivor.operate("recover-majority", "--cluster", "trial");
+      assertThat(survivor.operate("recover-majority", "--cluster", "trial"))
+          .contains("install a new key");
+      var directory = Initialized.directory(cluster);
+      survivor.operate("certificate", "renew", "" + directory, survivor.name());
+      survivor.operate(
+          "install",
+          "--certificates",
+          "--to=" + survivor.folder().resolve("etc"),
+          "" + directory.resolve(survivor.name()));
       survivor.start();
       cluster.awaitPrimary(List.of(survivor), TIMEOUT);
       survivor.execute("CREATE TABLE recovered AS SELECT 1");

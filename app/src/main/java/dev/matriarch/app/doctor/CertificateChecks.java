@@ -35,12 +35,22 @@ public final class CertificateChecks {
                 Expiry.of(settings.restApi()).stream(),
                 Expiry.served(settings).stream())
             .flatMap(it -> it)
-            .map(it -> expiry(it, now))
+            .map(it -> expiry(it, settings.scope(), now))
             .toList();
     return findings.isEmpty() ? List.of(CERTIFICATES.ok("no certificate is configured")) : findings;
   }
 
-  private static Finding expiry(Expiry expiry, Instant now) {
+  /** The hint for a member's certificate from the CA of {@code init}. */
+  static Optional<String> renewal(X509Certificate certificate, String scope) {
+    return Optional.of(
+            "On the host with the CA, run `matriarch certificate renew %s --online`."
+                .formatted(scope))
+        .filter(_ ->
+            certificate.getBasicConstraints() < 0
+                && certificate.getIssuerX500Principal().getName().startsWith("CN=Matriarch CA "));
+  }
+
+  private static Finding expiry(Expiry expiry, String scope, Instant now) {
     var subject =
         "%s in %s".formatted(expiry.certificate().getSubjectX500Principal(), expiry.key());
     var hint = "Replace it and run `matriarch reload`: see production/tls.md in the manual.";
@@ -48,7 +58,9 @@ public final class CertificateChecks {
       return CERTIFICATES.error("%s expired at %s".formatted(subject, expiry.at()), hint);
     }
     var text = "%s expires at %s".formatted(subject, expiry.at());
-    return expiry.isDue(now) ? CERTIFICATES.warning(text, hint) : CERTIFICATES.ok(text);
+    return expiry.isDue(now)
+        ? CERTIFICATES.warning(text, renewal(expiry.certificate(), scope).orElse(hint))
+        : CERTIFICATES.ok(text);
   }
 
   /** Compares what the local server presents with its file. Empty if it is down or has no TLS. */

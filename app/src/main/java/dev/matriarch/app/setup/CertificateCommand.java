@@ -1,8 +1,12 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.app.cli.client.ChangeConnection;
+import dev.matriarch.app.cli.client.CliFailure;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -10,14 +14,16 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code certificate}: changes the directory of {@code init}, and contacts no host. */
+/** {@code certificate}: issues certificates with the CA in the directory of {@code init}. */
 @Command(
     name = "certificate",
-    description = "Add or renew the members' certificates, or replace the CA.",
+    description = "Add, list, renew or revoke certificates, or replace the CA.",
     mixinStandardHelpOptions = true,
     subcommands = {
       CertificateCommand.Add.class,
+      ListCertificatesCommand.class,
       CertificateCommand.Renew.class,
+      RevokeCertificateCommand.class,
       CertificateCommand.NewCa.class,
       CertificateCommand.DropOldCa.class
     })
@@ -28,7 +34,7 @@ public final class CertificateCommand {
 
   /** What all subcommands have in common. */
   abstract static class OnDirectory implements Runnable {
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Spec CommandSpec spec = CommandSpec.create();
 
     @Parameters(
         index = "0",
@@ -55,18 +61,45 @@ public final class CertificateCommand {
 
   @Command(
       name = "add",
-      description = "Create a folder with the key and certificate of a new member.",
+      description = "Create a folder with the key and certificate of a new member or operator.",
       mixinStandardHelpOptions = true)
   static final class Add extends OnDirectory {
     @Mixin private final Validity validity = new Validity();
 
-    @Parameters(index = "1", paramLabel = "[NAME=]HOST", description = "The new member.")
-    private String member = "";
+    @Parameters(
+        index = "1",
+        arity = "0..1",
+        paramLabel = "[NAME=]HOST",
+        description = "The new member.")
+    private Optional<String> member = Optional.empty();
+
+    @Option(
+        names = "--operator",
+        paramLabel = "NAME",
+        description =
+            "Issue a personal login for the REST API instead, with a configuration for -c.")
+    private Optional<String> operator = Optional.empty();
 
     @Override
     List<String> change(ClusterDirectory directory) {
+      if (member.isPresent() == operator.isPresent()) {
+        throw new CommandLine.ParameterException(
+            spec.commandLine(), "Specify either [NAME=]HOST or --operator NAME.");
+      }
+      if (operator.isPresent()) {
+        var folder = directory.addOperator(operator.get(), validity.days);
+        return List.of(
+            "Wrote %s. Give a copy to %s, then delete operator.key here."
+                .formatted(folder.path(), operator.get()),
+            "To use it: matriarch list -c %s%s"
+                .formatted(
+                    InitCommand.word(folder.configuration()),
+                    directory.members().isEmpty() ? " --url https://HOST:8008" : ""));
+      }
       return List.of(
-          "Wrote %s.".formatted(directory.folder(directory.add(member, validity.days)).path()),
+          "Wrote %s."
+              .formatted(
+                  directory.folder(directory.add(member.orElseThrow(), validity.days)).path()),
           "Copy it to its host. For a new member, put its matriarch.yml into the folder and run"
               + " there as root: matriarch install FOLDER",
           "For a member that is already configured: matriarch install --certificates FOLDER");
@@ -75,7 +108,9 @@ public final class CertificateCommand {
 
   @Command(
       name = "renew",
-      description = "Replace the keys and certificates in the members' folders.",
+      description =
+          "Renew the members' certificates: in the running cluster, or with new keys in their"
+              + " folders.",
       mixinStandardHelpOptions = true)
   static final class Renew extends OnDirectory {
     @Mixin private final Validity validity = new Validity();
@@ -83,8 +118,24 @@ public final class CertificateCommand {
     @Parameters(index = "1..*", paramLabel = "MEMBER", description = "Default: all members.")
     private List<String> names = new ArrayList<>();
 
+    @Mixin private final ChangeConnection connection = new ChangeConnection();
+
+    @Option(
+        names = "--online",
+        description =
+            "Keep the keys, and put the new certificates into effect in the running cluster.")
+    private boolean online;
+
     @Override
     List<String> change(ClusterDirectory directory) {
+      if (online) {
+        new DirectoryLogin(connection, spec, Optional.of(directory))
+            .run(it -> new OnlineRenewal(directory, it, validity.days).run(names));
+        return List.of();
+      }
+      if (connection.isGiven()) {
+        throw new CliFailure("-c and --url require --online; nothing was changed.");
+      }
       var renewed = directory.renew(names, validity.days).stream().map(Member::name).toList();
       return List.of(
           "Renewed the certificates of %s.".formatted(String.join(", ", renewed)), INSTALL);

@@ -2,6 +2,8 @@ package dev.matriarch.app.setup;
 
 import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.tls.Certificates;
+import dev.matriarch.config.yaml.ListenAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -11,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -54,7 +57,10 @@ record ClusterDirectory(Path path) {
     backupKey.ifPresent(it -> files.put(path.resolve(BackupKey.FILE), it));
     for (var member : members) {
       var folder = folder(member);
-      folder.put(Openssl.newMember(member, Openssl.MEMBER_DAYS, ca), ca.certificate(), files);
+      folder.put(
+          Openssl.newMember(member, options.virtualIps(), Openssl.MEMBER_DAYS, ca),
+          ca.certificate(),
+          files);
       if (!member.isWitness()) {
         keys.ifPresent(it -> files.put(folder.file(S3Keys.FILE), it));
         backupKey.ifPresent(it -> files.put(folder.file(BackupKey.FILE), it));
@@ -77,7 +83,7 @@ record ClusterDirectory(Path path) {
         folder(member).path(), "Choose another name with NAME=HOST, or use \"certificate renew\".");
     members.add(member);
     Member.requireDistinct(members);
-    issue(List.of(member), days, ca);
+    issue(List.of(member), _ -> sharedHosts(), days, ca);
     return member;
   }
 
@@ -102,13 +108,54 @@ record ClusterDirectory(Path path) {
     if (chosen.isEmpty()) {
       throw new CliFailure("%s has no member yet. Use \"certificate add\".".formatted(path));
     }
-    issue(chosen, days, ca);
+    issue(chosen, it -> Certificates.hosts(folder(it).certificate()), days, ca);
     return chosen;
   }
 
-  private void issue(List<Member> members, int days, Openssl.Pair ca) {
+  /** The virtual IPs: what the certificates name beside the members' own hosts. */
+  private List<String> sharedHosts() {
+    return members().stream()
+        .flatMap(member ->
+            Certificates.hosts(folder(member).certificate()).stream()
+                .filter(it ->
+                    ListenAddress.literal(it).isPresent()
+                        && !ListenAddress.literal(it).equals(member.address())))
+        .toList();
+  }
+
+  /** Cannot collide with a member's folder, because of the dot. */
+  OperatorFolder operator(String name) {
+    if (!name.matches("\\w[\\w.@-]{0,63}")) {
+      throw new CliFailure(
+          "\"%s\" is not a valid operator name. Begin with a letter or digit, and use at most 64 letters, digits and . @ - _"
+              .formatted(name));
+    }
+    return new OperatorFolder(path.resolve(name + OperatorFolder.SUFFIX));
+  }
+
+  OperatorFolder addOperator(String name, int days) {
+    var folder = operator(name);
+    requireAbsent(
+        folder.path(),
+        "To issue another certificate, remove the folder. The old one stays valid unless you first"
+            + " revoke it.");
+    folder.write(name, days, this);
+    return folder;
+  }
+
+  List<X509Certificate> operators() {
+    var _ = authorities();
+    return entries().stream()
+        .filter(it -> it.toString().endsWith(OperatorFolder.SUFFIX))
+        .flatMap(it -> new OperatorFolder(it).certificate().stream())
+        .toList();
+  }
+
+  private void issue(
+      List<Member> members, Function<Member, List<String>> shared, int days, Openssl.Pair ca) {
     var files = new PrivateFiles();
-    members.forEach(it -> folder(it).put(Openssl.newMember(it, days, ca), ca.certificate(), files));
+    members.forEach(it ->
+        folder(it).put(Openssl.newMember(it, shared.apply(it), days, ca), ca.certificate(), files));
     files.write();
   }
 
@@ -186,7 +233,7 @@ record ClusterDirectory(Path path) {
     return new Openssl.Pair(PrivateFiles.read(caKey()), PrivateFiles.read(bundle()));
   }
 
-  private List<X509Certificate> authorities() {
+  List<X509Certificate> authorities() {
     if (!Files.exists(bundle())) {
       throw new CliFailure(
           "%s has no CA. Specify the directory that \"matriarch init\" or \"certificate new-ca\" created."
@@ -195,20 +242,22 @@ record ClusterDirectory(Path path) {
     return MemberFolder.certificates(bundle());
   }
 
-  private List<Member> members() {
+  /** A copy under another name, such as a backup, is not a member's folder. */
+  List<Member> members() {
+    return entries().stream()
+        .map(MemberFolder::new)
+        .filter(it ->
+            Files.exists(it.file(MemberFolder.CERTIFICATE)) && it.path().endsWith(it.commonName()))
+        .map(MemberFolder::member)
+        .toList();
+  }
+
+  private List<Path> entries() {
     if (!Files.isDirectory(path)) {
       return List.of();
     }
     try (var entries = Files.list(path)) {
-      var members = new ArrayList<Member>();
-      for (var folder : entries.sorted().map(MemberFolder::new).toList()) {
-        // A copy under another name, such as a backup, is not the member's folder.
-        if (Files.exists(folder.file(MemberFolder.CERTIFICATE))
-            && folder.path().endsWith(folder.commonName())) {
-          members.add(folder.member());
-        }
-      }
-      return members;
+      return entries.sorted().toList();
     } catch (IOException e) {
       throw new CliFailure("could not read %s (%s)".formatted(path, e));
     }

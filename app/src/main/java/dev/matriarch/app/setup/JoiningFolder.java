@@ -2,12 +2,15 @@ package dev.matriarch.app.setup;
 
 import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.tls.Certificates;
 import dev.matriarch.config.settings.ClusterSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** The folder of a host that joins a running cluster. Nothing is written before {@link #write}. */
 public final class JoiningFolder {
@@ -15,6 +18,7 @@ public final class JoiningFolder {
   private final Member member;
   private final MemberFolder folder;
   private final PrivateFiles files = new PrivateFiles();
+  private Optional<X509Certificate> certificate = Optional.empty();
 
   /**
    * @param directory the one that {@code init} has written
@@ -43,11 +47,12 @@ public final class JoiningFolder {
    *
    * @throws CliFailure unless the directory has a CA that the agent with these files trusts
    */
-  public void addCertificate(ClusterSettings.Tls own) {
+  public void addCertificate(ClusterSettings.Tls own, List<String> virtualIps) {
     if (!Files.exists(directory.caKey())) {
       throw new CliFailure(
           ("could not find %s. Specify the directory that \"matriarch init\" created with --dir, or"
-                  + " use --no-certificate if you have your own CA.")
+                  + " use --no-certificate if you have your own CA or reuse the old certificate. If"
+                  + " the CA is lost, see \"Replacing the CA\" in production/tls.md in the manual.")
               .formatted(directory.caKey()));
     }
     var ca = directory.ca(Openssl.MEMBER_DAYS);
@@ -58,7 +63,14 @@ public final class JoiningFolder {
                   + " or first install the new CA on all members.")
               .formatted(directory.path()));
     }
-    folder.put(Openssl.newMember(member, Openssl.MEMBER_DAYS, ca), ca.certificate(), files);
+    var issued = Openssl.newMember(member, virtualIps, Openssl.MEMBER_DAYS, ca);
+    folder.put(issued, ca.certificate(), files);
+    certificate = Optional.of(Certificates.decode(issued.certificate()));
+  }
+
+  /** The one from {@link #addCertificate}. */
+  public Optional<X509Certificate> certificate() {
+    return certificate;
   }
 
   public void addConfiguration(String text) {

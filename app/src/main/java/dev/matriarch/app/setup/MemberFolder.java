@@ -1,11 +1,10 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.tls.Certificates;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.pem.PemFile;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
@@ -44,30 +43,16 @@ record MemberFolder(Path path) {
 
   /** The member that its certificate was issued for. */
   Member member() {
-    try {
-      return Optional.ofNullable(certificate().getSubjectAlternativeNames()).stream()
-          .flatMap(it -> it.stream().limit(1))
-          .map(it -> Member.parse(commonName() + "=" + it.get(1), 0, false))
-          .findFirst()
-          .orElseThrow(
-              () -> new CliFailure(file(CERTIFICATE) + " contains no host name or IP address"));
-    } catch (CertificateParsingException e) {
-      throw new CliFailure("could not read %s: %s".formatted(file(CERTIFICATE), e.getMessage()));
-    }
+    return Certificates.hosts(certificate()).stream()
+        .findFirst()
+        .map(it -> Member.parse(commonName() + "=" + it, 0, false))
+        .orElseThrow(
+            () -> new CliFailure(file(CERTIFICATE) + " contains no host name or IP address"));
   }
 
   /** Whether one of these CAs has signed its certificate, which may have expired. */
   boolean isSignedBy(List<X509Certificate> authorities) {
-    var certificate = certificate();
-    return authorities.stream()
-        .anyMatch(ca -> {
-          try {
-            certificate.verify(ca.getPublicKey());
-            return true;
-          } catch (GeneralSecurityException _) {
-            return false;
-          }
-        });
+    return Certificates.isSignedBy(certificate(), authorities);
   }
 
   /**

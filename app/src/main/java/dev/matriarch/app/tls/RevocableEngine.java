@@ -21,6 +21,12 @@ final class RevocableEngine extends SSLEngine {
   private final Supplier<CertificateLedger> ledger;
   private Optional<CertificateFacts> peer = Optional.empty();
 
+  /**
+   * Pekko calls a failed engine again, and overflows its stack unless that then reports the
+   * closure.
+   */
+  private boolean isClosed;
+
   RevocableEngine(SSLEngine engine, Supplier<CertificateLedger> ledger) {
     super(engine.getPeerHost(), engine.getPeerPort());
     this.engine = engine;
@@ -43,7 +49,7 @@ final class RevocableEngine extends SSLEngine {
 
   private void requireValidPeer() throws SSLException {
     var known = ledger.get();
-    if (known.revocations().isEmpty()) {
+    if (isClosed || known.revocations().isEmpty()) {
       return;
     }
     if (peer.isEmpty()) {
@@ -56,6 +62,14 @@ final class RevocableEngine extends SSLEngine {
       }
     }
     if (known.revokes(peer.get())) {
+      isClosed = true;
+      engine.closeOutbound();
+      try {
+        engine.closeInbound();
+      } catch (SSLException _) {
+        // It is closed, although the peer has sent no close_notify.
+      }
+
       throw new SSLException("the certificate of %s is revoked".formatted(peer.get().commonName()));
     }
   }

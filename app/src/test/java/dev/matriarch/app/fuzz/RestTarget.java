@@ -77,7 +77,8 @@ final class RestTarget implements Target {
                 Optional.empty(),
                 Map::of,
                 () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")),
-                _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting())));
+                _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()),
+                _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates"))));
     for (var path : PATHS) {
       asked.clear();
       var method = path.equals("/config") ? "PATCH" : "POST";

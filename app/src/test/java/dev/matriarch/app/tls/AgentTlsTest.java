@@ -1,16 +1,20 @@
 package dev.matriarch.app.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.config.settings.ClusterSettings;
+import dev.matriarch.protocol.certificate.CertificateLedger;
+import dev.matriarch.protocol.certificate.Revocation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.pekko.event.NoMarkerLogging$;
 import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
 import org.apache.pekko.remote.artery.tcp.ssl.RotatingKeysSSLEngineProvider;
@@ -85,6 +89,80 @@ final class AgentTlsTest {
     Files.writeString(files.certFile(), "half a fi");
     agent.reload();
     assertTalk(peer, agent);
+  }
+
+  private static CertificateLedger revoking(ClusterSettings.Tls files) throws IOException {
+    var key = Certificates.facts(Certificates.decode(Files.readString(files.certFile()))).key();
+    return CertificateLedger.revoking(
+        Set.of(new Revocation(false, "old", Set.of(key), Set.of(), 0, Set.of())));
+  }
+
+  @Test
+  void aRevocationEndsOpenConnectionsAndOutlastsARestart() throws Exception {
+    var files = root.member("db1");
+    var former = root.member("db2");
+    var member = agent(files);
+    var removed = agent(former);
+    var links = List.of(Handshake.completed(member, removed), Handshake.completed(removed, member));
+    for (var link : links) {
+      assertThat(link.send()).isOne();
+    }
+
+    member.store().merge(revoking(former));
+
+    links.forEach(it -> assertThatThrownBy(it::send).hasMessageContaining("revoked"));
+    for (var link : links) {
+      assertThat(link.send()).isZero();
+    }
+    // These resume their sessions, without a certificate check.
+    assertThatThrownBy(() -> Handshake.completed(member, removed).send())
+        .hasMessageContaining("revoked");
+    assertThatThrownBy(() -> Handshake.completed(removed, member).send())
+        .hasMessageContaining("revoked");
+    assertTalk(member, agent(root.member("db3")));
+
+    member.store().save();
+    assertThat(member.store().problem().orElseThrow()).contains("could not write");
+    Files.createDirectory(folder.resolve("state"));
+    member.store().save();
+    assertThat(member.store().problem()).isEmpty();
+    assertThat(Handshake.failure(removed, agent(files)).orElseThrow()).contains("revoked");
+  }
+
+  @Test
+  void aRevokedCertificateDoesNotReplaceAValidOne() throws Exception {
+    var member = agent(root.member("db1"));
+    var before = member.credentials();
+    member.store().merge(revoking(root.member("db1")));
+
+    member.reload();
+
+    assertThat(member.credentials()).isEqualTo(before);
+  }
+
+  @Test
+  void anOperatorIsNotAMember() throws Exception {
+    var files = root.member("alice", 1, "extendedKeyUsage=clientAuth");
+    root.openssl(
+        "req -new -config request.cnf -key alice.key -subj /OU=operator/CN=alice -out alice.csr"
+            .split(" "));
+    root.openssl(
+        "x509 -req -in alice.csr -extfile alice.ext -CA root.crt -CAkey root.key -out alice.crt"
+            .split(" "));
+
+    assertThat(Handshake.failure(agent(files), agent(root.member("db1"))).orElseThrow())
+        .contains("operator's certificate");
+  }
+
+  @Test
+  void aDamagedLedgerIsReportedAndDoesNotPreventAStart() throws Exception {
+    var files = root.member("db1");
+    var ledger = Files.createDirectory(folder.resolve("state")).resolve("certificates.json");
+    for (var text : List.of("", "null", "{}", "{\"held\":[null],\"revocations\":[]}")) {
+      Files.writeString(ledger, text);
+
+      assertThat(agent(files).store().problem().orElseThrow()).contains("could not read");
+    }
   }
 
   /** The first version requires a name that both certificates share. */

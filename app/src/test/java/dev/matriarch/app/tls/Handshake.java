@@ -36,6 +36,22 @@ final class Handshake {
         .map(Throwable::toString);
   }
 
+  static Handshake completed(SSLEngineProvider from, SSLEngineProvider to) throws SSLException {
+    var link =
+        new Handshake(
+            from.createClientSSLEngine("127.0.0.1", 7400),
+            to.createServerSSLEngine("127.0.0.1", 7400));
+    link.run();
+    return link;
+  }
+
+  /** Sends one byte to the server, and returns how many have arrived. */
+  int send() throws SSLException {
+    var wire = ByteBuffer.allocate(ROOM);
+    client.wrap(ByteBuffer.allocate(1), wire);
+    return server.unwrap(wire.flip(), ByteBuffer.allocate(ROOM)).bytesProduced();
+  }
+
   /** Exchanges data until neither side has more to send. */
   private void run() throws SSLException {
     client.beginHandshake();

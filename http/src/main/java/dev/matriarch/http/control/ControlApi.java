@@ -50,6 +50,7 @@ public record ControlApi(AgentAccess sources) {
   private static final String REMOVE = "/remove";
   private static final String ROTATE_PASSWORD = "/rotate-password";
   public static final String MEMBERS = "/members";
+  public static final String CERTIFICATES = "/certificates";
   private static final String DOCTOR = "/doctor";
   private static final String RELOAD = "/reload";
   public static final String FAILSAFE = "/failsafe";
@@ -65,7 +66,7 @@ public record ControlApi(AgentAccess sources) {
           method.equals("POST");
       // Read-only, but protected: they reveal weaknesses of the host, or connect to another host.
       case DOCTOR, CHECK_SOURCE -> method.equals("POST");
-      case BACKUP, MEMBERS, ROTATE_PASSWORD -> method.equals("POST");
+      case BACKUP, MEMBERS, CERTIFICATES, ROTATE_PASSWORD -> method.equals("POST");
       case FAILSAFE -> method.equals("POST") && sources.store().isPresent();
       case CONFIG -> method.equals("PATCH") || method.equals("PUT");
       default -> false;
@@ -76,6 +77,10 @@ public record ControlApi(AgentAccess sources) {
    * Whether a call only asks for progress. A terminal repeats it for hours, so it is not logged.
    */
   public boolean isPoll(String path, String body) {
+    if (path.equals(CERTIFICATES)) {
+      return RequestJson.read(body) instanceof RequestJson.Read(var json)
+          && json.path("action").asText().equals("list");
+    }
     return (path.equals(RESTORE) || path.equals(UPGRADE))
         && RequestJson.read(body) instanceof RequestJson.Read(var json)
         && json.path("step").asText().equals("status");
@@ -134,6 +139,7 @@ public record ControlApi(AgentAccess sources) {
               .map(FailsafeEndpoint::request)
               .map(it -> it.thenApply(this::toLeader))
               .orElseThrow();
+      case CERTIFICATES -> sources.certificateRequests().apply(json);
       case BACKUP -> BackupApi.answer(json, sources, this::ask);
       case CONFIG -> configure(method.equals("PUT"), json, query);
       case RESTART ->

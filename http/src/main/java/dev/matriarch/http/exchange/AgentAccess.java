@@ -1,5 +1,6 @@
 package dev.matriarch.http.exchange;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.actors.etcd.FailsafeEndpoint;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
@@ -30,6 +31,7 @@ import java.util.function.Supplier;
  * @param certificates the expiry of each loaded certificate, by its configuration key
  * @param doctor checks this host, which takes a few seconds
  * @param rotate rotates passwords
+ * @param certificateRequests executes the body of {@code POST /certificates}
  */
 public record AgentAccess(
     Identity identity,
@@ -43,7 +45,8 @@ public record AgentAccess(
     Optional<FailsafeEndpoint> store,
     Supplier<Map<String, Instant>> certificates,
     Supplier<CompletionStage<Answer>> doctor,
-    Function<RotationRequest, CompletionStage<OperatorAnswer>> rotate) {
+    Function<RotationRequest, CompletionStage<OperatorAnswer>> rotate,
+    Function<JsonNode, CompletionStage<Answer>> certificateRequests) {
 
   /** The etcd-related status that other members query; empty with the built-in election. */
   public Optional<StoreFacts> storeFacts() {

@@ -39,7 +39,8 @@ class FailsafeApiTest {
         Optional.of(failsafe),
         it.certificates(),
         it.doctor(),
-        _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()));
+        _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()),
+        _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates")));
   }
 
   private String get(String path) {

@@ -61,6 +61,10 @@ public class Connection {
     this.urls = List.copyOf(urls);
   }
 
+  Connection withFile(Path other) {
+    return new Connection(Optional.of(other), urls);
+  }
+
   boolean isInsecure() {
     return insecure;
   }

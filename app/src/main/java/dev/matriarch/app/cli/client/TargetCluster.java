@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.client;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.config.source.ConfigurationSource;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,10 @@ public final class TargetCluster {
 
   /** Creates the client. Options after the subcommand override those before it. */
   public static AgentClient agents(Connection own, CommandSpec command) {
-    var given = own.isGiven() ? own : global(command);
+    return agents(own.isGiven() ? own : global(command), own, command);
+  }
+
+  private static AgentClient agents(Connection given, Connection own, CommandSpec command) {
     Stream.of(own, global(command))
         .flatMap(it -> it.notice().stream())
         .forEach(command.commandLine().getErr()::println);
@@ -54,6 +58,16 @@ public final class TargetCluster {
         .agentFile(System.getenv())
         .orElseThrow(() ->
             new CliFailure("no configuration file was found. Specify this member's file with -c."));
+  }
+
+  /** Whether a configuration is named, or is in its usual place. */
+  public static boolean hasConfiguration(Connection own, CommandSpec command) {
+    return (own.isGiven() ? own : global(command)).agentFile(System.getenv()).isPresent();
+  }
+
+  /** Creates the client as if this file had been specified. */
+  public static AgentClient agentsWith(Path file, Connection own, CommandSpec command) {
+    return agents((own.isGiven() ? own : global(command)).withFile(file), own, command);
   }
 
   public static Connection global(CommandSpec command) {

@@ -39,6 +39,7 @@ import java.util.stream.Collectors;
 final class DerivedConfiguration {
   private static final YamlValue ABSENT = new Nothing(0);
 
+  private final boolean isWitness;
   private Mapping root;
 
   /**
@@ -48,6 +49,7 @@ final class DerivedConfiguration {
   DerivedConfiguration(
       Mapping document, AgentSettings own, Member member, SortedMap<String, Endpoint> members) {
     root = document;
+    isWitness = member.isWitness();
     set("name", scalar(member.name()));
     set("postgresql.name", ABSENT);
     var entries = new LinkedHashMap<String, YamlValue>();
@@ -70,16 +72,8 @@ final class DerivedConfiguration {
         List.of(rest.listen().host()),
         rest.listen().port(),
         new Endpoint(member.host(), rest.connectAddress().port()));
-    setPassword(
-        "restapi.authentication", rest.authentication().map(RestApiSettings.Login::password));
-    // A rotation also replaces the password in ctl, for the same user.
-    var written = new Section("", document, new Findings());
-    if (written
-        .textAt("ctl.authentication.username")
-        .equals(rest.authentication().map(RestApiSettings.Login::username))) {
-      setPassword("ctl.authentication", rest.authentication().map(RestApiSettings.Login::password));
-    }
-    if (member.isWitness()) {
+    setPasswords(own);
+    if (isWitness) {
       List.of("postgresql", "pgbouncer", "virtual_ip", "watchdog").forEach(it -> set(it, ABSENT));
     } else {
       setPostgres(own.postgresql().orElseThrow(), member.host());
@@ -92,6 +86,24 @@ final class DerivedConfiguration {
         List.of(own.listenAddresses().split("\\s*,\\s*", -1)),
         own.port(),
         new Endpoint(host, own.connectAddress().port()));
+  }
+
+  /** Takes the passwords that are in effect on this member. */
+  void setPasswords(AgentSettings own) {
+    var rest = own.restApi();
+    setPassword(
+        "restapi.authentication", rest.authentication().map(RestApiSettings.Login::password));
+    // A rotation also replaces the password in ctl, for the same user.
+    var written = new Section("", root, new Findings());
+    if (written
+        .textAt("ctl.authentication.username")
+        .equals(rest.authentication().map(RestApiSettings.Login::username))) {
+      setPassword("ctl.authentication", rest.authentication().map(RestApiSettings.Login::password));
+    }
+    own.postgresql().filter(_ -> !isWitness).ifPresent(this::setRolePasswords);
+  }
+
+  private void setRolePasswords(PostgresSettings own) {
     setPassword("postgresql.authentication.superuser", own.superuser().password());
     setPassword("postgresql.authentication.replication", own.replication().password());
     own.lookup().ifPresent(it -> setPassword("postgresql.authentication.pgbouncer", it.password()));

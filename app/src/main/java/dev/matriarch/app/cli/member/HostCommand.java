@@ -1,5 +1,6 @@
 package dev.matriarch.app.cli.member;
 
+import dev.matriarch.app.cli.certificate.CertificateClient;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
@@ -9,15 +10,18 @@ import dev.matriarch.app.setup.JoiningFolder;
 import dev.matriarch.app.setup.Member;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.ClusterSettings;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.yaml.Problem;
+import dev.matriarch.protocol.certificate.Revocation;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.MemberPolicy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -30,7 +34,7 @@ abstract class HostCommand extends ChangeCommand {
       "Then update load balancers, monitoring and applications: see `matriarch print-config` and"
           + " `matriarch dsn`.";
 
-  @Mixin private final Consent consent = new Consent();
+  @Mixin final Consent consent = new Consent();
 
   @Option(
       names = "--dir",
@@ -82,9 +86,15 @@ abstract class HostCommand extends ChangeCommand {
     return own.cluster().tls().filter(_ -> !withoutCertificate);
   }
 
-  final JoiningFolder folder(Member member, AgentSettings own) {
+  final JoiningFolder folder(Member member, AgentClient agents, AgentSettings own) {
     var folder = new JoiningFolder(directory.orElse(Path.of(own.scope())), member);
-    tls(own).ifPresent(folder::addCertificate);
+    tls(own)
+        .ifPresent(it -> {
+          var dynamic =
+              DynamicSettingsReader.read(TargetCluster.settings(agents, List.of())).settings();
+          folder.addCertificate(
+              it, own.virtualIps().isEmpty() ? dynamic.routing().virtualIps() : own.virtualIps());
+        });
     return folder;
   }
 
@@ -97,8 +107,20 @@ abstract class HostCommand extends ChangeCommand {
     return new Endpoint(member.host(), known.port());
   }
 
+  private void warnIfRevoked(String member, CertificateClient cluster) {
+    cluster.list().revocations().stream()
+        .filter(it -> !it.operator() && it.name().equals(member))
+        .mapToLong(Revocation::issuedBefore)
+        .max()
+        .ifPresent(it ->
+            err()
+                .println(
+                    "warning: certificates of %s issued before %s were revoked. The host needs a later one, with a new key."
+                        .formatted(member, Instant.ofEpochSecond(it))));
+  }
+
   /** Changes the cluster first, so that a refusal leaves the files alone. */
-  final void apply(MemberChange change, JoiningFolder folder) {
+  final void apply(MemberChange change, JoiningFolder folder, AgentSettings own) {
     if (Files.exists(folder.path())) {
       consent.require(
           "This replaces the files of %s in %s. Continue?"
@@ -107,6 +129,12 @@ abstract class HostCommand extends ChangeCommand {
           out());
     }
     change.apply();
+    var cluster = new CertificateClient(change.agents(), out(), err());
+    if (own.cluster().tls().isPresent() && cluster.isSupported()) {
+      folder
+          .certificate()
+          .ifPresentOrElse(cluster::admit, () -> warnIfRevoked(change.member(), cluster));
+    }
     try {
       folder.write();
     } catch (CliFailure e) {

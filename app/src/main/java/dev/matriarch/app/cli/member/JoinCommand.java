@@ -23,10 +23,23 @@ abstract class JoinCommand extends HostCommand {
   @Option(names = "--site", paramLabel = "SITE", description = "The member's site.")
   private Optional<String> site = Optional.empty();
 
+  record Written(JoiningFolder folder, DerivedConfiguration file) {
+    /**
+     * The new host needs the current login to read the dynamic configuration during {@code
+     * install}.
+     */
+    void updatePasswords(AgentSettings own) {
+      file.setPasswords(own);
+      folder.addConfiguration(file.text());
+      folder.write();
+    }
+  }
+
   /**
    * @param last what {@code /cluster} shows of the member, for its tags and site
    */
-  final void join(Kind kind, Member member, JsonNode last, AgentClient agents, AgentSettings own) {
+  final Written join(
+      Kind kind, Member member, JsonNode last, AgentClient agents, AgentSettings own) {
     if (!member.isWitness() && own.postgresql().isEmpty()) {
       throw new CliFailure(
           "%s is a witness, and has no PostgreSQL settings to pass on. Run this command on another member."
@@ -56,10 +69,10 @@ abstract class JoinCommand extends HostCommand {
             member,
             file.namedFiles().stream().filter(it -> !installed.containsKey(it)).toList());
     file.replaceValues(installed);
-    var folder = folder(member, own);
+    var folder = folder(member, agents, own);
     folder.addConfiguration(file.text());
     source().path().ifPresent(folder::addBackupKeys);
-    apply(change, folder);
+    apply(change, folder, own);
     out()
         .print(
             """
@@ -96,5 +109,6 @@ abstract class JoinCommand extends HostCommand {
                    + " lost.")
                   .formatted(own.name()));
     }
+    return new Written(folder, file);
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.app.cli.member;
 
+import dev.matriarch.app.cli.certificate.CertificateClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.config.SettingsWarnings;
@@ -10,9 +11,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code member remove}. */
-@Command(name = "remove", description = "Remove a member permanently. Its data is not deleted.")
+@Command(
+    name = "remove",
+    description =
+        "Remove a member permanently, and revoke its certificates. Its data is not deleted.")
 final class RemoveMemberCommand extends ChangeCommand {
   @Mixin private final Consent consent = new Consent();
+  @Mixin private final FormerHost former = new FormerHost();
 
   @Parameters(
       paramLabel = "MEMBER",
@@ -35,9 +40,10 @@ final class RemoveMemberCommand extends ChangeCommand {
       out().println("Removed %s. Members: %s.".formatted(name, String.join(", ", remaining)));
       out()
           .println(
-              "Its host still has the data, the passwords and any certificate; erase them before"
-                  + " you reuse it.");
+              "Its host still has the data. Stop PostgreSQL and PgBouncer there, because open"
+                  + " sessions outlast a password, and erase it.");
       out().println(HostCommand.UPDATE_CLIENTS);
+      former.lockOut(name, Optional.empty(), new CertificateClient(agents, out(), err()), consent);
     }
     return 0;
   }

@@ -1,14 +1,18 @@
 package dev.matriarch.app.cli.member;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.matriarch.app.cli.certificate.CertificateClient;
 import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterReport;
 import dev.matriarch.app.setup.Member;
+import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
 import java.util.Objects;
 import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code member replace}. */
@@ -19,6 +23,8 @@ import picocli.CommandLine.Parameters;
             + " install\".",
     footer = "%nExample: matriarch member replace node3 10.0.0.9")
 final class ReplaceMemberCommand extends JoinCommand {
+  @Mixin private final FormerHost former = new FormerHost();
+
   @Parameters(
       index = "0",
       paramLabel = "MEMBER",
@@ -34,6 +40,11 @@ final class ReplaceMemberCommand extends JoinCommand {
 
   @Override
   void run(AgentClient agents, AgentSettings own) {
+    if (former.wantsRotation() && tls(own).isEmpty()) {
+      throw new CliFailure(
+          "--rotate-passwords requires cluster.tls and a new certificate; otherwise the old host"
+              + " would receive the new passwords. Nothing was changed.");
+    }
     var at =
         host.orElseGet(() ->
             Objects.requireNonNull(
@@ -48,17 +59,31 @@ final class ReplaceMemberCommand extends JoinCommand {
             .map(ClusterReport.Member::json)
             .orElseGet(JsonNodeFactory.instance::objectNode);
     var isKnown = last.has("api_url");
-    join(
-        Kind.REPLACE,
-        Member.parse(name + "=" + at, 0, witness || (isKnown && !last.has("host"))),
-        last,
-        agents,
-        own);
+    var written =
+        join(
+            Kind.REPLACE,
+            Member.parse(name + "=" + at, 0, witness || (isKnown && !last.has("host"))),
+            last,
+            agents,
+            own);
     if (!isKnown) {
       err()
           .println(
               "warning: the last status of %s is not known. If it had tags, add them to its file; if it was a witness, use --witness."
                   .formatted(name));
+    }
+    if (own.cluster().tls().isPresent() && written.folder().certificate().isEmpty()) {
+      err()
+          .println(
+              "warning: the old host's certificate stays valid, because the new host may reuse it. "
+                  + FormerHost.remedy(name, "When the new host runs with a new key, run"));
+    } else {
+      former.lockOut(
+          name,
+          written.folder().certificate(),
+          new CertificateClient(agents, out(), err()),
+          consent);
+      written.updatePasswords(RotatedSettings.load(own, it -> err().println("warning: " + it)));
     }
   }
 }

@@ -29,8 +29,8 @@ final class SetAddressCommand extends HostCommand {
     var address = address(member, own);
     var change = new MemberChange(agents, Kind.SET_ADDRESS, name, Optional.of(address));
     var _ = change.check();
-    var folder = folder(member, own);
-    apply(change, folder);
+    var folder = folder(member, agents, own);
+    apply(change, folder, own);
     out().println("The cluster now expects %s at %s.".formatted(name, address));
     if (tls(own).isPresent()) {
       out().println("Copy its new certificate, and install it there as root:");

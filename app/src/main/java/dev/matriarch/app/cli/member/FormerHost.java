@@ -1,0 +1,102 @@
+package dev.matriarch.app.cli.member;
+
+import dev.matriarch.app.cli.certificate.CertificateClient;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.client.Prompt;
+import java.io.Console;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Option;
+
+/**
+ * Ends the access of a host that was removed or replaced: first its certificates, then the
+ * passwords.
+ */
+final class FormerHost {
+  private static final String ROTATE = "`matriarch password rotate all`";
+
+  @Option(
+      names = "--rotate-passwords",
+      description =
+          "Also rotate all passwords, which the old host knows (default: ask on a terminal).")
+  private boolean rotate;
+
+  boolean wantsRotation() {
+    return rotate;
+  }
+
+  /**
+   * The member list has already changed, so a failure here is only a warning unless a rotation was
+   * requested.
+   *
+   * @param successor the certificate of the host that replaces it
+   */
+  void lockOut(
+      String name,
+      Optional<X509Certificate> successor,
+      CertificateClient cluster,
+      Consent consent) {
+    var problem = revoke(name, successor, cluster);
+    if (problem.isPresent() && rotate) {
+      throw new CliFailure(problem.get());
+    } else if (problem.isPresent()) {
+      cluster.err().println("warning: " + problem.get());
+    } else if (rotate
+        || (!consent.isForced()
+            && isAttended()
+            && new Prompt(cluster.out())
+                .confirm(
+                    "The old host knows the cluster's passwords. Rotate them now? Your own clients"
+                        + " of these accounts will need the new ones."))) {
+      var reply =
+          cluster
+              .agents()
+              .post(Optional.empty(), "/rotate-password", Map.of("accounts", List.of("all")));
+      if (reply.status() != 200) {
+        throw new CliFailure(
+            "could not rotate the passwords: %s\nOnly %s remains to be run."
+                .formatted(reply.text(), ROTATE));
+      }
+      cluster.out().println(reply.text());
+    } else {
+      cluster
+          .out()
+          .println(
+              "The old host still knows the passwords. To change them, run %s.".formatted(ROTATE));
+    }
+  }
+
+  static String remedy(String name, String when) {
+    return "%s `matriarch certificate revoke --member %s` and %s.".formatted(when, name, ROTATE);
+  }
+
+  private static Optional<String> revoke(
+      String name, Optional<X509Certificate> successor, CertificateClient cluster) {
+    try {
+      if (!cluster.hasTls()) {
+        return Optional.of(
+            "the old host of %s keeps its access, because cluster.tls is not set. Erase it, or change the passwords manually."
+                .formatted(name));
+      }
+      cluster.revokeMember(name, successor);
+      return Optional.empty();
+    } catch (CliFailure e) {
+      return Optional.of(
+          "could not revoke the certificates of %s: %s\n%s"
+              .formatted(
+                  name,
+                  e.getMessage(),
+                  remedy(
+                      name,
+                      successor.isPresent() ? "When the new host has joined, run" : "Then run")));
+    }
+  }
+
+  /** A script that pipes answers, such as with {@code yes}, has not agreed to a rotation. */
+  private static boolean isAttended() {
+    return Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
+  }
+}

@@ -1,0 +1,75 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.tls.Certificates;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code certificate revoke}. */
+@Command(
+    name = "revoke",
+    description = "Revoke the certificates of an operator or a former member.")
+final class RevokeCertificateCommand extends ChangeCommand {
+  @Mixin private final Consent consent = new Consent();
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "DIRECTORY",
+      description = "The directory with the CA, which has the operators' certificates.")
+  private Optional<Path> path = Optional.empty();
+
+  @Option(
+      names = "--operator",
+      paramLabel = "NAME",
+      description = "Revoke all certificates issued to this operator so far.")
+  private Optional<String> operator = Optional.empty();
+
+  @Option(
+      names = "--member",
+      paramLabel = "NAME",
+      description =
+          "Revoke all certificates of a former member, or the earlier ones of a running member.")
+  private Optional<String> member = Optional.empty();
+
+  @Override
+  public Integer call() {
+    if (operator.isPresent() == member.isPresent()) {
+      throw new CliFailure("specify either --operator NAME or --member NAME.");
+    }
+    var directory = path.map(ClusterDirectory::new);
+    var issued =
+        directory.map(ClusterDirectory::operators).orElse(List.of()).stream()
+            .filter(it -> Certificates.operator(it).equals(operator))
+            .toList();
+    if (operator.isPresent() && directory.isPresent() && issued.isEmpty()) {
+      err()
+          .println(
+              "warning: %s has no certificate of operator %s. Check the spelling."
+                  .formatted(path.orElseThrow(), operator.get()));
+    }
+    new DirectoryLogin(connection, spec, directory)
+        .run(cluster -> {
+          consent.require(
+              "A revocation cannot be undone. Revoke the certificates of %s in cluster %s?"
+                  .formatted(
+                      operator.or(() -> member).orElseThrow(), cluster.agents().cluster().scope()),
+              "Aborting, nothing was changed",
+              out());
+          operator.ifPresent(it -> cluster.revokeOperator(it, issued));
+          member.ifPresent(it -> {
+            cluster.revokeMember(it, Optional.empty());
+            out()
+                .println(
+                    "If a former host knows the passwords, run `matriarch password rotate all`.");
+          });
+        });
+    return 0;
+  }
+}

@@ -11,6 +11,9 @@ has_pgbouncer() { [[ -n $(demo_property haproxy.pgbouncer) ]]; }
 # Adapts the shipped examples. Also works on the directory of an earlier demo that had no PgBouncer.
 add_pgbouncer() {
   local node next port edits
+  # The demo has no lookup role, so the agents set up no lookup.
+  local query="SELECT usename, passwd FROM pg_catalog.pg_shadow WHERE usename OPERATOR(pg_catalog.=) \$1 AND passwd IS NOT NULL"
+  query+=' AND (valuntil IS NULL OR valuntil OPERATOR(pg_catalog.>=) pg_catalog.now())'
   # take_port skips these: the ports in use, and those of the demo.
   # shellcheck disable=SC2034
   taken=" $({ ss -Hltn && cat "$folder/haproxy.cfg" "$folder/node1.yml"; } | grep -oE ':[0-9]+' | tr ':\n' '  ') "
@@ -22,7 +25,7 @@ add_pgbouncer() {
     take_port 6432
     sed -e 's/^listen_addr = .*/listen_addr = 127.0.0.1/' -e "s/^listen_port = .*/listen_port = $next/" -e '/^\(log\|pid\)file/d' \
       -e "s#/var/run/postgresql\|/etc/pgbouncer#$folder/pgbouncer#" -e "s#/var/lib/matriarch#$folder/$node/state#" \
-      -e 's/^auth_user = .*/auth_user = postgres/' "$home/conf/pgbouncer.ini" | install -o postgres -m 600 /dev/stdin "$folder/pgbouncer/$node.ini"
+      -e "/^auth_file/a auth_user = postgres\nauth_query = $query" "$home/conf/pgbouncer.ini" | install -o postgres -m 600 /dev/stdin "$folder/pgbouncer/$node.ini"
     printf '\npgbouncer:\n  socket: %s/pgbouncer/.s.PGSQL.%s\n' "$folder" "$next" >>"$folder/$node.yml"
     edits+=(-e "/server $node /{s/[0-9.]*:6432/127.0.0.1:$next/; s/port 8008/port $(demo_property "$node.rest")/}")
   done

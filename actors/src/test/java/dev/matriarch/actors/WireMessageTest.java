@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import dev.matriarch.actors.link.AddressBook;
+import dev.matriarch.actors.password.Receipt;
 import dev.matriarch.actors.upgrade.PeerCall;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.JsonSize;
+import dev.matriarch.config.password.RotationFile;
 import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.election.state.Candidacy;
@@ -23,6 +25,9 @@ import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverSchedule;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
+import dev.matriarch.protocol.password.Account;
+import dev.matriarch.protocol.password.Rotation;
+import dev.matriarch.protocol.password.Rotations;
 import dev.matriarch.protocol.postgres.PendingParameter;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
@@ -61,6 +66,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.serialization.Serialization;
@@ -103,6 +109,19 @@ class WireMessageTest {
       var message = new Election.Deliver(sample);
       assertThat(roundTrip(message)).isEqualTo(message);
     }
+  }
+
+  @Test
+  void theLookupRolesRotationIsNotAmongTheAccountsThatOlderAgentsRead() throws IOException {
+    var rotation = Rotation.after(Optional.empty(), "old", "new");
+    var rotations = new Rotations(Map.of(Account.REWIND, rotation, Account.PGBOUNCER, rotation));
+    var receipt = new Receipt(rotations, Map.of(), Optional.empty(), Optional.empty());
+    var sent = new Passwords.Received(new UUID(1, 2), receipt, Optional.empty());
+    assertThat(roundTrip(sent)).isEqualTo(sent);
+    assertThat(
+            List.of(
+                new CBORMapper().readTree(bytes(sent)).toString(), RotationFile.text(rotations)))
+        .allMatch(it -> it.contains("\"accounts\":{\"REWIND\":") && !it.contains("PGBOUNCER"));
   }
 
   @Test

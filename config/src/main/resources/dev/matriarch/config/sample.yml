@@ -119,7 +119,7 @@ postgresql:                          # a member without this section is a witnes
   #   - max-rate: 100M
 
 # The PgBouncer on this host, which the agent points at the primary and pauses during a switchover.
-# Its configuration must end with "%include /var/lib/matriarch/pgbouncer.ini".
+# Its configuration must end with the two %include lines of the sample pgbouncer.ini.
 # pgbouncer:
 #   socket: /var/run/postgresql/.s.PGSQL.6432
 #   databases:                       # names and PgBouncer's options; default: all databases

@@ -1,13 +1,14 @@
 package dev.matriarch.actors.password;
 
-import dev.matriarch.actors.pgbouncer.Console;
-import dev.matriarch.config.dynamic.EffectiveRouting;
+import dev.matriarch.actors.pgbouncer.LocalPoolers;
+import dev.matriarch.actors.pgbouncer.LookupSwitch;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
-import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.postgres.sql.LookupRole;
 import dev.matriarch.postgres.sql.Roles;
 import dev.matriarch.protocol.password.Account;
 import dev.matriarch.protocol.password.Rotation;
@@ -21,6 +22,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -40,7 +42,8 @@ public record LocalPasswords(
   /**
    * Stores what is newer.
    *
-   * @param planned the accounts to check, because their rotation is about to begin
+   * @param planned the accounts to check, because their rotation is about to begin. The lookup role
+   *     is also named in each phase, and the answer then waits for PgBouncer
    */
   public Receipt receive(Rotations offered, List<Account> planned) {
     Optional<String> obstacle;
@@ -48,46 +51,56 @@ public record LocalPasswords(
       store.merge(offered);
       obstacle =
           planned.stream()
+              .filter(it -> it != Account.PGBOUNCER)
               .flatMap(it -> role(it).flatMap(this::usedByPgBouncer).stream())
               .findFirst();
     } catch (IOException e) {
       obstacle = Optional.of("could not store the passwords: %s.".formatted(e));
     }
+    var logins = logins();
+    if (!planned.contains(Account.PGBOUNCER)) {
+      logins.remove(Account.PGBOUNCER); // the sender may be too old to know it
+      return new Receipt(store.get(), logins, obstacle, Optional.empty());
+    }
+    return new Receipt(
+        store.get(),
+        logins,
+        obstacle,
+        poolers().map(LookupSwitch::new).flatMap(it -> it.obstacle().or(it::await)));
+  }
+
+  /** A fingerprint of each name and password in effect. */
+  Map<Account, Long> logins() {
     var logins = new TreeMap<Account, Long>();
     RotatedSettings.logins(settings.get())
         .forEach((account, it) ->
             logins.put(account, Rotation.fingerprint(it.username() + ":" + it.password())));
-    return new Receipt(store.get(), logins, obstacle);
+    return logins;
   }
 
   private Optional<Credentials> role(Account account) {
     return Optional.ofNullable(RotatedSettings.roles(settings.get()).get(account));
   }
 
+  private Optional<LocalPoolers> poolers() {
+    return host.map(it ->
+        new LocalPoolers(
+            it,
+            view.get()
+                .map(NodeView::settings)
+                .orElseGet(
+                    () -> DynamicSettingsReader.read(it.agent().bootstrap().dcs()).settings())));
+  }
+
   private Optional<String> usedByPgBouncer(Credentials role) {
-    if (!(host.orElseThrow().resources().tools().find()
-        instanceof PostgresInstallation.Search.Found(var tools))) {
-      return Optional.empty();
-    }
-    var own = settings.get();
-    var effective = view.get().map(it -> EffectiveRouting.of(own, it.settings())).orElse(own);
-    for (var socket : effective.pgBouncer().sockets()) {
-      try (var console = new Console(Console.command(tools, socket))) {
-        for (var row : console.run("SHOW CONFIG", it -> "auth_file".equals(it.get("key")))) {
-          var file = Path.of(row.getOrDefault("value", ""));
-          if (lists(file, role)) {
-            return Optional.of(
-                "PgBouncer has the password of role %s in %s, so its clients would be locked out. Give it a lookup role (postgresql.authentication.pgbouncer), and remove that line."
-                    .formatted(role.username(), file));
-          }
-        }
-      } catch (IOException e) {
-        return Optional.of(
-            "could not check which passwords PgBouncer at %s uses: %s. Run `matriarch doctor`."
-                .formatted(socket, e.getMessage()));
-      }
-    }
-    return Optional.empty();
+    return poolers()
+        .orElseThrow()
+        .ask(console ->
+            lists(Path.of(console.setting("auth_file")), role)
+                ? Optional.of(
+                    "PgBouncer has the password of role %s in its auth_file, so its clients would be locked out. Give it a lookup role (postgresql.authentication.pgbouncer), and remove that line."
+                        .formatted(role.username()))
+                : Optional.empty());
   }
 
   private static boolean lists(Path file, Credentials role) throws IOException {
@@ -111,6 +124,9 @@ public record LocalPasswords(
         return new Outcome.Done("not rotated");
       }
       try (var connection = host.orElseThrow().local().open(PgConnection.SHORT_JOB, TIMEOUT)) {
+        if (account == Account.PGBOUNCER) {
+          return LookupRole.rotate(connection, settings.get(), always);
+        }
         return always || Roles.hasFallback(connection, role.get())
             ? Roles.setPassword(connection, role.get())
             : new Outcome.Done("unchanged");

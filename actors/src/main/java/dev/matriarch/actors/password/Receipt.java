@@ -11,8 +11,13 @@ import java.util.Optional;
  * @param rotations what it has stored now
  * @param logins a fingerprint of each name and password in effect
  * @param obstacle why a rotation must not continue
+ * @param lookupObstacle why that of the lookup role must not
  */
-public record Receipt(Rotations rotations, Map<Account, Long> logins, Optional<String> obstacle) {
+public record Receipt(
+    Rotations rotations,
+    Map<Account, Long> logins,
+    Optional<String> obstacle,
+    Optional<String> lookupObstacle) {
   @Override
   public String toString() {
     return "Receipt[%s]".formatted(rotations);

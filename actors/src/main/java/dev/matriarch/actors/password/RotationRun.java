@@ -40,6 +40,7 @@ public final class RotationRun {
   private final RotationRequest request;
   private final List<Account> accounts;
   private final List<String> lines = new ArrayList<>();
+  private Optional<String> lookupObstacle = Optional.empty();
   private final Set<NodeId> absent = new TreeSet<>();
 
   public RotationRun(LocalPasswords local, Offers offers, RotationRequest request) {
@@ -59,6 +60,10 @@ public final class RotationRun {
       return OperatorAnswer.notPossible(StepFailure.reason(e));
     }
     for (var account : accounts) {
+      if (account == Account.PGBOUNCER && lookupObstacle.isPresent()) {
+        lines.add("The pgbouncer password was not rotated: " + lookupObstacle.get());
+        continue;
+      }
       try {
         rotate(account);
         lines.add("Rotated the %s password.".formatted(account.text()));
@@ -89,17 +94,34 @@ public final class RotationRun {
     }
     var _ = share(List.of()); // another member may know more of an interrupted rotation
     var receipts = share(accounts);
-    var own = local.receive(Rotations.NONE, List.of()).logins();
+    var own = local.logins();
+    lookupObstacle = lookupObstacle(receipts);
     receipts.forEach((member, receipt) ->
         receipt
             .logins()
             .forEach((account, login) -> {
               if (accounts.contains(account) && !login.equals(own.get(account))) {
-                throw new StepFailure(
+                var text =
                     "the %s login of %s differs from the leader's. Correct the configuration files, and reload the agents."
-                        .formatted(account.text(), member));
+                        .formatted(account.text(), member);
+                if (account != Account.PGBOUNCER) {
+                  throw new StepFailure(text);
+                }
+                lookupObstacle = Optional.of(text);
               }
             }));
+    // With "all", a PgBouncer that the operator configures must not keep the other passwords from
+    // changing.
+    if (lookupObstacle.isPresent() && !request.accounts().isEmpty()) {
+      throw new StepFailure(lookupObstacle.get());
+    }
+  }
+
+  private static Optional<String> lookupObstacle(Map<NodeId, Receipt> receipts) {
+    return receipts.entrySet().stream()
+        .flatMap(
+            it -> it.getValue().lookupObstacle().map(text -> it.getKey() + ": " + text).stream())
+        .findFirst();
   }
 
   private void rotate(Account account) {
@@ -117,7 +139,13 @@ public final class RotationRun {
       var step = RotationSteps.next(account, stored, login(account).password(), wanted, achieved);
       switch (step) {
         case RotationSteps.Save(var rotation) -> save(new Rotations(Map.of(account, rotation)));
-        case RotationSteps.Share() -> share(List.of());
+        case RotationSteps.Share() -> {
+          var obstacle =
+              lookupObstacle(share(account == Account.PGBOUNCER ? List.of(account) : List.of()));
+          if (obstacle.isPresent()) {
+            throw new StepFailure(obstacle.get());
+          }
+        }
         case RotationSteps.AlterRole() -> {
           if (local.alterRole(account, true) instanceof Outcome.Failed(var reason)) {
             throw new StepFailure(reason + ".");

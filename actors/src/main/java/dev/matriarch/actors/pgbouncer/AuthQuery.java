@@ -1,11 +1,13 @@
 package dev.matriarch.actors.pgbouncer;
 
+import dev.matriarch.postgres.sql.LookupFunction;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -18,8 +20,19 @@ import org.slf4j.LoggerFactory;
  */
 public record AuthQuery(String text) {
   public static final String HINT =
-      "Run `matriarch install` as root. If that does not repair it, copy auth_query from the sample"
-          + " pgbouncer.ini, and reload PgBouncer.";
+      "Run `matriarch install` as root. If that does not repair it, make auth_query return only"
+          + " rows whose password IS NOT NULL and has not expired, and reload PgBouncer.";
+
+  /** For as long as the leader provides no lookup function. */
+  public static final String ON_CATALOG =
+      "SELECT rolname, rolpassword FROM pg_catalog.pg_authid WHERE rolname OPERATOR(pg_catalog.=)"
+          + " $1 AND rolcanlogin AND rolpassword IS NOT NULL AND (rolvaliduntil IS NULL OR"
+          + " rolvaliduntil OPERATOR(pg_catalog.>=) pg_catalog.now())";
+
+  private static final String FIRST_RELEASED =
+      "SELECT rolname, CASE WHEN rolvaliduntil OPERATOR(pg_catalog.<) pg_catalog.now() THEN NULL"
+          + " ELSE rolpassword END FROM pg_catalog.pg_authid WHERE rolname OPERATOR(pg_catalog.=)"
+          + " $1 AND rolcanlogin";
 
   private static final Logger LOG = LoggerFactory.getLogger(AuthQuery.class);
 
@@ -89,8 +102,19 @@ public record AuthQuery(String text) {
     return text.contains(NULL_IF_EXPIRED) && !text.contains(FILTER);
   }
 
+  /** Whether an earlier version has installed it, and the operator has not edited it. */
+  public boolean isShipped() {
+    return Set.of(
+            ON_CATALOG, FIRST_RELEASED, new AuthQuery(FIRST_RELEASED).repaired().orElseThrow())
+        .contains(text);
+  }
+
+  public boolean callsFunction() {
+    return text.contains(LookupFunction.NAME);
+  }
+
   public boolean testsForNull() {
-    return NULL_TEST.matcher(text).find();
+    return callsFunction() || NULL_TEST.matcher(text).find();
   }
 
   /** A subquery keeps the operator's edits, but cannot end in a comment or be two statements. */

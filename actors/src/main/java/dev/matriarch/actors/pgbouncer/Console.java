@@ -1,5 +1,6 @@
 package dev.matriarch.actors.pgbouncer;
 
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.os.Priority;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
@@ -19,6 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -28,6 +30,7 @@ import java.util.stream.IntStream;
  */
 public final class Console implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration POLL_EVERY = Duration.ofMillis(20);
   private static final char END = '\0';
   private static final String SEPARATOR = "\u001f";
 
@@ -139,8 +142,31 @@ public final class Console implements AutoCloseable {
 
   /** The value in {@code SHOW CONFIG}; an empty string if it has none. */
   public String setting(String key) throws IOException {
-    var rows = run("SHOW CONFIG", it -> key.equals(it.get("key")));
-    return rows.isEmpty() ? "" : rows.getFirst().getOrDefault("value", "");
+    return settings().getOrDefault(key, "");
+  }
+
+  public Map<String, String> settings() throws IOException {
+    var config = new HashMap<String, String>();
+    run("SHOW CONFIG")
+        .forEach(it -> config.put(it.getOrDefault("key", ""), it.getOrDefault("value", "")));
+    return config;
+  }
+
+  /** A question to PgBouncer. */
+  public interface Condition {
+    boolean holds() throws IOException;
+  }
+
+  /** Returns whether the condition came to hold in time. */
+  public static boolean await(Duration timeout, Condition condition) throws IOException {
+    var until = HostClock.now().plus(timeout);
+    while (!condition.holds()) {
+      if (HostClock.now().compareTo(until) >= 0) {
+        return false;
+      }
+      LockSupport.parkNanos(POLL_EVERY.toNanos());
+    }
+    return true;
   }
 
   public Reply ask(String command) throws IOException {

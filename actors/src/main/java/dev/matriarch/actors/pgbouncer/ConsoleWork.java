@@ -27,12 +27,21 @@ import org.slf4j.LoggerFactory;
 /** Performs the actions of {@link PoolerRules} on one PgBouncer process. For one thread. */
 final class ConsoleWork implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConsoleWork.class);
+
+  /**
+   * Like PAUSE, RELOAD fails the logins to the server that it interrupts, so it waits up to this
+   * many checks for a quiet moment.
+   */
+  private static final int POSTPONED_MAX = 5;
+
   private static final String PAUSED_ALREADY = "already suspended/paused";
 
   private final PostgresHost host;
   private final Path socket;
   private final HoldFile holdFile;
   private final DatabasesFile file;
+  private final LoginFiles loginFiles;
+  private final LoginUpkeep logins;
   private final Supplier<SortedMap<String, String>> databases;
   private Optional<Console> console = Optional.empty();
 
@@ -43,6 +52,9 @@ final class ConsoleWork implements AutoCloseable {
   private Optional<String> loaded = Optional.empty();
 
   private boolean isNewLogin;
+  private boolean includesLogins;
+  private int postponed;
+  private Optional<Endpoint> routedTo = Optional.empty();
 
   /** Also in the hold file, but the script may have removed that before a late PAUSE. */
   private List<String> resumeCommands = List.of();
@@ -51,12 +63,15 @@ final class ConsoleWork implements AutoCloseable {
       PostgresHost host,
       Path socket,
       HoldFile holdFile,
+      LoginUpkeep logins,
       Supplier<SortedMap<String, String>> databases) {
     this.databases = databases;
     this.host = host;
     this.socket = socket;
     this.holdFile = holdFile;
     file = DatabasesFile.of(host.agent());
+    loginFiles = LoginFiles.of(host.agent());
+    this.logins = logins;
   }
 
   PoolerState initialState() {
@@ -74,9 +89,7 @@ final class ConsoleWork implements AutoCloseable {
         case PoolerAction.Evict() -> evict();
         case PoolerAction.Prepare(var hold, var deadline) -> prepare(hold, deadline);
         case PoolerAction.Withdraw() -> forget();
-        case PoolerAction.CountLogins() ->
-            new PoolerResult.Logins(
-                console().run("SHOW POOLS", it -> !"0".equals(it.get("sv_login"))).size());
+        case PoolerAction.CountLogins() -> new PoolerResult.Logins(countLogins());
         case PoolerAction.Pause() -> pause();
         case PoolerAction.Resume() -> resume();
       };
@@ -88,9 +101,28 @@ final class ConsoleWork implements AutoCloseable {
   }
 
   private Optional<Endpoint> route(Optional<Endpoint> primary) throws IOException {
+    var isUnchanged = primary.equals(routedTo);
+    load(primary, isUnchanged);
+    routedTo = primary;
+    var open = console();
+    if (primary.isPresent() && (isNewLogin || isUnchanged)) { // otherwise clients are waiting
+      observeLogins(primary);
+    }
+    if (isNewLogin && primary.isPresent()) {
+      isNewLogin = false;
+      AuthQuery.repair(open);
+      PgBouncerAdvice.of(open.settings())
+          .forEach(it -> LOG.warn("PgBouncer: {}. {}", it.finding(), it.hint()));
+    }
+    return target(open);
+  }
+
+  private void load(Optional<Endpoint> primary, boolean canWait) throws IOException {
     var user = tools().user();
+    loginFiles.create(user);
+    var written = loginFiles.written();
     var before = file.read(user);
-    var text = primary.map(it -> DatabasesFile.text(it, databases.get())).orElse(before);
+    var text = primary.map(it -> DatabasesFile.text(it, databases.get(), written)).orElse(before);
     if (!text.equals(before)) {
       file.write(text, user);
     }
@@ -98,16 +130,40 @@ final class ConsoleWork implements AutoCloseable {
     var open = console();
     var isKnown = loaded.equals(Optional.of(text));
     if (!isKnown || (isNewLogin && primary.isPresent() && !target(open).equals(primary))) {
+      if (canWait
+          && postponed < POSTPONED_MAX
+          && Console.await(PoolerRules.QUIET, () -> countLogins() > 0)) {
+        postponed++;
+        return;
+      }
+      postponed = 0;
       open.ask("RELOAD").error().ifPresent(it -> LOG.warn("PgBouncer could not reload: {}", it));
       loaded = Optional.of(text);
     }
-    if (isNewLogin && primary.isPresent()) {
-      isNewLogin = false;
-      AuthQuery.repair(open);
-      PgBouncerAdvice.of(open.run("SHOW CONFIG"))
-          .forEach(it -> LOG.warn("PgBouncer: {}. {}", it.finding(), it.hint()));
+  }
+
+  /**
+   * A PgBouncer that has started, or whose file has gained the include, may lack the login
+   * settings.
+   */
+  private void observeLogins(Optional<Endpoint> primary) throws IOException {
+    var config = console().settings();
+    var isNew = isNewLogin || !includesLogins;
+    includesLogins = logins.observe(socket, config);
+    if (isNew && includesLogins) {
+      if (loginFiles.written().text().isEmpty()) {
+        logins.refresh();
+      }
+      if (!loginFiles.written().notLoaded(config).isEmpty()) {
+        loaded = Optional.of("");
+        load(primary, true);
+        var _ = logins.observe(socket, console().settings());
+      }
     }
-    return target(open);
+  }
+
+  private int countLogins() throws IOException {
+    return console().run("SHOW POOLS", it -> !"0".equals(it.get("sv_login"))).size();
   }
 
   private static Optional<Endpoint> target(Console open) throws IOException {

@@ -4,12 +4,14 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.os.OsUser;
+import dev.matriarch.postgres.sql.LookupFunction;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -48,10 +50,20 @@ public record DatabasesFile(Path path) {
         .map(it -> Endpoint.parse(it.get("host") + ":" + it.get("port")));
   }
 
-  static String text(Endpoint primary, SortedMap<String, String> databases) {
+  /**
+   * It changes with the login settings. An entry made from {@code *} adopts another {@code
+   * auth_user} only if its line changes.
+   */
+  static String text(
+      Endpoint primary, SortedMap<String, String> databases, LoginFiles.Written logins) {
+    var onConnect =
+        REFUSE_STANDBY + logins.caller().map(it -> "; " + LookupFunction.awaitedBy(it)).orElse("");
     var entries = new TreeMap<>(databases);
     entries.putIfAbsent(PROBE, databases.getOrDefault("*", ""));
     var text = new StringBuilder(HEAD);
+    if (!logins.text().isEmpty()) {
+      text.append("; Checksum of the login settings: %08x\n".formatted(logins.text().hashCode()));
+    }
     entries.forEach((name, options) ->
         text.append(
             "%s = host='%s' port=%d connect_query='%s' %s"
@@ -60,11 +72,19 @@ public record DatabasesFile(Path path) {
                         // The address comes from another member.
                         primary.host().replaceAll("[\\p{Cntrl}']", ""),
                         primary.port(),
-                        REFUSE_STANDBY,
+                        onConnect.replace("'", "''"),
                         options)
                     .strip()
                 + "\n"));
     return text.toString();
+  }
+
+  /**
+   * Whether its entries have followed a change of {@code auth_user}; any reload can change the
+   * setting itself.
+   */
+  boolean hasCaller(String role) throws IOException {
+    return LoginFiles.read(path).contains(LookupFunction.awaitedBy(role).replace("'", "''"));
   }
 
   /** For the file and for the console. */
@@ -85,9 +105,14 @@ public record DatabasesFile(Path path) {
    * it is not synced; after a crash the agent writes it again.
    */
   void write(String text, OsUser user) throws IOException {
+    replace(path, text, user);
+  }
+
+  static void replace(Path path, String text, OsUser user, StandardOpenOption... options)
+      throws IOException {
     var temporary = Files.createTempFile(DurableFiles.parentOf(path), "pgbouncer", ".new");
     try {
-      Files.writeString(temporary, text);
+      Files.writeString(temporary, text, options);
       var owner = FileOwner.of(user.switchTo());
       if (owner.isPresent()) {
         owner.get().own(temporary);

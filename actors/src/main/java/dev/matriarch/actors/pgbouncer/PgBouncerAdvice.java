@@ -1,16 +1,13 @@
 package dev.matriarch.actors.pgbouncer;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /** A setting of PgBouncer with which clients would notice a switchover. */
 public record PgBouncerAdvice(String finding, String hint) {
-  /** From the rows of {@code SHOW CONFIG}. */
-  public static List<PgBouncerAdvice> of(List<Map<String, String>> rows) {
-    var config = new HashMap<String, String>();
-    rows.forEach(it -> config.put(it.getOrDefault("key", ""), it.getOrDefault("value", "")));
+  /** From {@code SHOW CONFIG}. */
+  public static List<PgBouncerAdvice> of(Map<String, String> config) {
     var all = new ArrayList<PgBouncerAdvice>();
     if ("session".equals(config.get("pool_mode"))) {
       all.add(

@@ -15,6 +15,7 @@ import dev.matriarch.protocol.pooler.PoolerRules;
 import dev.matriarch.protocol.pooler.PoolerState;
 import dev.matriarch.protocol.status.PoolerReport;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,11 +27,16 @@ import org.slf4j.LoggerFactory;
 public final class PgBouncerKeeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PgBouncerKeeper.class);
 
+  private static final Duration LOGINS_EVERY = Duration.ofSeconds(1);
+
   private final PostgresHost host;
   private final NodeInbox inbox;
   private final Problems problems;
   private final List<Thread> threads = new ArrayList<>();
   private final List<PoolerReport> reports = new ArrayList<>();
+  private final LoginUpkeep logins;
+  private Optional<Thread> refreshing = Optional.empty();
+  private volatile Optional<NodeState> latest = Optional.empty();
   private volatile PoolerGoal goal = PoolerGoal.NONE;
   private volatile PgBouncerSettings settings = PgBouncerSettings.NONE;
 
@@ -38,6 +44,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
     this.host = host;
     this.inbox = inbox;
     this.problems = problems;
+    logins = new LoginUpkeep(host, problems, () -> latest.flatMap(LoginUpkeep.Cluster::of));
     configure(host.agent().pgBouncer());
   }
 
@@ -51,9 +58,14 @@ public final class PgBouncerKeeper implements AutoCloseable {
     close();
     threads.clear();
     reports.clear();
+    logins.forgetAll();
     before.forEach(it -> problems.report("pgbouncer " + it, Optional.empty()));
     if (wanted.sockets().isEmpty()) {
       inbox.send(now -> new NodeInput.PoolersReported(now, List.of()));
+    } else {
+      refreshing =
+          Optional.of(
+              Thread.ofPlatform().daemon().name("pgbouncer-logins").start(this::refreshLogins));
     }
     for (var socket : wanted.sockets()) {
       var index = threads.size();
@@ -66,10 +78,19 @@ public final class PgBouncerKeeper implements AutoCloseable {
 
   /** Called after each step of the node machine. */
   public void look(NodeState node) {
+    latest = Optional.of(node);
     var next = threads.isEmpty() ? goal : PoolerView.of(node, host.settings().connectAddress());
     if (!next.equals(goal)) {
       goal = next;
       threads.forEach(LockSupport::unpark);
+    }
+  }
+
+  /** On a thread of its own, so that a hung disk does not delay the routing. */
+  private void refreshLogins() {
+    while (!Thread.currentThread().isInterrupted()) {
+      logins.refresh();
+      LockSupport.parkNanos(LOGINS_EVERY.toNanos());
     }
   }
 
@@ -79,9 +100,11 @@ public final class PgBouncerKeeper implements AutoCloseable {
         new HoldFile(
             home.controlDir().resolve("pgbouncer-hold" + holdSuffix(index, socket)),
             home.program().toAbsolutePath().resolveSibling("resume-pgbouncer"));
-    try (var console = new ConsoleWork(host, socket, holdFile, () -> settings.databases())) {
+    try (var console =
+        new ConsoleWork(host, socket, holdFile, logins, () -> settings.databases())) {
       var state = console.initialState();
-      report(index, state.report());
+      var reported = state.report();
+      report(index, reported);
       while (!Thread.currentThread().isInterrupted()) {
         switch (PoolerRules.next(state, goal, HostClock.now())) {
           case PoolerAction.Wait(var until) ->
@@ -90,8 +113,10 @@ public final class PgBouncerKeeper implements AutoCloseable {
             var result = console.perform(work);
             var before = state;
             state = PoolerRules.after(state, work, result, HostClock.now());
-            if (!state.report().equals(before.report())) {
-              report(index, state.report());
+            var report = state.report().with(logins.report(socket, settings.databases().values()));
+            if (!report.equals(reported)) {
+              reported = report;
+              report(index, report);
             }
             log(
                 socket,
@@ -163,5 +188,6 @@ public final class PgBouncerKeeper implements AutoCloseable {
   @Override
   public void close() {
     threads.forEach(Thread::interrupt);
+    refreshing.ifPresent(Thread::interrupt);
   }
 }

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.request;
 
 import dev.matriarch.actors.leadership.LeadershipRef;
+import dev.matriarch.actors.pgbouncer.LoginReview;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.SettingsChange;
@@ -97,6 +98,12 @@ public record SettingsWork(
                 refused.addAll(
                     refusedForMembers(it, MemberReview.of(record.config(), proposed.config()))));
         host.ifPresent(it -> refused.addAll(refused(it, record.config(), proposed)));
+        host.map(it ->
+                new LoginReview(
+                    it,
+                    DynamicSettingsReader.read(record.config()).settings(),
+                    proposed.settings()))
+            .ifPresent(it -> refused.addAll(it.refusals(members)));
         if (!refused.isEmpty()) {
           yield new OperatorAnswer(Result.WRONG, SettingsChange.Invalid.of(refused).why());
         }

@@ -3,6 +3,7 @@ package dev.matriarch.actors.pgbouncer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.ChildJvm;
+import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
@@ -68,6 +69,7 @@ class ConsoleWorkTest {
         host.postgres,
         socket,
         new HoldFile(host.root().resolve("hold"), Path.of("/bin/true")),
+        new LoginUpkeep(host.postgres, new Problems(), Optional::empty),
         () -> host.agent.pgBouncer().databases());
   }
 
@@ -102,7 +104,9 @@ class ConsoleWorkTest {
     var databases = DatabasesFile.of(host.agent);
     databases.write(
         DatabasesFile.text(
-            new Endpoint("127.0.0.1", server.port), host.agent.pgBouncer().databases()),
+            new Endpoint("127.0.0.1", server.port),
+            host.agent.pgBouncer().databases(),
+            new LoginFiles.Written("")),
         server.user);
     Files.writeString(host.root().resolve("users"), "\"postgres\" \"\"\n");
     var file =
@@ -191,9 +195,8 @@ class ConsoleWorkTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"1.18", "1.24"})
-  void theSampleAdmitsNoRoleWithAnExpiredOrNoPassword(String version) throws Exception {
-    var sample = Files.readString(Path.of("../deploy/src/main/dist/conf/pgbouncer.ini"));
-    start(version, LOOKUP + sample.replaceFirst("(?s).*\n(auth_query[^\n]*).*", "$1"));
+  void theQueryOfTheCatalogAdmitsNoRoleWithAnExpiredOrNoPassword(String version) throws Exception {
+    start(version, LOOKUP + "auth_query = " + AuthQuery.ON_CATALOG);
     createRoles();
 
     assertOnlyValidPasswordsAreAccepted();

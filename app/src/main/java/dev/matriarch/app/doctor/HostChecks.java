@@ -85,7 +85,7 @@ public record HostChecks(
           findings.add(watchdog(account));
           CertificateChecks.served(it).ifPresent(findings::add);
           findings.addAll(new ArchiveChecks(account).run(it, dynamic, settings.scope()));
-          findings.addAll(new PgBouncerChecks(settings, members).run(it));
+          findings.addAll(new PgBouncerChecks(settings, dynamic, members).run(it));
         });
     return new MemberReport(
         findings.stream().map(it -> it.about(settings.name().value())).toList(),

@@ -12,6 +12,7 @@ import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Files;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
@@ -28,7 +30,7 @@ import java.util.regex.Pattern;
  *
  * @param members as the cluster reports them; empty if no agent answers
  */
-record PgBouncerChecks(AgentSettings settings, List<Member> members) {
+record PgBouncerChecks(AgentSettings settings, DynamicSettings dynamic, List<Member> members) {
   private static final Pattern VERSION = Pattern.compile("PgBouncer (\\d+)\\.(\\d+)\\.(\\d+)");
 
   private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(10);
@@ -36,6 +38,9 @@ record PgBouncerChecks(AgentSettings settings, List<Member> members) {
   /** PgBouncer or the server refuses this client, which may be intended for a superuser. */
   private static final Pattern NOT_ADMITTED =
       Pattern.compile("authentication failed$|no such user|login rejected|pg_hba.conf");
+
+  private static final Pattern UNKNOWN_ROLE =
+      Pattern.compile("authentication failed$|no such user|login rejected");
 
   List<Finding> run(PostgresSettings postgres) {
     return settings.pgBouncer().sockets().stream()
@@ -61,9 +66,15 @@ record PgBouncerChecks(AgentSettings settings, List<Member> members) {
       findings.add(target);
       if (target.status() == Finding.Status.OK
           && members.stream().anyMatch(it -> it.leads() && it.state().equals("running"))) {
-        findings.add(login(name, postgres, socket));
+        findings.add(
+            dynamic.security().pgbouncerHba() || AuthQuery.loaded(console).callsFunction()
+                ? lookup(name, postgres, socket)
+                : login(name, postgres, socket));
       }
-      PgBouncerAdvice.of(console.run("SHOW CONFIG"))
+      if (target.status() == Finding.Status.OK) {
+        findings.addAll(new PgBouncerSecurity(name, settings, dynamic).run(console));
+      }
+      PgBouncerAdvice.of(console.settings())
           .forEach(it -> findings.add(PGBOUNCER.warning(name + ": " + it.finding(), it.hint())));
       return findings;
     } catch (IOException e) {
@@ -95,27 +106,57 @@ record PgBouncerChecks(AgentSettings settings, List<Member> members) {
         .filter(_ -> isExposed && !query.testsForNull());
   }
 
+  /**
+   * A role that does not exist tests the way to the primary, and leaves no privileged session in
+   * the pool.
+   */
+  private Finding lookup(String name, PostgresSettings postgres, Path socket) {
+    var task = "look passwords up in database " + database();
+    var nobody =
+        new PostgresSettings.Credentials(
+            "matriarch doctor", Optional.of(UUID.randomUUID().toString()));
+    try {
+      PgConnection.to(postgres.connectAddress(), nobody)
+          .in(database())
+          .checkLoginThrough(socket, LOGIN_TIMEOUT);
+      return PGBOUNCER.error(
+          name + " admits a role that does not exist",
+          "Check its auth_type, and user= in pgbouncer.databases.");
+    } catch (SQLException e) {
+      return UNKNOWN_ROLE.matcher(reason(e)).find()
+          ? PGBOUNCER.ok("%s can %s".formatted(name, task))
+          : PGBOUNCER.found(
+              reason(e).contains("pg_hba.conf") ? Finding.Status.WARNING : Finding.Status.ERROR,
+              "%s could not %s: %s".formatted(name, task, reason(e)),
+              "Applications may be locked out. Check PgBouncer's log, and that pg_hba admits the"
+                  + " lookup role from this host.");
+    }
+  }
+
+  private String database() {
+    var databases = settings.pgBouncer().databases();
+    return databases.containsKey("*") ? PgConnection.MAINTENANCE_DATABASE : databases.firstKey();
+  }
+
+  private static String reason(SQLException e) {
+    return e.getCause() instanceof SocketTimeoutException
+        ? "no answer within %d s".formatted(LOGIN_TIMEOUT.toSeconds())
+        : String.valueOf(e.getMessage());
+  }
+
   private Finding login(String name, PostgresSettings postgres, Path socket) {
     if (postgres.superuser().password().isEmpty()) {
       return PGBOUNCER.note(
           "no login through %s was tried: the superuser has no password".formatted(name),
           "Test the login of an application.");
     }
-    var databases = settings.pgBouncer().databases();
-    var database =
-        databases.containsKey("*") ? PgConnection.MAINTENANCE_DATABASE : databases.firstKey();
+    var database = database();
     var login = "log in to database %s through %s".formatted(database, name);
     try {
       PgConnection.local(postgres).in(database).checkLoginThrough(socket, LOGIN_TIMEOUT);
       return PGBOUNCER.ok("the superuser can " + login);
     } catch (SQLException e) {
-      var text =
-          "the superuser could not %s: %s"
-              .formatted(
-                  login,
-                  e.getCause() instanceof SocketTimeoutException
-                      ? "no answer within %d s".formatted(LOGIN_TIMEOUT.toSeconds())
-                      : e.getMessage());
+      var text = "the superuser could not %s: %s".formatted(login, reason(e));
       return PGBOUNCER.found(
           NOT_ADMITTED.matcher(text).find() ? Finding.Status.WARNING : Finding.Status.ERROR,
           text,

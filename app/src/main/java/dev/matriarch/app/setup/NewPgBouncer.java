@@ -1,10 +1,14 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.actors.pgbouncer.LoginFiles;
+import dev.matriarch.actors.pgbouncer.OperatorFile;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.config.yaml.Quantity;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -13,6 +17,8 @@ import java.util.stream.Stream;
 final class NewPgBouncer {
   static final String CONFIGURATION = "pgbouncer.ini";
   static final String USERS = "userlist.txt";
+  static final String NO_USERS =
+      "; The agent provides the lookup role's password. Add only users of your own.\n";
   static final String SOCKET = "/var/run/postgresql/.s.PGSQL.6432";
 
   private NewPgBouncer() {}
@@ -20,7 +26,7 @@ final class NewPgBouncer {
   static void put(NewCluster cluster, MemberFolder folder, PrivateFiles files) {
     files
         .put(folder.file(CONFIGURATION), configuration(cluster.tlsParameters(), cluster.hba()))
-        .put(folder.file(USERS), userlist(cluster.lookup()));
+        .put(folder.file(USERS), NO_USERS);
   }
 
   /** Serves PostgreSQL's certificate, and requires TLS if a line of {@code pg_hba.conf} does. */
@@ -45,6 +51,30 @@ final class NewPgBouncer {
         """
             .formatted(requiresTls(hba) ? "require" : "prefer", certificate, key);
     return example.replaceFirst("(?m)^pidfile .*\n", "$0" + tls);
+  }
+
+  /**
+   * Lets the agent manage the logins of a file that an earlier version has written. It stays as it
+   * is if the operator has changed the authentication, which the agent's settings would override.
+   */
+  static String withLogins(String text, String role, LoginFiles files) {
+    var lines = new ArrayList<>(List.of(text.split("(?<=\n)", -1)));
+    if (!OperatorFile.parse(lines, files).canBeHandedOver(role)) {
+      return text;
+    }
+    var end =
+        IntStream.range(0, lines.size())
+            .dropWhile(it -> !lines.get(it).strip().startsWith("[pgbouncer]"))
+            .skip(1)
+            .takeWhile(it -> !lines.get(it).strip().startsWith("["))
+            .filter(it -> lines.get(it).strip().matches("\\w.*"))
+            .max()
+            .orElseThrow();
+    lines.add(
+        end + 1,
+        "%s; The agent's login settings override those above.\n%%include %s\n"
+            .formatted(lines.get(end).endsWith("\n") ? "" : "\n", files.settings()));
+    return String.join("", lines);
   }
 
   static boolean requiresTls(List<String> hba) {

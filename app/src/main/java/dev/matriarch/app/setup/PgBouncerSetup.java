@@ -2,9 +2,12 @@ package dev.matriarch.app.setup;
 
 import dev.matriarch.actors.pgbouncer.AuthQuery;
 import dev.matriarch.actors.pgbouncer.DatabasesFile;
+import dev.matriarch.actors.pgbouncer.LoginFiles;
+import dev.matriarch.actors.pgbouncer.OperatorFile;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.dynamic.RoutingKeys;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -15,7 +18,8 @@ import java.util.regex.Pattern;
 
 /**
  * Configures and starts the packaged PgBouncer. In a file that already includes the agent's, only
- * the port and an unsafe {@link AuthQuery} are changed.
+ * the port, an unsafe {@link AuthQuery} and a missing include of the {@link LoginFiles} are
+ * changed.
  */
 record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dynamic) {
   private static final String UNIT = "pgbouncer.service";
@@ -32,7 +36,7 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
             .lines()
             .anyMatch(
                 it -> it.strip().matches("%include\\s+" + Pattern.quote(included().toString())));
-    var current = isSetUp ? repairAuthQuery(found) : found;
+    var current = isSetUp ? includeLogins(repairAuthQuery(found)) : found;
     var sockets = settings.pgBouncer().sockets();
     if (sockets.isEmpty()) {
       if (isSetUp) {
@@ -70,6 +74,31 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
     return repaired;
   }
 
+  /**
+   * Returns the text that the file has afterward. The agent notices the change, and reloads
+   * PgBouncer.
+   */
+  private String includeLogins(String found) {
+    var text = withLogins(found);
+    if (!text.equals(found)) {
+      create(LoginFiles.of(settings).settings());
+      write(NewPgBouncer.CONFIGURATION, text);
+      plan.reportRepair(
+          "%s now includes the agent's login settings, which replace its auth_query."
+              .formatted(file(NewPgBouncer.CONFIGURATION)));
+    }
+    return text;
+  }
+
+  private String withLogins(String text) {
+    return settings
+        .postgresql()
+        .flatMap(PostgresSettings::lookup)
+        .filter(_ -> !settings.pgBouncer().sockets().isEmpty())
+        .map(it -> NewPgBouncer.withLogins(text, it.username(), LoginFiles.of(settings)))
+        .orElse(text);
+  }
+
   /** Returns the configuration, unless something is missing. */
   private Optional<String> firstSetUp(String prepared) {
     var postgres = settings.postgresql().orElseThrow();
@@ -99,10 +128,16 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
               + " ssl_cert_file and ssl_key_file, in postgresql.parameters.");
     } else {
       otherUser.ifPresent(_ -> runAsPostgres());
-      replace(NewPgBouncer.USERS, NewPgBouncer.userlist(role.get()));
-      return Optional.of(
-          with(layout.withPgBouncerLog(text), "auth_user", role.get().username())
-              .replace("/var/lib/matriarch/pgbouncer.ini", included().toString()));
+      var wanted =
+          withLogins(
+              with(layout.withPgBouncerLog(text), "auth_user", role.get().username())
+                  .replace("/var/lib/matriarch/", settings.cluster().dataDir() + "/"));
+      var isManaged =
+          OperatorFile.parse(wanted.lines().toList(), LoginFiles.of(settings)).includesLogins();
+      replace(
+          NewPgBouncer.USERS,
+          isManaged ? NewPgBouncer.NO_USERS : NewPgBouncer.userlist(role.get()));
+      return Optional.of(wanted);
     }
     return Optional.empty();
   }
@@ -116,7 +151,8 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
     plan.run("systemctl", "daemon-reload");
   }
 
-  private void start(String current, String wanted) {
+  /** PgBouncer does not start without a file that it includes. */
+  private void create(Path included) {
     if (Files.notExists(settings.cluster().dataDir(), LinkOption.NOFOLLOW_LINKS)) {
       plan.run(
           "install",
@@ -127,10 +163,14 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
           "postgres",
           settings.cluster().dataDir().toString());
     }
-    if (Files.notExists(included())) {
-      // PgBouncer does not start without it.
-      plan.run(HostPlan.asPostgres("touch", included().toString()));
+    if (Files.notExists(included)) {
+      plan.run(HostPlan.asPostgres("touch", included.toString()));
     }
+  }
+
+  private void start(String current, String wanted) {
+    create(included());
+    create(LoginFiles.of(settings).settings());
     if (!wanted.equals(current)) {
       replace(NewPgBouncer.CONFIGURATION, wanted);
     }

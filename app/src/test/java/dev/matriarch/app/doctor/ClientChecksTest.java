@@ -9,6 +9,7 @@ import dev.matriarch.app.doctor.Finding.Status;
 import dev.matriarch.app.tls.Authority;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.connection.PgConnection;
@@ -24,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -171,7 +173,12 @@ final class ClientChecksTest {
               .put("state", "running")
               .put("host", "127.0.0.1")
               .put("port", postgres.port());
-      assertThat(new PgBouncerChecks(settings, List.of(new Member(leader))).run(postgres))
+      assertThat(
+              new PgBouncerChecks(
+                      settings,
+                      DynamicSettingsReader.read(Map.of()).settings(),
+                      List.of(new Member(leader)))
+                  .run(postgres))
           .filteredOn(it -> it.text().contains("log in to database postgres"))
           .singleElement()
           .matches(it -> it.status() == expected);

@@ -9,11 +9,14 @@ import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.doctor.Finding.Status;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -43,6 +46,7 @@ final class PgBouncerChecksTest {
     Files.setOwner(folder, users.lookupPrincipalByName(user));
     assertThat(folder.toFile().setExecutable(true, false)).isTrue();
     Files.writeString(folder.resolve("userlist.txt"), "");
+    Files.writeString(folder.resolve("pgbouncer-logins.ini"), "auth_type = scram-sha-256\n");
     Files.writeString(
         folder.resolve("pgbouncer.ini"), "[databases]\nmatriarch = host=127.0.0.1 port=5432\n");
     var text =
@@ -62,16 +66,23 @@ final class PgBouncerChecksTest {
   }
 
   private List<Finding> problems(List<Member> members) {
+    return findings(members).stream().filter(it -> it.check().equals("pgbouncer")).toList();
+  }
+
+  private List<Finding> findings(List<Member> members) {
     var yaml =
         """
         {scope: main, name: a, restapi: {listen: 127.0.0.1}, pgbouncer: {socket: %s/.s.PGSQL.6432},
          cluster: {members: {a: 127.0.0.1}, data_dir: %1$s},
-         postgresql: {listen: '127.0.0.1:5432', data_dir: /srv/data,
-           authentication: {superuser: {password: s}, replication: {username: r, password: r}}}}
+         postgresql: {listen: '127.0.0.1:5432', data_dir: /srv/data, pg_hba: [host all all samenet md5],
+           authentication: {superuser: {password: s}, replication: {username: r, password: r},
+             pgbouncer: {username: l, password: l}}}}
         """
             .formatted(folder);
     var settings = ((SettingsResult.Loaded) SettingsLoader.parse(yaml)).settings();
-    var findings = new PgBouncerChecks(settings, members).run(settings.postgresql().orElseThrow());
+    var findings =
+        new PgBouncerChecks(settings, DynamicSettingsReader.read(Map.of()).settings(), members)
+            .run(settings.postgresql().orElseThrow());
     assertThat(findings).isNotEmpty();
     return findings.stream()
         .filter(it -> it.status() != Status.OK && !it.text().contains("has version"))
@@ -93,6 +104,10 @@ final class PgBouncerChecksTest {
     start("postgres", "", "");
 
     assertThat(problems(CLUSTER)).isEmpty();
+    assertThat(findings(CLUSTER))
+        .singleElement()
+        .matches(it ->
+            it.status() == Status.NOTE && it.hint().contains("-s security.pgbouncer_hba=true"));
     assertFinds(leader("leader", 5433), Status.ERROR, "but the primary is 127.0.0.1:5433");
     assertFinds(leader("standby_leader", 5433), Status.NOTE, "standby cluster");
     assertFinds(List.of(), Status.UNKNOWN, "no primary is known");
@@ -100,12 +115,12 @@ final class PgBouncerChecksTest {
 
   @ParameterizedTest
   @CsvSource({
-    "postgres, %include.*, '', ERROR, has not loaded",
+    "postgres, %include.*pgbouncer.ini, '', ERROR, has not loaded",
     "postgres, = transaction, = session, WARNING, pool_mode is session",
     "postgres, server_login_retry.*, '', WARNING, server_login_retry is 15",
     "postgres, max_client_conn.*, query_wait_timeout = 5, WARNING, query_wait_timeout is 5",
-    "postgres, rolpassword, CASE WHEN rolvaliduntil < pg_catalog.now() THEN NULL ELSE rolpassword"
-        + " END, ERROR, admits roles",
+    "postgres, max_client_conn.*, auth_query = CASE WHEN rolvaliduntil < pg_catalog.now() THEN NULL"
+        + " ELSE rolpassword END, ERROR, admits roles",
     "postgres, = 6432, = 6433, ERROR, No such file",
     "nobody, '', '', ERROR, could not use the console"
   })
@@ -123,6 +138,18 @@ final class PgBouncerChecksTest {
     var query = new AuthQuery("SELECT * FROM lookup($1) " + condition);
 
     assertThat(PgBouncerChecks.authQuery("", query, isExposed).isPresent()).isEqualTo(warns);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', `matriarch install`", "' AND true', %include"})
+  void anEarlierConfigurationIsANoteWithItsRemedy(String edit, String remedy) throws IOException {
+    start(
+        "postgres",
+        "%include.*logins.ini",
+        Matcher.quoteReplacement("auth_user = l\nauth_query = " + AuthQuery.ON_CATALOG + edit));
+    assertThat(findings(CLUSTER))
+        .singleElement()
+        .matches(it -> it.status() == Status.NOTE && it.hint().contains(remedy));
   }
 
   @Test

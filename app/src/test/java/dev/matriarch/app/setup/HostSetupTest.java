@@ -2,6 +2,7 @@ package dev.matriarch.app.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.pgbouncer.AuthQuery;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -95,7 +96,10 @@ class HostSetupTest {
 
     assertThat(root.resolve(INI))
         .content()
-        .contains("; edited", "listen_port = 6433\n", "auth_user = lookup\n");
+        .contains(
+            "; edited",
+            "listen_port = 6433\n",
+            "%include " + root + "/state/pgbouncer-logins.ini\n");
     assertThat(root.resolve(INI + ".~1~")).hasContent("; packaged");
     assertThat(root.resolve(INI + ".~3~")).doesNotExist();
     assertThat(root.resolve("state/pgbouncer.ini")).exists();
@@ -118,6 +122,23 @@ class HostSetupTest {
     assertThat(plan.repairs()).hasSize(1);
     assertThat(root.resolve(INI)).content().contains("; edited\n", query, "IS NOT NULL\n%include");
     assertThat(root.resolve(INI + ".~1~")).hasContent(before);
+    assertThat(install(dynamic).repairs()).isEmpty();
+  }
+
+  @Test
+  void anEarlierFileGainsTheLoginSettingsUnlessItsQueryWasEdited() {
+    var dynamic = "pgbouncer: {socket: [/a/.s.PGSQL.6432, /b/.s.PGSQL.6432]}";
+    var before =
+        "[pgbouncer]\r\nauth_type = scram-sha-256\r\nauth_user = lookup\r\nauth_query = %s\r\n[users]\r\napp = pool_mode=session\r\n%%include %s/state/pgbouncer.ini"
+            .formatted(AuthQuery.ON_CATALOG, root);
+    install("");
+    write(INI, before.replace("rolcanlogin", "rolcanlogin AND rolname <> 'barred'"));
+    assertThat(install(dynamic).repairs()).isEmpty();
+
+    write(INI, before);
+    assertThat(install(dynamic).changes()).isEmpty();
+    assertThat(root.resolve(INI)).content().contains("/state/pgbouncer-logins.ini\n[users]");
+    assertThat(root.resolve("state/pgbouncer-logins.ini")).exists();
     assertThat(install(dynamic).repairs()).isEmpty();
   }
 

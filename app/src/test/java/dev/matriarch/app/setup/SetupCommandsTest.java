@@ -266,7 +266,7 @@ class SetupCommandsTest {
     assertThat(text("c/db2/pgbouncer.ini"))
         .contains("unix_socket_dir = /var/run/postgresql\n", "listen_port = 6432\n")
         .endsWith("%include " + DatabasesFile.of(settings).path() + "\n");
-    assertThat(text("c/db2/userlist.txt")).isEqualTo("\"pgbouncer_lookup\" \"%s\"\n", password);
+    assertThat(text("c/db2/userlist.txt")).doesNotContain(password);
     assertThat(mode(Path.of("c/db2/userlist.txt"))).isEqualTo("rw-------");
     assertThat(dynamic(settings).pgHba())
         .contains(

@@ -131,4 +131,22 @@ public final class RoutingKeys {
         .findFirst()
         .map("Remove %s. The agent sets host, port and connect_query."::formatted);
   }
+
+  /** The server's database for each entry; for {@code *} only if it names one. */
+  public static SortedMap<String, String> targets(SortedMap<String, String> databases) {
+    var targets = new TreeMap<String, String>();
+    databases.forEach((name, options) ->
+        targets.put(
+            name,
+            OPTION
+                .matcher(options)
+                .results()
+                .filter(it -> it.group(1).equals("dbname"))
+                .map(it -> it.group().replaceFirst(".*?=", "").strip())
+                .map(it ->
+                    it.matches("'.*'") ? it.substring(1, it.length() - 1).replace("''", "'") : it)
+                .reduce(name, (_, last) -> last)));
+    targets.remove("*", "*");
+    return targets;
+  }
 }

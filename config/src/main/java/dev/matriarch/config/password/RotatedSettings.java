@@ -6,6 +6,7 @@ import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.settings.RestApiSettings.Login;
 import dev.matriarch.protocol.password.Account;
+import dev.matriarch.protocol.password.LookupLogins;
 import dev.matriarch.protocol.password.RotationSteps;
 import dev.matriarch.protocol.password.Rotations;
 import java.io.IOException;
@@ -55,8 +56,16 @@ public final class RotatedSettings {
           roles.put(Account.SUPERUSER, it.superuser());
           roles.put(Account.REPLICATION, it.replication());
           it.rewind().ifPresent(role -> roles.put(Account.REWIND, role));
+          it.lookup().ifPresent(role -> roles.put(Account.PGBOUNCER, role));
         });
     return roles;
+  }
+
+  /** With the rotation that this member has stored; empty without a lookup role. */
+  public static Optional<LookupLogins> lookup(AgentSettings settings) throws IOException {
+    var rotations = RotationFile.in(settings.cluster().dataDir()).read();
+    return Optional.ofNullable(logins(settings).get(Account.PGBOUNCER))
+        .map(it -> LookupLogins.of(it.username(), it.password(), rotations));
   }
 
   public static AgentSettings of(AgentSettings settings, Rotations rotations) {
@@ -98,7 +107,7 @@ public final class RotatedSettings {
         role(Account.SUPERUSER, it.superuser(), rotations),
         role(Account.REPLICATION, it.replication(), rotations),
         it.rewind().map(role -> role(Account.REWIND, role, rotations)),
-        it.lookup(),
+        it.lookup().map(role -> role(Account.PGBOUNCER, role, rotations)),
         it.useUnixSocket(),
         it.useUnixSocketRepl(),
         it.parameters(),

@@ -10,6 +10,12 @@ import java.util.Optional;
 
 /** {@code passwords.json} in the agent's directory. It exists once a password was rotated. */
 public record RotationFile(Path path) {
+  /** Most commands find no file, and need not load the mapper. */
+  private static final class Json {
+    static final ObjectMapper MAPPER =
+        new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+  }
+
   public static RotationFile in(Path agentDir) {
     return new RotationFile(agentDir.resolve("passwords.json"));
   }
@@ -24,10 +30,7 @@ public record RotationFile(Path path) {
       return Rotations.NONE;
     }
     try {
-      return Optional.ofNullable(
-              new ObjectMapper()
-                  .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-                  .readValue(Files.readAllBytes(path), Rotations.class))
+      return Optional.ofNullable(Json.MAPPER.readValue(Files.readAllBytes(path), Rotations.class))
           .orElseThrow(IOException::new);
     } catch (IOException _) {
       throw new IOException(
@@ -42,6 +45,6 @@ public record RotationFile(Path path) {
   }
 
   public static String text(Rotations rotations) throws IOException {
-    return new ObjectMapper().writeValueAsString(rotations) + "\n";
+    return Json.MAPPER.writeValueAsString(rotations) + "\n";
   }
 }

@@ -105,7 +105,7 @@ public final class PostgresSection {
     if (role.flatMap(Credentials::password).isEmpty()
         && section.value(PasswordKeys.FILE).isEmpty()) {
       section.missing(
-          "password", "Specify the password that PgBouncer's userlist.txt has for this role.");
+          "password", "Specify the password with which PgBouncer logs in as this role.");
     }
     return role;
   }

@@ -1,6 +1,7 @@
 package dev.matriarch.config.settings;
 
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.password.LookupLogins;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The {@code postgresql} section.
@@ -78,6 +80,17 @@ public record PostgresSettings(
    */
   public boolean rewinds(DynamicSettings dynamic) {
     return usePgRewind.orElse(dynamic.usePgRewind());
+  }
+
+  /** The names of the roles that the cluster itself uses. */
+  public List<String> clusterRoles() {
+    return Stream.concat(
+            Stream.of(Optional.of(superuser), Optional.of(replication), rewind, lookup)
+                .flatMap(Optional::stream)
+                .map(Credentials::username),
+            lookup.map(it -> LookupLogins.spareOf(it.username())).stream())
+        .distinct()
+        .toList();
   }
 
   /** The warnings for a superuser without a password. */

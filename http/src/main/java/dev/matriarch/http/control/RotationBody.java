@@ -21,8 +21,8 @@ sealed interface RotationBody {
     var usage =
         new Wrong(
             "the request body must be a JSON object with \"accounts\", which is [\"all\"] or a list"
-                + " of superuser, replication, rewind and restapi, and optionally the text"
-                + " \"password\"");
+                + " of superuser, replication, rewind, restapi and pgbouncer, and optionally the"
+                + " text \"password\"");
     if (!(RequestJson.read(body) instanceof RequestJson.Read(var json))
         || !json.path("accounts").isArray()
         || (json.has("password") && !json.path("password").isTextual())

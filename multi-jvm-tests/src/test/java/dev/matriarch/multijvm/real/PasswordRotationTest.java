@@ -9,6 +9,7 @@ import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.cluster.NodeFile;
 import dev.matriarch.multijvm.cluster.PgBouncers;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -20,7 +21,7 @@ class PasswordRotationTest {
       "SELECT rolpassword FROM pg_authid WHERE rolname = 'replicator'";
 
   @Test
-  void clientsAndFailoverSurviveAnAbsentMemberALaggingOneAndALostChange() {
+  void clientsAndFailoverSurviveAnAbsentMemberALaggingOneAndALostChange() throws SQLException {
     try (var cluster = TestCluster.asShipped("rotation", Network.Family.IPV4)) {
       Initialized.setUp(cluster, "--pgbouncer");
       var poolers = PgBouncers.ofInit(cluster, "pgbouncer");
@@ -42,7 +43,13 @@ class PasswordRotationTest {
 
       try (var load = poolers.loadAs("dba", leader, "--connect", "--rate=5")) {
         assertThat(run(lagging, "password rotate all --force"))
-            .contains("superuser", "replication", "rewind", "restapi", absent + " is unreachable");
+            .contains(
+                "superuser",
+                "replication",
+                "rewind",
+                "restapi",
+                "Rotated the pgbouncer",
+                absent + " is unreachable");
         poolers.console(leader, "RECONNECT");
         absent.start();
         await(cluster, absent, "SELECT (%s) <> '%s'".formatted(VERIFIER, old));
@@ -66,10 +73,32 @@ class PasswordRotationTest {
       cluster.awaitHealthy();
 
       assertThat(password).hasSize(32);
+      successor.execute("CREATE ROLE app LOGIN PASSWORD '%s'".formatted(NodeFile.PASSWORD));
+      poolers.startAll();
+      assertRulesApply(cluster, poolers, successor);
       cluster
           .nodes()
           .forEach(node -> assertThat(node.log()).noneMatch(it -> it.contains(password)));
     }
+  }
+
+  /** Also on the member that has missed the rotation. */
+  private static void assertRulesApply(TestCluster cluster, PgBouncers poolers, JvmNode leader)
+      throws SQLException {
+    run(leader, "edit-config --force -s security.pgbouncer_hba=true");
+    for (var node : cluster.nodes()) {
+      cluster.await(
+          "the address rules on " + node,
+          TestCluster.TIMEOUT,
+          () -> poolers.console(node, "SHOW CONFIG").contains("auth_type|hba"));
+      poolers.target(node, "app").connect().close();
+      assertThatThrownBy(() -> poolers.target(node, "pgbouncer_lookup").connect())
+          .hasMessageContaining("login rejected");
+    }
+    await(
+        cluster,
+        leader,
+        "SELECT NOT has_table_privilege('pgbouncer_lookup', 'pg_authid', 'select')");
   }
 
   /** Waits until at least {@code count} have logged in again. */

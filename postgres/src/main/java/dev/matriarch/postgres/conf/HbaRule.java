@@ -215,11 +215,11 @@ record HbaRule(
     return address.isEmpty() || (address.size() == 1 && !address.getFirst().contains("/"));
   }
 
-  private Optional<InetAddress> network() {
+  Optional<InetAddress> network() {
     return address.stream().findFirst().flatMap(it -> literal(it.replaceFirst("/.*", "")));
   }
 
-  private Optional<BigInteger> mask() {
+  Optional<BigInteger> mask() {
     if (address.size() == 2) {
       return literal(address.getLast()).map(HbaRule::bits);
     }
@@ -234,7 +234,7 @@ record HbaRule(
         });
   }
 
-  private static BigInteger bits(InetAddress address) {
+  static BigInteger bits(InetAddress address) {
     return new BigInteger(1, address.getAddress());
   }
 
@@ -262,7 +262,7 @@ record HbaRule(
     return NAMES.matcher(field).results().map(MatchResult::group).toList();
   }
 
-  private static String unquoted(String name) {
+  static String unquoted(String name) {
     return name.replaceAll("\"((?:[^\"]|\"\")*+)\"", "$1").replace("\"\"", "\"");
   }
 }

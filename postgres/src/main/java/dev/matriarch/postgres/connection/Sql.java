@@ -69,6 +69,11 @@ public final class Sql {
     return Optional.ofNullable(row.getString(column));
   }
 
+  /** A string constant that does not depend on {@code standard_conforming_strings}. */
+  public static String literal(String text) {
+    return "E'" + text.replace("\\", "\\\\").replace("'", "''") + "'";
+  }
+
   public static Optional<Lsn> lsn(ResultSet row, int column) throws SQLException {
     return text(row, column).map(Lsn::parse);
   }

@@ -8,6 +8,7 @@ import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Base64;
@@ -37,6 +38,12 @@ public final class Roles {
           "SET LOCAL log_min_duration_statement = -1",
           "SET LOCAL log_min_duration_sample = -1",
           "SET LOCAL log_min_error_statement = 'panic'");
+
+  private static final int SALT_BYTES = 16;
+
+  /** The parameter exists from PostgreSQL 16 on. */
+  private static final String ITERATIONS =
+      "SELECT coalesce(current_setting('scram_iterations', true)::int, 4096)";
 
   private Roles() {}
 
@@ -75,35 +82,6 @@ public final class Roles {
         });
   }
 
-  /**
-   * Creates PgBouncer's lookup role, and corrects its password and grants. PgBouncer reads {@code
-   * pg_authid} in the client's database, and a grant on that table would apply to only one.
-   */
-  public static Outcome ensureLookup(Connection connection, Credentials role) {
-    var name = role.username();
-    return inTransaction(
-        connection,
-        "set up PgBouncer's lookup role " + name,
-        () -> {
-          if (ask(connection, "SELECT to_regrole('pg_read_all_data') IS NULL")) {
-            ensureRole(connection, role, "LOGIN SUPERUSER", "rolcanlogin AND rolsuper");
-            return;
-          }
-          ensureRole(connection, role, "LOGIN NOSUPERUSER", "rolcanlogin AND NOT rolsuper");
-          if (!ask(connection, "SELECT pg_has_role(?, 'pg_read_all_data', 'member')", name)) {
-            execute(connection, "GRANT pg_read_all_data TO " + quote(name));
-          }
-          var closed =
-              "SELECT datname FROM pg_database WHERE datallowconn AND NOT has_database_privilege(?,"
-                  + " oid, 'connect')";
-          for (var database : Sql.rows(connection, closed, row -> row.getString(1), name)) {
-            execute(
-                connection,
-                "GRANT CONNECT ON DATABASE %s TO %s".formatted(quote(database), quote(name)));
-          }
-        });
-  }
-
   /** Gives an existing role the password in effect. */
   public static Outcome setPassword(Connection connection, Credentials role) {
     return inTransaction(
@@ -135,7 +113,7 @@ public final class Roles {
         .collect(Collectors.joining());
   }
 
-  private interface Change {
+  interface Change {
     void run() throws SQLException;
   }
 
@@ -146,7 +124,7 @@ public final class Roles {
         : new Outcome.Done("the replication and rewind roles exist");
   }
 
-  private static Outcome inTransaction(Connection connection, String task, Change change) {
+  static Outcome inTransaction(Connection connection, String task, Change change) {
     try {
       // A transaction is chosen for logging when it begins.
       execute(connection, "SET log_transaction_sample_rate = 0");
@@ -216,7 +194,7 @@ public final class Roles {
     return role.username().equals(settings.superuser().username());
   }
 
-  private static void ensureRole(
+  static void ensureRole(
       Connection connection, Credentials role, String attributes, String condition)
       throws SQLException {
     var name = quote(role.username());
@@ -233,13 +211,26 @@ public final class Roles {
 
   private static void ensurePassword(Connection connection, Credentials role) throws SQLException {
     if (role.password().isPresent() && !hasPassword(connection, role, role.password().get())) {
-      var verifier = PasswordUtil.encodeScramSha256(role.password().get().toCharArray());
+      var salt = new byte[SALT_BYTES];
+      new SecureRandom().nextBytes(salt);
+      int iterations = Sql.row(connection, ITERATIONS, row -> row.getInt(1));
+      var verifier =
+          PasswordUtil.encodeScramSha256(role.password().get().toCharArray(), iterations, salt);
+      // The date belongs to the previous password.
+      var expires =
+          ask(
+              connection,
+              "SELECT rolvaliduntil IS NOT NULL FROM pg_roles WHERE rolname = ?",
+              role.username());
       execute(
-          connection, "ALTER ROLE %s PASSWORD '%s'".formatted(quote(role.username()), verifier));
+          connection,
+          "ALTER ROLE %s PASSWORD '%s'%s"
+              .formatted(
+                  quote(role.username()), verifier, expires ? " VALID UNTIL 'infinity'" : ""));
     }
   }
 
-  private static boolean exists(Connection connection, Credentials role) throws SQLException {
+  static boolean exists(Connection connection, Credentials role) throws SQLException {
     return ask(
         connection, "SELECT EXISTS (SELECT FROM pg_roles WHERE rolname = ?)", role.username());
   }
@@ -263,12 +254,11 @@ public final class Roles {
         .isPresent();
   }
 
-  private static boolean ask(Connection connection, String sql, Object... arguments)
-      throws SQLException {
+  static boolean ask(Connection connection, String sql, Object... arguments) throws SQLException {
     return Sql.row(connection, sql, row -> row.getBoolean(1), arguments);
   }
 
-  private static String quote(String identifier) {
+  static String quote(String identifier) {
     return '"' + identifier.replace("\"", "\"\"") + '"';
   }
 }

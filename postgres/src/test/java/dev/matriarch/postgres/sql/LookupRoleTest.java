@@ -1,46 +1,154 @@
 package dev.matriarch.postgres.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.protocol.pooler.CatalogAccess;
 import dev.matriarch.protocol.postgres.Outcome;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 
 @Tag("postgres")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LookupRoleTest {
-  @Test
-  void theSamplesQueryWorksInADatabaseThatIsClosedToThePublic() throws Exception {
-    var query =
-        Files.readString(Path.of("../deploy/src/main/dist/conf/pgbouncer.ini"))
-            .replaceFirst("(?s).*\nauth_query = ([^\n]*).*", "$1")
-            .replace("$1", "?");
-    var role = new Credentials("look\"up", Optional.of("it's"));
-    try (var server = new TestHost("a")) {
-      assertThat(
-              server.postgres.initialise(
-                  server.dynamic(), () -> HostClock.bootMillis() + 600_000, _ -> {}))
+  private static final String CALL = LookupFunction.QUERY.replace("$1", "'owner'");
+  private static final Credentials OWNER = new Credentials("owner", Optional.of("secret"));
+
+  private final TestHost server =
+      new TestHost(
+          "a",
+          TestPlace.directory("matriarch-postgres"),
+          "",
+          "    pgbouncer: {username: 'lo''ok\"u\\p?', password: \"it's\"}\n");
+  private final Credentials role = server.settings().lookup().orElseThrow();
+
+  LookupRoleTest() throws IOException {}
+
+  @BeforeAll
+  void start() throws SQLException {
+    assertThat(
+            server.postgres.initialise(
+                server.dynamic(), () -> HostClock.bootMillis() + 600_000, _ -> {}))
+        .isInstanceOf(Outcome.Done.class);
+    server.execute(
+        "SET password_encryption = 'scram-sha-256'; CREATE ROLE owner LOGIN PASSWORD 'secret'");
+    server.execute("CREATE DATABASE \"my app\" TEMPLATE template0 OWNER owner");
+    server.execute("REVOKE CONNECT ON DATABASE \"my app\" FROM PUBLIC");
+    run(
+        server.settings().superuser(),
+        "ALTER DEFAULT PRIVILEGES GRANT EXECUTE ON FUNCTIONS TO owner");
+    run(OWNER, "CREATE TABLE public.data ()");
+    ensure(CatalogAccess.KEEP);
+  }
+
+  @AfterAll
+  void stop() throws IOException {
+    server.close();
+  }
+
+  private void ensure(CatalogAccess access) throws SQLException {
+    try (var connection = server.connect()) {
+      assertThat(LookupRole.ensure(connection, server.agent, access))
           .isInstanceOf(Outcome.Done.class);
-      server.execute("CREATE DATABASE \"my app\" TEMPLATE template0");
-      server.execute("REVOKE CONNECT ON DATABASE \"my app\" FROM PUBLIC");
-
-      try (var connection = server.connect()) {
-        assertThat(Roles.ensureLookup(connection, role)).isInstanceOf(Outcome.Done.class);
-      }
-
-      try (var lookup =
-          PgConnection.to(server.endpoint(), role).in("my app").open("test", TestHost.PATIENCE)) {
-        assertThat(Sql.row(lookup, query, Sql::columns, "repl").getLast()).startsWith("SCRAM");
-        assertThat(Sql.value(lookup, "SHOW is_superuser"))
-            .contains(lookup.getMetaData().getDatabaseMajorVersion() < 14 ? "on" : "off");
-      }
+      assertThat(
+              new LookupUpkeep()
+                  .run(
+                      server.postgres.local(),
+                      connection,
+                      new LookupFunction(role.username(), List.of())))
+          .isEmpty();
     }
+  }
+
+  private Connection connect(Credentials as) throws SQLException {
+    return PgConnection.to(server.endpoint(), as).in("my app").open("test", TestHost.PATIENCE);
+  }
+
+  private void run(Credentials as, String sql) throws SQLException {
+    try (var connection = connect(as)) {
+      Sql.execute(connection, sql);
+    }
+  }
+
+  @Test
+  void theRoleReadsTablesOnlyWhileAnEarlierPgBouncerNeedsThat() throws SQLException {
+    ensure(CatalogAccess.GRANT);
+    ensure(CatalogAccess.KEEP);
+    run(role, "TABLE pg_authid");
+    ensure(CatalogAccess.REVOKE);
+    for (var table : List.of("pg_authid", "public.data")) {
+      assertThatThrownBy(() -> run(role, "TABLE " + table))
+          .hasMessageContaining("permission denied");
+    }
+  }
+
+  @Test
+  void theOwnerOfADatabaseCanNeitherUseNorChangeTheFunction() throws SQLException {
+    run(OWNER, "CREATE VIEW public.pg_authid AS SELECT 1");
+    try (var lookup = connect(role);
+        var owner = connect(OWNER)) {
+      Sql.execute(
+          lookup, "SET search_path = public, pg_catalog; SET standard_conforming_strings = off");
+      assertThat(Sql.row(lookup, CALL, Sql::columns).getLast()).startsWith("SCRAM");
+      assertThat(Sql.rows(owner, CALL, Sql::columns)).isEmpty();
+    }
+    for (var change :
+        List.of(
+            "DROP FUNCTION " + LookupFunction.NAME,
+            "ALTER SCHEMA information_schema RENAME TO mine",
+            "CREATE FUNCTION "
+                + LookupFunction.NAME
+                + "(name) RETURNS int LANGUAGE sql AS 'SELECT 1'")) {
+      assertThatThrownBy(() -> run(OWNER, change))
+          .hasMessageFindingMatch("must be owner|permission denied");
+    }
+  }
+
+  @Test
+  void aDumpHasNoTraceOfTheFunction() {
+    var where =
+        "host=127.0.0.1 port=%d dbname='my app' user=owner password=secret"
+            .formatted(server.endpoint().port());
+    var dump = server.root().resolve("dump");
+    assertThat(
+            PgCommand.of(
+                    Optional.empty(),
+                    List.of(TestPrograms.BINARIES.program("pg_dump"), "--file=" + dump, where))
+                .runToSuccess(TestHost.PATIENCE))
+        .isInstanceOf(Outcome.Done.class);
+    assertThat(dump).content().contains("public.data").doesNotContain("information_schema");
+  }
+
+  @Test
+  void aNewPasswordHasTheServersIterationsAndNotTheExpiryOfTheOldOne() throws SQLException {
+    server.execute("CREATE ROLE old LOGIN VALID UNTIL '2020-01-01'");
+    var old = new Credentials("old", Optional.of("new"));
+    try (var connection = server.connect()) {
+      var iterations = connection.getMetaData().getDatabaseMajorVersion() < 16 ? 4096 : 5000;
+      Sql.execute(
+          connection,
+          "SELECT set_config(name, '5000', false) FROM pg_settings WHERE name ="
+              + " 'scram_iterations'");
+      assertThat(Roles.setPassword(connection, old)).isInstanceOf(Outcome.Done.class);
+      assertThat(server.query("SELECT rolpassword FROM pg_authid WHERE rolname = 'old'"))
+          .startsWith("SCRAM-SHA-256$" + iterations);
+    }
+    PgConnection.to(server.endpoint(), old).checkLogin();
   }
 }

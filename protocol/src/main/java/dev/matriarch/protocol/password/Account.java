@@ -9,7 +9,9 @@ public enum Account {
   SUPERUSER,
   REPLICATION,
   REWIND,
-  RESTAPI;
+  RESTAPI,
+  /** The lookup role. Agents of 0.4.0 reject a file or message that has this name. */
+  PGBOUNCER;
 
   /** The name in commands and requests. */
   public String text() {

@@ -18,7 +18,7 @@ public final class RotationSteps {
   /** Have a majority and all reachable members store the leader's rotation. */
   public record Share() implements Step {}
 
-  /** Give the role its new password on the primary. */
+  /** Give the role the password in effect on the primary; see also {@link LookupLogins}. */
   public record AlterRole() implements Step {}
 
   public record Finished() implements Step {}
@@ -62,7 +62,10 @@ public final class RotationSteps {
     }
     var rotation = stored.orElseThrow();
     return switch (rotation.phase()) {
-      case STAGED -> new Save(rotation.in(Rotation.Phase.ACTIVE));
+      case STAGED ->
+          account == Account.PGBOUNCER && !achieved.altered().equals(stored)
+              ? new AlterRole()
+              : new Save(rotation.in(Rotation.Phase.ACTIVE));
       case ACTIVE ->
           account.isRole() && !achieved.altered().equals(stored)
               ? new AlterRole()

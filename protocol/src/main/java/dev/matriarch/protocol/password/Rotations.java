@@ -1,10 +1,14 @@
 package dev.matriarch.protocol.password;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonValue;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** The latest rotation of each account that has had one. Members converge by merging theirs. */
 public record Rotations(Map<Account, Rotation> accounts) {
@@ -12,6 +16,25 @@ public record Rotations(Map<Account, Rotation> accounts) {
 
   public Rotations {
     accounts = Collections.unmodifiableMap(new TreeMap<>(accounts));
+  }
+
+  @JsonCreator
+  static Rotations read(
+      @JsonProperty("accounts") Map<Account, Rotation> accounts,
+      @JsonProperty("pgbouncer") @Nullable Rotation lookup) {
+    var all = new TreeMap<>(accounts);
+    Optional.ofNullable(lookup).ifPresent(it -> all.put(Account.PGBOUNCER, it));
+    return new Rotations(all);
+  }
+
+  /** An agent of 0.4.0 ignores an unknown field, but not an unknown account. */
+  @JsonValue
+  Map<String, Object> written() {
+    var others = new TreeMap<>(accounts);
+    var fields = new TreeMap<String, Object>(Map.of("accounts", others));
+    Optional.ofNullable(others.remove(Account.PGBOUNCER))
+        .ifPresent(it -> fields.put("pgbouncer", it));
+    return fields;
   }
 
   public Optional<Rotation> of(Account account) {

@@ -19,7 +19,7 @@ public final class PoolerRules {
    * {@code PAUSE} counts a login that it interrupts as failed, and PgBouncer then rejects clients
    * until {@code server_login_retry} has passed. Logins come in series, so one look is not enough.
    */
-  private static final Duration QUIET = Duration.ofMillis(50);
+  public static final Duration QUIET = Duration.ofMillis(50);
 
   /** A shorter pause might end before the new primary is ready. */
   private static final Duration PAUSE_MIN = Duration.ofSeconds(5);

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
     mixinStandardHelpOptions = true,
     subcommands = {RotateCommand.class, ShowCommand.class})
 public final class PasswordCommand {
-  static final String ACCOUNTS = "superuser, replication, rewind or restapi";
+  static final String ACCOUNTS = "superuser, replication, rewind, restapi or pgbouncer";
 
   /** The message omits the name, which may be a password in the wrong place. */
   static Account account(String name) {

@@ -1,0 +1,222 @@
+package dev.matriarch.actors.pgbouncer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.matriarch.config.password.RotatedSettings;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.conf.EffectiveHba;
+import dev.matriarch.postgres.conf.PoolerHba;
+import dev.matriarch.postgres.os.OsUser;
+import dev.matriarch.postgres.sql.LookupFunction;
+import dev.matriarch.protocol.password.LookupLogins;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.zip.CRC32;
+
+/**
+ * The files in the agent's directory that tell PgBouncer how to authenticate clients and the
+ * primary.
+ */
+public record LoginFiles(Path directory) {
+  private static final String HEAD = "Written by Matriarch. Do not edit.";
+
+  public static LoginFiles of(AgentSettings settings) {
+    return new LoginFiles(settings.cluster().dataDir());
+  }
+
+  /**
+   * For {@code %include}. It names no section: a second {@code [pgbouncer]} would reset the
+   * operator's settings.
+   */
+  public Path settings() {
+    return directory.resolve("pgbouncer-logins.ini");
+  }
+
+  private Path users() {
+    return directory.resolve("pgbouncer-users.txt");
+  }
+
+  private Path hba() {
+    return directory.resolve("pgbouncer-hba.conf");
+  }
+
+  /** The content of {@link #settings}. It changes whenever PgBouncer must reload. */
+  public record Written(String text) {
+    Map<String, String> values() {
+      return text.lines()
+          .map(it -> it.split(" = ", 2))
+          .filter(it -> it.length == 2)
+          .collect(Collectors.toMap(it -> it[0], it -> it[1], (_, last) -> last));
+    }
+
+    /** The role that calls the lookup function, if PgBouncer is to use that. */
+    Optional<String> caller() {
+      return Optional.ofNullable(values().get("auth_user"))
+          .filter(_ -> text.contains(LookupFunction.QUERY));
+    }
+
+    /** The keys that have another value in {@code SHOW CONFIG}. */
+    public List<String> notLoaded(Map<String, String> config) {
+      return values().entrySet().stream()
+          .filter(it -> !it.getValue().equals(config.get(it.getKey())))
+          .map(Map.Entry::getKey)
+          .sorted()
+          .toList();
+    }
+  }
+
+  public Written written() throws IOException {
+    return new Written(read(settings()));
+  }
+
+  /** PgBouncer does not start without it. */
+  void create(OsUser user) throws IOException {
+    if (Files.notExists(settings())) {
+      replace(settings(), "", user);
+    }
+  }
+
+  /**
+   * Writes what has changed, and returns what the address rules cannot express.
+   *
+   * @param hasFunction whether the leader provides the lookup function. Once it is in use, it stays
+   *     so
+   */
+  List<PoolerHba.Gap> write(
+      AgentSettings agent,
+      DynamicSettings dynamic,
+      boolean hasFunction,
+      OperatorFile own,
+      OsUser user)
+      throws IOException {
+    var values = tls(agent, dynamic, own);
+    var gaps = List.<PoolerHba.Gap>of();
+    if (dynamic.security().pgbouncerHba()) {
+      gaps = writeHba(new EffectiveHba(agent, dynamic), user);
+      values.put("auth_type", "hba");
+      values.put("auth_hba_file", hba().toString());
+    }
+    var contents = new CRC32();
+    for (var it : values.entrySet()) {
+      if (it.getKey().endsWith("_file")) {
+        contents.update(read(Path.of(it.getValue())).getBytes(UTF_8));
+      }
+    }
+    var checksum = "%08x".formatted(contents.getValue());
+    var lookup = RotatedSettings.lookup(agent);
+    if (lookup.isPresent()) {
+      writeUsers(lookup.get(), own, user);
+      var usesFunction =
+          hasFunction || dynamic.security().pgbouncerHba() || written().caller().isPresent();
+      values.put("auth_file", users().toString());
+      values.put("auth_user", lookup.get().user());
+      // Nothing else in SHOW CONFIG tells which rules and certificates PgBouncer has loaded.
+      values.put(
+          "auth_query",
+          "%s /* %s */"
+              .formatted(usesFunction ? LookupFunction.QUERY : AuthQuery.ON_CATALOG, checksum));
+    }
+    var text =
+        new StringBuilder(
+            "; %s Checksum of the rules and certificates: %s\n".formatted(HEAD, checksum));
+    values.forEach((key, value) -> text.append(key).append(" = ").append(value).append('\n'));
+    replace(settings(), text.toString(), user);
+    return gaps;
+  }
+
+  private static SortedMap<String, String> tls(
+      AgentSettings agent, DynamicSettings dynamic, OperatorFile own) {
+    var values = new TreeMap<String, String>();
+    var certificate = own.get("client_tls_cert_file");
+    var tls = agent.cluster().tls().filter(_ -> dynamic.security().verifyServers());
+    if (tls.isPresent()) {
+      var authorities = tls.get().caFile().toAbsolutePath().toString();
+      values.put("server_tls_sslmode", "verify-full");
+      values.put("server_tls_ca_file", authorities);
+      // TLS was enabled after PgBouncer was set up, and hostssl lines would match none of its
+      // clients.
+      var member = tls.get().certFile().toString();
+      if (own.get("client_tls_sslmode").isEmpty()
+          && agent.cluster().inPlaceOf(member).isPresent()) {
+        certificate = member;
+        values.put("client_tls_sslmode", "prefer");
+        values.put("client_tls_ca_file", authorities);
+      }
+    }
+    agent
+        .cluster()
+        .inPlaceOf(certificate)
+        .ifPresent(it -> {
+          values.put("client_tls_cert_file", it.toString());
+          values.put("client_tls_key_file", it.toString());
+        });
+    return values;
+  }
+
+  private List<PoolerHba.Gap> writeHba(EffectiveHba source, OsUser user) throws IOException {
+    try {
+      var rules = source.forPgBouncer();
+      replace(hba(), "# %s\n%s\n".formatted(HEAD, String.join("\n", rules.lines())), user);
+      return rules.gaps();
+    } catch (NoSuchFileException e) {
+      replace(hba(), read(hba()), user);
+      return List.of(
+          new PoolerHba.Gap(
+              "%s does not exist, so PgBouncer admits only the clients of its previous rules"
+                  .formatted(e.getFile()),
+              true));
+    }
+  }
+
+  /**
+   * PgBouncer has one {@code auth_file}, so the operator's entries are copied. It rereads the file
+   * by itself.
+   */
+  private void writeUsers(LookupLogins lookup, OperatorFile own, OsUser user) throws IOException {
+    var lines = new ArrayList<>(List.of("; " + HEAD));
+    lookup
+        .passwords()
+        .forEach((role, password) ->
+            lines.add(DatabasesFile.quoted(role) + " " + DatabasesFile.quoted(password)));
+    var theirs = Path.of(own.get("auth_file"));
+    if (theirs.isAbsolute()) {
+      read(theirs)
+          .lines()
+          .map(String::strip)
+          .filter(it -> it.startsWith("\""))
+          .filter(it ->
+              Stream.of(lookup.role(), lookup.spare())
+                  .map(DatabasesFile::quoted)
+                  .noneMatch(it::startsWith))
+          .forEach(lines::add);
+    }
+    replace(users(), String.join("\n", lines) + "\n", user);
+  }
+
+  /** Empty for a missing file. */
+  static String read(Path file) throws IOException {
+    return Files.exists(file) ? new String(Files.readAllBytes(file), UTF_8) : "";
+  }
+
+  /**
+   * Synced, because PgBouncer may start before the agent, and empty settings would lift the address
+   * rules.
+   */
+  private static void replace(Path file, String text, OsUser user) throws IOException {
+    if (Files.notExists(file) || !read(file).equals(text)) {
+      DatabasesFile.replace(file, text, user, StandardOpenOption.SYNC);
+    }
+  }
+}

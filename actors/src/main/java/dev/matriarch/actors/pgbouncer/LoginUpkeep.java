@@ -1,0 +1,128 @@
+package dev.matriarch.actors.pgbouncer;
+
+import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.conf.PoolerHba;
+import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.postgres.sql.LookupFunction;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.pooler.CatalogAccess;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.status.PoolerReport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the {@link LoginFiles} current while a PgBouncer of this host includes them. For any
+ * thread.
+ */
+final class LoginUpkeep {
+  private static final Logger LOG = LoggerFactory.getLogger(LoginUpkeep.class);
+  private static final String SUBJECT = "pgbouncer logins";
+
+  /** What the files depend on besides the member's own settings. */
+  record Cluster(DynamicSettings dynamic, boolean hasFunction) {
+    /** Empty without a leader: the agent may not know the dynamic configuration yet. */
+    static Optional<Cluster> of(NodeState node) {
+      var leader = node.leaderStatus();
+      if (node.record().isEmpty() || (leader.isEmpty() && !node.holdsLease())) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          new Cluster(
+              node.dynamic(),
+              leader
+                  .filter(it ->
+                      CatalogAccess.isOlder(it)
+                          || it.problems().orElse(List.of()).stream()
+                              .anyMatch(text -> text.startsWith(LookupFunction.FAILURE)))
+                  .isEmpty()));
+    }
+  }
+
+  private record Seen(Map<String, String> config, OperatorFile file) {}
+
+  private final PostgresHost host;
+  private final Problems problems;
+  private final Supplier<Optional<Cluster>> cluster;
+  private final Map<Path, Seen> seen = new ConcurrentSkipListMap<>();
+  private List<PoolerHba.Gap> logged = List.of();
+
+  LoginUpkeep(PostgresHost host, Problems problems, Supplier<Optional<Cluster>> cluster) {
+    this.host = host;
+    this.problems = problems;
+    this.cluster = cluster;
+  }
+
+  /**
+   * Takes the {@code SHOW CONFIG} of a process, and returns whether its file includes the agent's.
+   */
+  boolean observe(Path socket, Map<String, String> config) {
+    var file = OperatorFile.read(config.getOrDefault("conffile", ""), LoginFiles.of(host.agent()));
+    seen.put(socket, new Seen(config, file));
+    return file.includesLogins();
+  }
+
+  void forgetAll() {
+    seen.clear();
+    problems.report(SUBJECT, Optional.empty());
+  }
+
+  /** An entry of {@code [databases]} can name the lookup role if {@code auth_user} does not. */
+  Optional<PoolerReport.Logins> report(Path socket, Collection<String> databaseOptions) {
+    return Optional.ofNullable(seen.get(socket))
+        .map(it ->
+            new PoolerReport.Logins(
+                it.file().includesLogins(),
+                !new AuthQuery(it.config().getOrDefault("auth_query", "")).callsFunction()
+                    && host.settings()
+                        .lookup()
+                        .map(Credentials::username)
+                        .filter(role ->
+                            role.equals(it.config().get("auth_user"))
+                                || databaseOptions.stream()
+                                    .anyMatch(options -> options.contains(role)))
+                        .isPresent()));
+  }
+
+  /** It can block on PostgreSQL's disk. */
+  synchronized void refresh() {
+    var own =
+        seen.values().stream().map(Seen::file).filter(OperatorFile::includesLogins).findFirst();
+    var known = cluster.get();
+    if (own.isEmpty()
+        || known.isEmpty()
+        || !(host.resources().tools().find()
+            instanceof PostgresInstallation.Search.Found(var tools))) {
+      return;
+    }
+    try {
+      var gaps =
+          LoginFiles.of(host.agent())
+              .write(
+                  host.agent(),
+                  known.get().dynamic(),
+                  known.get().hasFunction(),
+                  own.get(),
+                  tools.user());
+      gaps.stream().filter(it -> !logged.contains(it)).forEach(it -> LOG.warn("{}", it.text()));
+      logged = gaps;
+      problems.report(SUBJECT, Optional.empty());
+    } catch (IOException | RuntimeException e) {
+      var problem = "could not update PgBouncer's login settings: " + e;
+      if (problems.about(SUBJECT).isEmpty()) {
+        LOG.warn("{}", problem);
+      }
+      problems.report(SUBJECT, Optional.of(problem));
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package dev.matriarch.postgres.conf;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.matriarch.config.dynamic.EffectiveRouting;
+import dev.matriarch.config.dynamic.RoutingKeys;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+
+/** The client authentication rules of one member with PostgreSQL. */
+public record EffectiveHba(AgentSettings settings, DynamicSettings dynamic) {
+  /**
+   * The configured lines, unless there are none or the server has rejected them; otherwise the
+   * file.
+   *
+   * @throws NoSuchFileException if that is missing, as during a clone
+   */
+  public String text() throws IOException {
+    var postgres = settings.postgresql().orElseThrow();
+    var place = ConfLocation.of(postgres);
+    var configured = postgres.pgHba().isEmpty() ? dynamic.pgHba() : postgres.pgHba();
+    return configured.isEmpty()
+            || !HbaCheck.bySyntax(configured).isEmpty()
+            || new RejectedHba(place).reason(configured).isPresent()
+        ? new String(Files.readAllBytes(place.file(ConfLocation.HBA)), UTF_8)
+        : String.join("\n", configured);
+  }
+
+  public PoolerHba forPgBouncer() throws IOException {
+    return PoolerHba.of(
+        text(),
+        Subnet.ofThisHost(),
+        settings.postgresql().orElseThrow().clusterRoles(),
+        RoutingKeys.targets(EffectiveRouting.of(settings, dynamic).pgBouncer().databases()));
+  }
+}

@@ -1,0 +1,100 @@
+package dev.matriarch.postgres.sql;
+
+import static dev.matriarch.postgres.connection.Sql.execute;
+import static dev.matriarch.postgres.sql.Roles.ask;
+import static dev.matriarch.postgres.sql.Roles.quote;
+
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.protocol.password.LookupLogins;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.settings.Security;
+import java.sql.Connection;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * The function that gives PgBouncer a role's password, if that role may log in to the current
+ * database. Each database has it, because PgBouncer 1.18 looks passwords up nowhere else.
+ *
+ * <p>It is in {@code information_schema}, where a database's owner can create nothing, and which
+ * {@code pg_dump} leaves out.
+ *
+ * @param role the lookup role
+ * @param barred roles for which it returns nothing; with any, it also bars all superusers
+ */
+public record LookupFunction(String role, List<String> barred) {
+  private static final String BARE_NAME = "matriarch_password";
+  public static final String NAME = "information_schema." + BARE_NAME;
+  public static final String QUERY = "SELECT * FROM " + NAME + "($1)";
+
+  /**
+   * How the leader's problem begins. Other agents look for it before they first use the function.
+   */
+  public static final String FAILURE = "could not create PgBouncer's lookup function";
+
+  public static LookupFunction of(String role, PostgresSettings settings, Security security) {
+    return new LookupFunction(role, security.pgbouncerHba() ? settings.clusterRoles() : List.of());
+  }
+
+  /**
+   * A statement that delays a new session of {@code user} for up to 10 s while the function is
+   * missing, as in a new or upgraded database. The database's owner can set {@code search_path}.
+   */
+  public static String awaitedBy(String user) {
+    return "do "
+        + Sql.literal(
+            "begin for i in 1..100 loop exit when session_user operator(pg_catalog.<>) %s; exit when exists (select from pg_catalog.pg_proc where proname operator(pg_catalog.=) '%s'); perform pg_catalog.pg_sleep(0.1); end loop; end"
+                .formatted(Sql.literal(user), BARE_NAME));
+  }
+
+  /** Creates or corrects it in the database of a superuser's connection. */
+  public Outcome ensure(Connection connection) {
+    return Roles.inTransaction(
+        connection,
+        "define it",
+        () -> {
+          var signature = NAME + "(text)";
+          if (ask(
+              connection,
+              "SELECT EXISTS (SELECT FROM pg_proc WHERE oid = to_regprocedure(?) AND prosrc = ? AND"
+                  + " prosecdef AND has_function_privilege(?, oid, 'execute') AND"
+                  + " has_schema_privilege(?, pronamespace, 'usage'))",
+              signature,
+              body(),
+              role,
+              role)) {
+            return;
+          }
+          // Ordinary event triggers then do not fire.
+          execute(connection, "SET LOCAL session_replication_role = replica");
+          execute(
+              connection,
+              "CREATE OR REPLACE FUNCTION %s RETURNS TABLE (name name, secret text) LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS %s"
+                  .formatted(signature, Sql.literal(body())));
+          execute(connection, "REVOKE ALL ON FUNCTION %s FROM PUBLIC".formatted(signature));
+          execute(
+              connection, "GRANT EXECUTE ON FUNCTION %s TO %s".formatted(signature, quote(role)));
+          execute(connection, "GRANT USAGE ON SCHEMA information_schema TO " + quote(role));
+        });
+  }
+
+  /** It checks its caller, because default privileges can grant {@code EXECUTE} to other roles. */
+  private String body() {
+    return """
+    SELECT rolname, rolpassword FROM pg_authid
+    WHERE session_user IN (%s) AND rolname = $1 AND rolcanlogin AND (rolconnlimit <> 0 OR rolsuper)
+      AND rolpassword IS NOT NULL AND (rolvaliduntil IS NULL OR rolvaliduntil >= now())
+      AND has_database_privilege(oid, current_database(), 'connect')%s
+    """
+        .formatted(
+            listed(List.of(role, LookupLogins.spareOf(role))),
+            barred.isEmpty()
+                ? ""
+                : " AND NOT rolsuper AND rolname NOT IN (%s)".formatted(listed(barred)));
+  }
+
+  private static String listed(List<String> names) {
+    return names.stream().map(Sql::literal).collect(Collectors.joining(", "));
+  }
+}

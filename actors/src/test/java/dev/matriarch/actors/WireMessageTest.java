@@ -448,7 +448,11 @@ class WireMessageTest {
                 true,
                 Optional.of("the watchdog is required, and it is not there"),
                 Optional.of(
-                    new PrimaryDuties(true, Optional.of("no keeper"), Optional.of("no stanza"))),
+                    new PrimaryDuties(
+                        true,
+                        Optional.of("no keeper"),
+                        Optional.of("no stanza"),
+                        Optional.of("0123456789abcdef"))),
                 Optional.of(STORE),
                 Optional.of(1))),
         Optional.of("no commit has succeeded for 10 s: a commit does not return"),

@@ -2,7 +2,6 @@ package dev.matriarch.multijvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.cluster.Initialized;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.cluster.TestCluster;
@@ -20,9 +19,14 @@ class VerifiedReplicationTest {
 
   @Test
   void verificationIsTurnedOnUnderLoadOnceEveryMemberPassesAndSurvivesAFailover() {
-    try (var cluster = TestCluster.asShipped("verified-replication", Network.Family.IPV4)) {
-      Initialized.setUp(cluster, "--tls");
-      cluster.nodes().forEach(node -> node.edit(it -> it.replace("hostssl ", "host ")));
+    try (var cluster = TestCluster.initialized("verified-replication", Network.Family.IPV4)) {
+      var tls =
+          "ssl: 'on'\nssl_cert_file: %1$s/etc/member.crt\nssl_key_file: %1$s/etc/member.key"
+              .indent(4);
+      cluster
+          .nodes()
+          .forEach(it ->
+              it.edit("    unix_socket_dir", tls.formatted(it.folder()) + "    unix_socket_dir"));
       cluster.startAll();
       var leader = cluster.awaitHealthy();
       cluster.awaitQuorum(leader, 2);

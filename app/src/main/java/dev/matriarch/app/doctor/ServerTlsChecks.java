@@ -72,7 +72,7 @@ public record ServerTlsChecks(PostgresHost host, NodeView view) {
               : difference(
                   "standbys do not verify the server that they replicate from",
                   plain.isEmpty() && failures.isEmpty()
-                      ? "Run `matriarch edit-config -s security.verify_servers=true`."
+                      ? turningOn()
                       : "First give each member's PostgreSQL a certificate that can be verified,"
                           + " then turn on security.verify_servers."));
     }
@@ -90,6 +90,15 @@ public record ServerTlsChecks(PostgresHost host, NodeView view) {
         .flatMap(new LibpqLogin(host)::unverifiable)
         .map(why -> UNVERIFIABLE + member.node() + ": " + why)
         .map(it -> own(verifies() ? Check.SECURITY.error(it, hint) : difference(it, hint)));
+  }
+
+  private String turningOn() {
+    var poolers =
+        view.members().values().stream().flatMap(it -> it.poolers().stream()).flatMap(List::stream);
+    return poolers.allMatch(it -> it.logins().filter(its -> its.managed()).isPresent())
+        ? "Run `matriarch edit-config -s security.verify_servers=true`."
+        : "First let each PgBouncer use the agent's login settings, then turn on"
+              + " security.verify_servers.";
   }
 
   private String enablingTls() {

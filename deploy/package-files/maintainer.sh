@@ -8,7 +8,7 @@ agents() {
       /usr/lib/matriarch/java/bin/java*) ;;
       *) continue ;;
     esac
-    command=$(tr '\0' ' ' 2>/dev/null <"$process/cmdline") || continue
+    command=$(tr '[:cntrl:]' ' ' 2>/dev/null <"$process/cmdline") || continue
     case $command in *' run '*) echo "  pid ${process#/proc/}, ${command##* run }" ;; esac
   done
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.backup;
 
+import dev.matriarch.config.file.RootAccess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -70,7 +71,9 @@ public record BackupKey(String passphrase) {
   private static String included(String name) {
     var file = includePath().resolve(name);
     try {
-      return Files.isRegularFile(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
+      return Files.isRegularFile(file)
+          ? new String(RootAccess.read(file), StandardCharsets.ISO_8859_1)
+          : "";
     } catch (IOException _) {
       return "";
     }

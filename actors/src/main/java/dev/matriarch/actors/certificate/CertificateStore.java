@@ -2,6 +2,7 @@ package dev.matriarch.actors.certificate;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.protocol.certificate.CertificateLedger;
 import dev.matriarch.protocol.certificate.HeldCertificate;
@@ -49,7 +50,7 @@ public final class CertificateStore {
     try {
       if (Files.isRegularFile(file)) {
         ledger =
-            Optional.ofNullable(mapper().readValue(file.toFile(), CertificateLedger.class))
+            Optional.ofNullable(mapper().readValue(RootAccess.read(file), CertificateLedger.class))
                 .orElseThrow(IOException::new);
       }
     } catch (IOException _) {

@@ -2,6 +2,7 @@ package dev.matriarch.actors.pgbouncer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.conf.EffectiveHba;
@@ -207,7 +208,7 @@ public record LoginFiles(Path directory) {
 
   /** Empty for a missing file. */
   static String read(Path file) throws IOException {
-    return Files.exists(file) ? new String(Files.readAllBytes(file), UTF_8) : "";
+    return Files.exists(file) ? new String(RootAccess.read(file), UTF_8) : "";
   }
 
   /**

@@ -17,9 +17,9 @@ import dev.matriarch.app.cli.sql.OneServer;
 import dev.matriarch.app.cli.sql.SqlLogin;
 import dev.matriarch.app.cli.table.OutputFormat;
 import dev.matriarch.app.cli.table.Table;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.connection.TlsOptions;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -174,7 +174,7 @@ public final class QueryCommand implements Callable<Integer> {
 
   private static String read(Path file) {
     try {
-      return Files.readString(file);
+      return RootAccess.readString(file);
     } catch (IOException failure) {
       throw new CliFailure("could not read " + file + ": " + failure);
     }

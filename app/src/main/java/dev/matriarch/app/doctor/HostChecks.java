@@ -74,6 +74,7 @@ public record HostChecks(
       List<Finding> findings, List<Peer> peers, Account account, boolean usesTls) {
     findings.addAll(CertificateChecks.expiry(tls, settings, Instant.now()));
     findings.addAll(new DirectoryChecks(settings, account).run(file));
+    findings.addAll(new RootChecks(Path.of("/"), settings, dynamic).run(account));
     findings.addAll(AddressChecks.of(settings.virtualIps(), account));
     var version = settings.postgresql().flatMap(it -> installation(it, findings));
     settings

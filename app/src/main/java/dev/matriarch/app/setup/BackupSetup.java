@@ -2,8 +2,11 @@ package dev.matriarch.app.setup;
 
 import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.actors.backup.PgBackRestFile;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.settings.BackupSettings;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.Security;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -29,7 +32,8 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
    *
    * @param hasKeys whether the keys for S3 are or will be in {@code /etc/matriarch}
    */
-  void prepare(Optional<BackupSettings> backup, boolean hasKeys) {
+  void prepare(DynamicSettings dynamic, boolean hasKeys) {
+    var backup = dynamic.backup();
     if (backup.isEmpty()) {
       plan.enabled(TIMER).forEach(plan::disable);
     }
@@ -39,8 +43,7 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
     }
     var file = plan.etc("pgbackrest/pgbackrest.conf");
     var inUse = Files.exists(file, LinkOption.NOFOLLOW_LINKS) ? file : plan.etc("pgbackrest.conf");
-    var agents = PgBackRestFile.path(settings);
-    if (!isLink(file, agents)
+    if (!leadsToAgentsFile(file)
         && !HostPlan.textOf(inUse).lines().allMatch(PACKAGED.asMatchPredicate())) {
       plan.leave(
           ("%s has your own settings, so backup.repository does not apply to this host. Move the"
@@ -48,7 +51,13 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
               .formatted(inUse, plan.etc("pgbackrest/conf.d")));
       return;
     }
-    link(file, agents);
+    // Some scripts run pgbackrest as root. The way back is closed, because postgres can change the
+    // dynamic configuration.
+    if (dynamic.security().equals(Security.OFF) && !isLink(file, guarded().path())) {
+      link(file, guarded().target());
+    } else {
+      linkOnlyForPostgres(file);
+    }
     if (hasKeys) {
       link(
           plan.etc("pgbackrest/conf.d/matriarch-" + S3Keys.FILE),
@@ -80,7 +89,7 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
     Stream.concat(
             HostPlan.names(included).map(included::resolve),
             Stream.of(plan.etc("pgbackrest/pgbackrest.conf"), plan.etc("pgbackrest.conf")))
-        .filter(it -> !isLink(it, PgBackRestFile.path(settings)))
+        .filter(it -> !leadsToAgentsFile(it))
         .filter(it -> BackupKey.isOperators("" + it.getFileName(), HostPlan.textOf(it)))
         .findFirst()
         .ifPresentOrElse(
@@ -107,8 +116,46 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
     }
   }
 
+  private PostgresOnlyLink guarded() {
+    return new PostgresOnlyLink(
+        plan.etc("pgbackrest/postgres-only"), PgBackRestFile.path(settings));
+  }
+
+  private boolean leadsToAgentsFile(Path file) {
+    return isLink(file, guarded().target()) || isLink(file, guarded().path());
+  }
+
+  /** The agent's file belongs to postgres, and can name programs that pgBackRest runs. */
+  private void linkOnlyForPostgres(Path file) {
+    var guarded = guarded();
+    if ((isLink(file, guarded.path()) && isLink(guarded.path(), guarded.target()))
+        || !requireRootsDirectory(file)) {
+      return;
+    }
+    guarded.create(plan);
+    if (leadsToAgentsFile(file)) {
+      // Atomic, so that archiving continues.
+      plan.run("ln", "-sfT", guarded.path().toString(), file.toString());
+      plan.reportRepair(
+          "%s is now only for user postgres. Run pgbackrest as that user.".formatted(file));
+    } else {
+      link(file, guarded.path());
+    }
+  }
+
+  private boolean requireRootsDirectory(Path file) {
+    var directory = file.resolveSibling("");
+    var isExposed = RootAccess.isExposed(directory);
+    if (isExposed) {
+      plan.leave(
+          "user postgres can change %s. Check its content, and let only root write to %s and its subdirectories."
+              .formatted(directory, plan.etc("pgbackrest")));
+    }
+    return !isExposed;
+  }
+
   private void link(Path link, Path target) {
-    if (isLink(link, target)) {
+    if (isLink(link, target) || !requireRootsDirectory(link)) {
       return;
     }
     plan.announce("%s will become a link to %s.".formatted(link, target));

@@ -31,7 +31,7 @@ record HostSetup(HostPlan plan, AgentSettings settings) {
       plan.announce(
           "%s will be a directory of user postgres. If it needs a volume, mount that first."
               .formatted(parent));
-      plan.run("install", "-d", "-o", "postgres", "-g", "postgres", parent.toString());
+      plan.giveToPostgres(parent);
     } else {
       plan.leave(
           "user postgres cannot write to %s, the parent of the data directory. Change its owner."
@@ -46,7 +46,7 @@ record HostSetup(HostPlan plan, AgentSettings settings) {
     var effective = EffectiveRouting.of(settings, dynamic);
     new PgBouncerSetup(plan, effective, dynamic).prepare(pgBouncerFile);
     new AddressSetup(plan).prepare(effective.virtualIps());
-    new BackupSetup(plan, effective).prepare(dynamic.backup(), hasKeys);
+    new BackupSetup(plan, effective).prepare(dynamic, hasKeys);
   }
 
   /**

@@ -9,6 +9,7 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.yaml.Problem;
 import java.io.IOException;
@@ -18,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.GroupPrincipal;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.CertificateException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -165,6 +165,11 @@ public final class InstallCommand implements Callable<Integer> {
     var key = backupKey.toInstall(source, target);
     key.ifPresent(it -> files.put(target.file(BackupKey.FILE), it.text()));
     if (to.isEmpty() && settings.postgresql().isPresent()) {
+      if (RootAccess.isExposed(source.file(CONFIGURATION))) {
+        warnings.add(
+            "user postgres can change %s, and root will create the directories that it names. Check its content, and keep it in a directory of root, with root as its owner."
+                .formatted(source.file(CONFIGURATION)));
+      }
       var setup = new HostSetup(plan, settings);
       // Later, a missing directory means that a volume is not mounted.
       if (Files.notExists(target.file(CONFIGURATION))) {
@@ -375,10 +380,7 @@ public final class InstallCommand implements Callable<Integer> {
   private static void write(PrivateFiles files, MemberFolder target) {
     var readers = agentGroup(target.path());
     try {
-      if (Files.notExists(target.path())) {
-        Files.setPosixFilePermissions(
-            Files.createDirectory(target.path()), PosixFilePermissions.fromString("rwxr-xr-x"));
-      }
+      RootAccess.createDirectory(target.path(), "rwxr-xr-x");
     } catch (IOException e) {
       throw new CliFailure("could not create %s (%s)".formatted(target.path(), e));
     }
@@ -387,7 +389,7 @@ public final class InstallCommand implements Callable<Integer> {
 
   /** The service runs as postgres, and must be able to read root's files but not to change them. */
   private static Optional<GroupPrincipal> agentGroup(Path directory) {
-    if (!System.getProperty("user.name").equals("root")) {
+    if (!RootAccess.isRoot()) {
       return Optional.empty();
     }
     try {

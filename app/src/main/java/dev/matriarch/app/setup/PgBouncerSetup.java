@@ -154,14 +154,7 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
   /** PgBouncer does not start without a file that it includes. */
   private void create(Path included) {
     if (Files.notExists(settings.cluster().dataDir(), LinkOption.NOFOLLOW_LINKS)) {
-      plan.run(
-          "install",
-          "-d",
-          "-o",
-          "postgres",
-          "-g",
-          "postgres",
-          settings.cluster().dataDir().toString());
+      plan.giveToPostgres(settings.cluster().dataDir());
     }
     if (Files.notExists(included)) {
       plan.run(HostPlan.asPostgres("touch", included.toString()));
@@ -193,20 +186,12 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
   }
 
   private void write(String name, String text) {
-    // Staged in root's own directory; install(1) follows no link at the destination.
+    // Staged in root's own directory; a rename follows no link at the destination.
     var staged = plan.etc("matriarch/." + name);
     plan.add(() -> new PrivateFiles().put(staged, text).write());
-    plan.run(
-        "install",
-        "-DT",
-        "--backup=numbered",
-        "-o",
-        "postgres",
-        "-m",
-        "600",
-        staged.toString(),
-        file(name).toString());
-    plan.run("rm", staged.toString());
+    plan.run("chown", "--no-dereference", "postgres", staged.toString());
+    plan.run("mkdir", "-p", "-m", "755", plan.etc("pgbouncer").toString());
+    plan.run("mv", "-T", "--backup=numbered", staged.toString(), file(name).toString());
   }
 
   private static String with(String text, String key, String value) {

@@ -1,6 +1,7 @@
 package dev.matriarch.app.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.actors.pgbouncer.AuthQuery;
 import dev.matriarch.config.SettingsLoader;
@@ -8,6 +9,7 @@ import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
@@ -140,6 +142,38 @@ class HostSetupTest {
     assertThat(root.resolve(INI)).content().contains("/state/pgbouncer-logins.ini\n[users]");
     assertThat(root.resolve("state/pgbouncer-logins.ini")).exists();
     assertThat(install(dynamic).repairs()).isEmpty();
+  }
+
+  @Test
+  void aSecureClustersPgBackRestFileIsOnlyForPostgresAndStaysSo() throws IOException {
+    var backup = "backup: {stanza: a, repository: /b}";
+    var file = root.resolve("etc/pgbackrest/pgbackrest.conf");
+    install(backup);
+    var agents = Files.readSymbolicLink(file);
+
+    var plan = install(backup + ", security: {pgbouncer_hba: true}");
+    assertThat(plan.repairs()).hasSize(1);
+    assertThat(plan.changes()).allMatch(it -> it.contains(".timer"));
+    assertThat(install(backup).repairs()).isEmpty();
+
+    var link = Files.readSymbolicLink(file);
+    assertThat(Files.readSymbolicLink(link)).isEqualTo(agents);
+    assertThat(Files.getOwner(link, LinkOption.NOFOLLOW_LINKS).getName()).isEqualTo("postgres");
+    assertThat(Files.getAttribute(link.resolveSibling(""), "unix:mode")).isEqualTo(041757);
+  }
+
+  @Test
+  void rootWritesNothingThroughALinkThatPostgresCanChange() throws IOException {
+    install("");
+    var own = Files.createDirectory(root.resolve("own"));
+    var link = Files.createSymbolicLink(root.resolve("volume/link"), own);
+    var plan = new HostPlan(root);
+    plan.giveToPostgres(link.resolve("directory"));
+
+    assertThatThrownBy(plan::changeFiles).hasMessageContaining("Use the real path");
+    assertThatThrownBy(() -> write("volume/link/file", ""))
+        .hasMessageContaining("Use the real path");
+    assertThat(own).isEmptyDirectory();
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.matriarch.config.password;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.protocol.password.Rotations;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ public record RotationFile(Path path) {
       return Rotations.NONE;
     }
     try {
-      return Optional.ofNullable(Json.MAPPER.readValue(Files.readAllBytes(path), Rotations.class))
+      return Optional.ofNullable(Json.MAPPER.readValue(RootAccess.read(path), Rotations.class))
           .orElseThrow(IOException::new);
     } catch (IOException _) {
       throw new IOException(

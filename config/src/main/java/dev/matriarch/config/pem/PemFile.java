@@ -1,9 +1,9 @@
 package dev.matriarch.config.pem;
 
+import dev.matriarch.config.file.RootAccess;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -62,7 +62,7 @@ public record PemFile(List<Block> blocks) {
   public static PemFile read(Path file) throws Unusable {
     try {
       // Latin-1 accepts any bytes outside the blocks.
-      var text = Files.readString(file, StandardCharsets.ISO_8859_1);
+      var text = new String(RootAccess.read(file), StandardCharsets.ISO_8859_1);
       var bytes = text.getBytes(StandardCharsets.ISO_8859_1);
       if (Der.isSequence(bytes) && !text.contains("-----BEGIN")) {
         // As in libpq, only a key may be in DER format.

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.dynamic.RoutingKeys;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 
 /** The client authentication rules of one member with PostgreSQL. */
@@ -25,7 +25,7 @@ public record EffectiveHba(AgentSettings settings, DynamicSettings dynamic) {
     return configured.isEmpty()
             || !HbaCheck.bySyntax(configured).isEmpty()
             || new RejectedHba(place).reason(configured).isPresent()
-        ? new String(Files.readAllBytes(place.file(ConfLocation.HBA)), UTF_8)
+        ? new String(RootAccess.read(place.file(ConfLocation.HBA)), UTF_8)
         : String.join("\n", configured);
   }
 

@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.connection;
 
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.pem.PemFile;
 import dev.matriarch.config.yaml.ListenAddress;
 import java.io.IOException;
@@ -79,7 +80,7 @@ record ServerTrust(TlsOptions options, String host) implements X509TrustManager 
     var known = new ArrayList<Object>(certificates);
     var lists = revocationLists();
     for (var list : lists) {
-      try (var input = Files.newInputStream(list)) {
+      try (var input = RootAccess.open(list)) {
         known.addAll(CertificateFactory.getInstance("X.509").generateCRLs(input));
       }
     }

@@ -3,13 +3,13 @@ package dev.matriarch.app.cli.password;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.protocol.password.RotationRequest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -90,7 +90,7 @@ final class RotateCommand extends ChangeCommand {
   }
 
   private static String read(Path file) {
-    try (var in = Files.newInputStream(file)) {
+    try (var in = RootAccess.open(file)) {
       return new String(in.readNBytes(BYTES_MAX), StandardCharsets.UTF_8)
           .replaceAll("\\A\\x{FEFF}|[\\r\\n]+\\z", "");
     } catch (IOException _) {

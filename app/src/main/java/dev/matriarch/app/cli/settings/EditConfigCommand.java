@@ -7,10 +7,10 @@ import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.MergePatch;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.conf.PlainHbaLines;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -120,7 +120,7 @@ public final class EditConfigCommand extends ChangeCommand {
       return file.equals("-")
           ? SettingsText.read(
               "standard input", new String(System.in.readAllBytes(), StandardCharsets.UTF_8))
-          : SettingsText.read(file, Files.readString(Path.of(file)));
+          : SettingsText.read(file, RootAccess.readString(Path.of(file)));
     } catch (IOException failure) {
       throw new CliFailure("could not read " + file + ": " + failure);
     }

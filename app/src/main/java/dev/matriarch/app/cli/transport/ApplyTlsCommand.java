@@ -2,7 +2,10 @@ package dev.matriarch.app.cli.transport;
 
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.doctor.MemberAgents;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -28,6 +31,10 @@ public final class ApplyTlsCommand extends ChangeCommand {
       if (plan.restarts().isEmpty()) {
         out().println("TLS between the agents is already %s".formatted(state));
       } else {
+        plan.requireAllowedBy(
+            DynamicSettingsReader.read(TargetCluster.settings(client, List.of()))
+                .settings()
+                .security());
         var question =
             "Are you sure you want to turn TLS %s and restart the agents of %s?"
                 .formatted(state, plan.names());

@@ -6,6 +6,7 @@ import dev.matriarch.app.doctor.Finding;
 import dev.matriarch.app.doctor.MemberAgents;
 import dev.matriarch.app.doctor.MemberAgents.Agent;
 import dev.matriarch.app.doctor.MemberReport;
+import dev.matriarch.protocol.settings.Security;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -79,6 +80,15 @@ record TlsPlan(boolean on, List<Agent> restarts) {
 
   private static CliFailure refusal(String reason) {
     return new CliFailure(reason + "\nNothing was changed.");
+  }
+
+  /** Without the certificates, agents would refuse every change, and standbys every server. */
+  void requireAllowedBy(Security security) {
+    if (!on && (security.restapiTls() || security.verifyServers())) {
+      throw refusal(
+          "the security settings depend on cluster.tls. Put it back, and first run `matriarch"
+              + " edit-config -s security.restapi_tls=false -s security.verify_servers=false`.");
+    }
   }
 
   String names() {

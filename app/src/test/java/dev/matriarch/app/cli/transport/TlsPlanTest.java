@@ -1,10 +1,13 @@
 package dev.matriarch.app.cli.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.matriarch.app.doctor.MemberAgents.Agent;
+import dev.matriarch.protocol.settings.Security;
 import java.net.URI;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,6 +28,18 @@ final class TlsPlanTest {
     var agents = Stream.of(pending.split(" ")).map(TlsPlanTest::agent).toList();
 
     assertThat(TlsPlan.ordered(agents, members)).map(Agent::name).containsExactly(order.split(" "));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, false", "false, true"})
+  void tlsStaysOnWhileASecurityKeyNeedsIt(boolean restapiTls, boolean verifyServers) {
+    var security = new Security(restapiTls, verifyServers, false);
+    var off = new TlsPlan(false, List.of());
+
+    assertThatThrownBy(() -> off.requireAllowedBy(security))
+        .hasMessageContaining("depend on cluster.tls");
+    off.requireAllowedBy(Security.OFF);
+    new TlsPlan(true, List.of()).requireAllowedBy(security);
   }
 
   private static Agent agent(String name) {

@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.multijvm.cluster.Initialized;
 import dev.matriarch.multijvm.cluster.Network;
+import dev.matriarch.multijvm.cluster.PgBouncers;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.cluster.Unpacked;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -20,10 +22,12 @@ class CertificatesTest {
   void certificatesAreRenewedAndRevokedAlsoForAMemberThatIsAway() {
     assumeTrue(Network.isPossible(), "network namespaces need root");
     try (var cluster = TestCluster.asShipped("certificates", Network.Family.IPV4)) {
-      Initialized.setUp(cluster, "--tls");
+      Initialized.setUp(cluster, "--tls", "--pgbouncer");
+      var poolers = PgBouncers.ofInit(cluster, Unpacked.path("pgbouncer", "newest").toString());
       cluster.startAll();
       var leader = cluster.awaitHealthy();
       cluster.awaitQuorum(leader, 2);
+      poolers.startAll();
       var away = cluster.others(leader).getFirst();
       var third = cluster.others(leader).getLast();
       var directory = Initialized.directory(cluster);
@@ -43,7 +47,8 @@ class CertificatesTest {
       for (var node : cluster.nodes()) {
         var renewed = UncheckedFiles.read(directory.resolve(node + "/member.crt"));
         assertThat(renewed).isNotEqualTo(before);
-        for (var port : List.of("7400", "8008", "5432 -starttls postgres")) {
+        for (var port :
+            List.of("7400", "8008", "5432 -starttls postgres", "6432 -starttls postgres")) {
           var connect =
               node.onHost(
                   List.of(

@@ -6,6 +6,7 @@ import dev.matriarch.app.tls.Credentials;
 import dev.matriarch.app.tls.MemberCertificates;
 import dev.matriarch.app.tls.OwnCertificate;
 import dev.matriarch.config.dynamic.EffectiveRouting;
+import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.source.MemberListFile;
 import dev.matriarch.protocol.certificate.CertificateLedger;
@@ -13,6 +14,7 @@ import dev.matriarch.protocol.status.NodeView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Whether revocations and renewals are complete. */
 public record RevocationChecks(AgentSettings settings, AgentTls tls, NodeView view) {
@@ -31,6 +33,16 @@ public record RevocationChecks(AgentSettings settings, AgentTls tls, NodeView vi
           Check.CERTIFICATES.warning(
               settings.cluster().servedFile() + " does not have the certificate in effect",
               repair));
+    }
+    var isRenewed =
+        tls.store().get().renewalOf(Certificates.facts(next.chain().getFirst()), 0).isPresent();
+    var installed = settings.cluster().tls().orElseThrow().certFile().toString();
+    if (isRenewed && clientCertificates().anyMatch(installed::equals)) {
+      findings.add(
+          Check.CERTIFICATES.warning(
+              "a role's sslcert or ctl.certfile is %s, which an online renewal does not change"
+                  .formatted(installed),
+              "Set it to %s.".formatted(settings.cluster().servedFile())));
     }
     if (tls.isRevoked(next.chain().getFirst())) {
       findings.add(
@@ -71,6 +83,13 @@ public record RevocationChecks(AgentSettings settings, AgentTls tls, NodeView vi
                     "%s has not saved all revocations".formatted(it),
                     "Upgrade its agent, or see its log.")));
     return findings;
+  }
+
+  private Stream<String> clientCertificates() {
+    return Stream.concat(
+        RotatedSettings.roles(settings).values().stream()
+            .map(it -> it.tls().getOrDefault("sslcert", "")),
+        settings.restApi().client().own().stream().map(it -> it.certificate().file().toString()));
   }
 
   /** One command renews all certificates, so this is a finding about the cluster. */

@@ -29,6 +29,9 @@ public final class Initialized {
           UncheckedFiles.read(etc.resolve("matriarch.yml"))
               .replace("/var/lib/matriarch", node.stateDir().toString())
               .replace("/var/lib/postgresql/matriarch", NodeFile.paths(node.folder()))
+              // With --tls, the file already has parameters.
+              .replaceFirst(
+                  "(?s)(\n  parameters:\n)(.*?\n)  parameters:\n((?:    [^\n]*\n)+)", "$1$3$2")
               .replaceFirst("(username: postgres\\s+password:) .*", "$1 " + NodeFile.PASSWORD));
     }
   }

@@ -67,6 +67,7 @@ public final class PgBouncers {
         node.folder().resolve("pooler.ini"),
         UncheckedFiles.read(Initialized.directory(cluster).resolve("node1/pgbouncer.ini"))
             .replaceAll("(?m)^(logfile|pidfile) .*", "")
+            .replace("/etc/matriarch", node.folder().resolve("etc").toString())
             .replaceAll("/var/run/postgresql|/etc/pgbouncer", node.folder().toString())
             .replace("/var/lib/matriarch", node.stateDir().toString()));
   }

@@ -2,6 +2,7 @@ package dev.matriarch.actors.pgbouncer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
@@ -137,24 +139,38 @@ public record LoginFiles(Path directory) {
     return gaps;
   }
 
-  private static SortedMap<String, String> tls(
-      AgentSettings agent, DynamicSettings dynamic, OperatorFile own) {
+  /** The file with which standbys verify the primary; empty if libpq finds the CAs by itself. */
+  static Optional<String> authorities(AgentSettings agent) {
+    return Optional.ofNullable(
+            EffectiveLogins.verifying(agent).replication().tls().get("sslrootcert"))
+        .filter(it -> it.startsWith("/"));
+  }
+
+  /**
+   * Verification enables TLS on each side where the operator has not. It then stays enabled,
+   * because {@code hostssl} lines may have come to depend on it.
+   */
+  private SortedMap<String, String> tls(
+      AgentSettings agent, DynamicSettings dynamic, OperatorFile own) throws IOException {
     var values = new TreeMap<String, String>();
+    var verifies = dynamic.security().verifyServers();
+    var before = written().values();
+    Predicate<String> enables =
+        key -> own.get(key).isEmpty() && (verifies || before.containsKey(key));
+    if (verifies || enables.test("server_tls_sslmode")) {
+      values.put("server_tls_sslmode", verifies ? "verify-full" : "prefer");
+      authorities(agent).ifPresent(it -> values.put("server_tls_ca_file", it));
+    }
     var certificate = own.get("client_tls_cert_file");
-    var tls = agent.cluster().tls().filter(_ -> dynamic.security().verifyServers());
-    if (tls.isPresent()) {
-      var authorities = tls.get().caFile().toAbsolutePath().toString();
-      values.put("server_tls_sslmode", "verify-full");
-      values.put("server_tls_ca_file", authorities);
-      // TLS was enabled after PgBouncer was set up, and hostssl lines would match none of its
-      // clients.
-      var member = tls.get().certFile().toString();
-      if (own.get("client_tls_sslmode").isEmpty()
-          && agent.cluster().inPlaceOf(member).isPresent()) {
-        certificate = member;
-        values.put("client_tls_sslmode", "prefer");
-        values.put("client_tls_ca_file", authorities);
-      }
+    var member =
+        agent
+            .cluster()
+            .tls()
+            .filter(it -> agent.cluster().inPlaceOf(it.certFile().toString()).isPresent());
+    if (member.isPresent() && enables.test("client_tls_sslmode")) {
+      certificate = member.get().certFile().toString();
+      values.put("client_tls_sslmode", "prefer");
+      values.put("client_tls_ca_file", member.get().caFile().toAbsolutePath().toString());
     }
     agent
         .cluster()

@@ -30,7 +30,16 @@ public record LoginReview(PostgresHost host, DynamicSettings before, DynamicSett
     var all = new ArrayList<String>();
     var pooled = members.stream().filter(it -> it.poolers().isPresent()).toList();
     var enablesRules = after.security().pgbouncerHba() && !before.security().pgbouncerHba();
-    if (enablesRules || (after.security().verifyServers() && !before.security().verifyServers())) {
+    var enablesVerification =
+        after.security().verifyServers() && !before.security().verifyServers();
+    if (enablesVerification
+        && !pooled.isEmpty()
+        && LoginFiles.authorities(host.agent()).isEmpty()) {
+      all.add(
+          "security.verify_servers: PgBouncer needs a CA file. Set the replication role's"
+              + " sslrootcert to an absolute path on all members.");
+    }
+    if (enablesRules || enablesVerification) {
       for (var member : pooled) {
         if (!member.poolers().orElseThrow().stream()
             .allMatch(it ->

@@ -2,6 +2,7 @@ package dev.matriarch.app.doctor;
 
 import static dev.matriarch.app.doctor.Check.SECURITY;
 
+import dev.matriarch.actors.pgbouncer.AuthQuery;
 import dev.matriarch.actors.pgbouncer.Console;
 import dev.matriarch.actors.pgbouncer.LoginFiles;
 import dev.matriarch.actors.pgbouncer.LoginReview;
@@ -33,12 +34,24 @@ record PgBouncerSecurity(String name, AgentSettings settings, DynamicSettings dy
                   : "Add \"%%include %s\" at the end of its section [pgbouncer], which overrides your auth_query. PgBouncer must be started with the absolute path of its file."
                       .formatted(files.settings())));
     }
+    if (postgres.lookup().isEmpty()) {
+      return List.of(
+          difference(
+              "has no lookup role, so it may admit roles that PostgreSQL would refuse",
+              "Set postgresql.authentication.pgbouncer on all members, and reload."));
+    }
+    // The operator may add conditions to the function's result.
+    var overridable =
+        new AuthQuery(own.get("auth_query")).callsFunction()
+            ? List.of("auth_query")
+            : List.<String>of();
     var isLoaded =
         Console.await(
             RELOAD_TIMEOUT,
             () -> {
               var written = files.written();
-              return !written.text().isEmpty() && written.notLoaded(console.settings()).isEmpty();
+              return !written.text().isEmpty()
+                  && overridable.containsAll(written.notLoaded(console.settings()));
             });
     if (!isLoaded) {
       return List.of(

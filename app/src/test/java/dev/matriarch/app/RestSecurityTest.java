@@ -185,7 +185,17 @@ final class RestSecurityTest {
   void commandsAndAgentsUseTlsBesidePlainHealthChecks() throws Exception {
     var file = member(LOGIN, SECURE + "\netcd3: {host: '127.0.0.1:%d'}".formatted(port));
     Files.writeString(
-        file, Files.readString(file).replaceFirst("members: .*", "listen: 127.0.0.1:7400"));
+        file,
+        Files.readString(file).replaceFirst("members: .*", "listen: 127.0.0.1:7400")
+            + """
+            postgresql:
+              listen: 127.0.0.1:5432
+              data_dir: %s/data
+              authentication:
+                superuser: {username: postgres, password: secret}
+                replication: {username: replicator, password: secret}
+            """
+                .formatted(folder));
     var agent = start(file);
     assertThat(reload(client(file)).status()).isEqualTo(202);
     assertThat(reload(remote("cacert: ca.crt, " + LOGIN)).status()).isEqualTo(202);

@@ -27,8 +27,8 @@ class SecurePageTest {
       var node = cluster.node(1);
       var made = cluster.folder().resolve("init");
       var etc = node.folder().resolve("etc");
-      node.launch(List.of("init", "trial", "--dir", "" + made, "127.0.0.1")).require();
-      node.launch(List.of("install", "--to", "" + etc, made + "/node1")).require();
+      node.launch(List.of("init", "trial", "--dir", "" + made, "192.0.2.1")).require();
+      node.launch(List.of("install", "--force", "--to", "" + etc, made + "/node1")).require();
       node.edit(
           "\ncluster:\n",
           "\ncluster:\n  tls: {certfile: %1$s/member.crt, keyfile: %1$s/member.key, cafile: %1$s/ca.crt}\n"

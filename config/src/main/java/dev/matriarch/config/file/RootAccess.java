@@ -30,7 +30,7 @@ import java.util.stream.StreamSupport;
  * can replace, root follows no link: it reads through one with that user's rights, and never writes
  * through one. Each name is opened relative to its open parent, so a swap in between gains nothing.
  *
- * <p>For users other than root, these are the ordinary operations.
+ * <p>For other users, and for an agent that runs as root, these are the ordinary operations.
  */
 public final class RootAccess {
   private static final int LINKS_MAX = 40;
@@ -57,10 +57,16 @@ public final class RootAccess {
     return System.getProperty("user.name").equals("root");
   }
 
-  /** Whether this process is root's, and {@code postgres} can change or replace the file. */
+  /** An agent works in PostgreSQL's directories, and must start even if they are behind a link. */
+  public static boolean isRootsCommand() {
+    return isRoot() && System.getProperty("matriarch.launcher") == null;
+  }
+
+  /** Whether this is root's command, and {@code postgres} can change or replace the file. */
   public static boolean isExposed(Path path) {
     try {
-      return exposure(path).isPresent() || (isRoot() && Files.exists(path) && isWritable(path));
+      return exposure(path).isPresent()
+          || (isRootsCommand() && Files.exists(path) && isWritable(path));
     } catch (IOException _) {
       return true;
     }
@@ -167,7 +173,10 @@ public final class RootAccess {
     var at = TOP;
     var links = 0;
     // The links in /proc/self/fd, as for /dev/stdin, are open files and not paths.
-    while (isRoot() && !names.isEmpty() && Files.isDirectory(at) && !isOwnDescriptor(at, names)) {
+    while (isRootsCommand()
+        && !names.isEmpty()
+        && Files.isDirectory(at)
+        && !isOwnDescriptor(at, names)) {
       var entry = at.resolve(names.getFirst());
       if (isReplaceable(at, entry)) {
         return Optional.of(new Exposure(at, names));

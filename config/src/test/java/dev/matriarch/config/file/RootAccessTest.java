@@ -58,6 +58,18 @@ final class RootAccessTest {
   }
 
   @Test
+  void anAgentThatRunsAsRootStillFollowsLinks() throws IOException {
+    var link = Files.createSymbolicLink(theirs.resolve("volume"), roots);
+    System.setProperty("matriarch.launcher", "matriarch");
+    try {
+      assertThat(RootAccess.isExposed(link)).isFalse();
+      assertThat(RootAccess.readString(link.resolve("secret"))).isEqualTo("secret");
+    } finally {
+      System.clearProperty("matriarch.launcher");
+    }
+  }
+
+  @Test
   void plainFilesAndRootsOwnLinksAreRead() throws IOException {
     assertThat(RootAccess.readString(Files.createSymbolicLink(roots.resolve("link"), secret)))
         .isEqualTo("secret");

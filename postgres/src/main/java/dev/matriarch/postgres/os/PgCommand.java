@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.os;
 
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -30,7 +31,6 @@ public record PgCommand(
   /** The message for a program that failed without any output. */
   public static final String SILENT = "no output";
 
-  private static final boolean IS_AGENT = System.getProperty("matriarch.launcher") != null;
   private static final int TAIL_LINES_MAX = 20;
   private static final int OUTPUT_LINES_MAX = 100_000;
   private static final int OUTPUT_CHARS_MAX = 2 << 20;
@@ -82,7 +82,7 @@ public record PgCommand(
    */
   public static List<String> asUser(Optional<String> osUser, List<String> argv) {
     var full = new ArrayList<>(Priority.droppingCapabilities());
-    if (osUser.isPresent() && !IS_AGENT && hasTerminal()) {
+    if (osUser.isPresent() && RootAccess.isRootsCommand() && hasTerminal()) {
       // That user could take the process over, and type into the terminal of root's command.
       full.addAll(List.of("setsid", "--wait", "--"));
     }

@@ -110,7 +110,7 @@ public record ParameterTrial(PgBinaries binaries) {
   /** The parameters may come from the data directory, and can name files to include. */
   private Optional<String> user() {
     var program = Path.of(binaries.program("postgres"));
-    return RootAccess.isRoot()
+    return RootAccess.isRootsCommand()
             && PostgresUser.passes("-x", program)
             && PostgresUser.passes("-x", Path.of(System.getProperty("java.io.tmpdir")))
         ? Optional.of(PostgresUser.NAME)

@@ -213,6 +213,7 @@ public final class Passwords {
 
   private void look(NodeView view) {
     upkeep.ifPresent(it -> it.look(view));
+    upkeep.ifPresent(it -> it.disconnect(revocations().orElse(Set.of()), view));
     var now = HostClock.now();
     view.members()
         .forEach((member, status) -> {

@@ -65,7 +65,7 @@ class CertificatesTest {
       assertThatThrownBy(reload::require).hasMessageContaining("revoked");
       assertThat(cluster.awaitHealthy()).isEqualTo(leader);
 
-      third.crash();
+      third.killAgent();
       assertThat(
               leader.operate(
                   "member",
@@ -75,6 +75,12 @@ class CertificatesTest {
                   "--force",
                   "--rotate-passwords"))
           .contains("Revoked the earlier certificates", "Rotated the superuser password");
+      cluster.await(
+          "the old host's replication to end",
+          TIMEOUT,
+          () ->
+              leader.log().stream()
+                  .anyMatch(it -> it.contains("ended the replication session of " + third)));
       third.start();
       cluster.await(
           "the old host to be rejected",

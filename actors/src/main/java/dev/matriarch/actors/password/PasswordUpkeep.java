@@ -6,18 +6,24 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.file.PgPass;
 import dev.matriarch.postgres.password.AcceptedPasswords;
+import dev.matriarch.postgres.sql.MemberSlots;
+import dev.matriarch.protocol.certificate.Revocation;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.password.Account;
+import dev.matriarch.protocol.password.Rotation;
 import dev.matriarch.protocol.password.Rotations;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,10 +43,12 @@ public final class PasswordUpkeep {
   private final Map<String, Thread> running = new HashMap<>();
   private volatile Optional<Checked> checked = Optional.empty();
   private volatile String lastFailure = "";
+  private volatile Optional<Long> enforced;
 
   public PasswordUpkeep(LocalPasswords local, PostgresHost host) {
     this.local = local;
     this.host = host;
+    enforced = replicationRotation();
   }
 
   /** Begins what is due, and does not block. */
@@ -67,6 +75,53 @@ public final class PasswordUpkeep {
                   .stream())
           .forEach(server -> begin(server.format(), () -> probe(server, role)));
     }
+  }
+
+  /**
+   * Ends the replication to revoked hosts once the password has changed. Their PostgreSQL can
+   * outlive the agent, and would keep receiving all rows.
+   */
+  public void disconnect(Set<Revocation> revocations, NodeView view) {
+    var rotation = replicationRotation();
+    if (rotation.isEmpty() || rotation.equals(enforced) || view.self().state() != PgState.RUNNING) {
+      return;
+    }
+    var former =
+        revocations.stream()
+            .filter(it -> !it.operator())
+            .map(it -> new NodeId(it.name()))
+            .distinct()
+            .filter(it -> view.statusIfReachable(it).filter(MemberStatus::replicates).isEmpty())
+            .toList();
+    begin(
+        "former hosts",
+        () -> {
+          for (var member : former) {
+            try (var connection =
+                host.local().open(PgConnection.SHORT_JOB, LocalPasswords.TIMEOUT)) {
+              if (MemberSlots.disconnect(connection, member)) {
+                LOG.info(
+                    "ended the replication session of {}, which may be a former host's", member);
+              }
+            } catch (SQLException e) {
+              warn(
+                  "could not end the replication to the former host of %s: %s"
+                      .formatted(member, e.getMessage()));
+              return;
+            }
+          }
+          enforced = rotation;
+        });
+  }
+
+  /** Its serial number, if it has finished. */
+  private Optional<Long> replicationRotation() {
+    return local
+        .store()
+        .get()
+        .of(Account.REPLICATION)
+        .filter(it -> it.phase() == Rotation.Phase.DONE)
+        .map(Rotation::serial);
   }
 
   /** A failover can lose the change of a role, and restored data can predate it. */

@@ -1,6 +1,7 @@
 package dev.matriarch.postgres.sql;
 
 import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.slot.SlotPlan;
 import java.sql.Connection;
@@ -48,6 +49,18 @@ public final class MemberSlots {
       """;
 
   private MemberSlots() {}
+
+  /**
+   * Ends the replication sessions of a member, with or without a slot. Returns whether it had one.
+   */
+  public static boolean disconnect(Connection connection, NodeId member) throws SQLException {
+    var query =
+        """
+        SELECT pg_terminate_backend(pid) FROM pg_stat_replication
+         WHERE regexp_replace(application_name, '_[0-9a-f]{16}$', '') = ?\
+        """;
+    return !Sql.rows(connection, query, Sql::columns, member.value()).isEmpty();
+  }
 
   /** Attempts every step, even after a failure. The result names each slot that failed. */
   public static Outcome apply(Connection connection, SlotPlan plan) {

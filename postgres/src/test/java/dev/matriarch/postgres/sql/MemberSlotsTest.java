@@ -7,6 +7,7 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.PgFixture.Node;
 import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
@@ -90,6 +91,22 @@ class MemberSlotsTest {
     }
     assertThat(names()).doesNotContain("dead");
     assertThat(segment).doesNotExist();
+  }
+
+  @Test
+  void onlyTheSessionOfTheNamedMemberIsEnded() throws Exception {
+    var login = PgConnection.to(node.endpoint(), PgFixture.REPLICATION);
+    try (var _ = login.openReplication("old_0123456789abcdef", TTL);
+        var _ = login.openReplication("old_2", TTL);
+        var connection = node.connect()) {
+      assertThat(MemberSlots.disconnect(connection, new NodeId("old"))).isTrue();
+
+      PgFixture.eventually(() ->
+          node.query(
+                  "SELECT string_agg(application_name, ',') FROM pg_stat_replication WHERE"
+                      + " application_name LIKE 'old%'")
+              .equals("old_2"));
+    }
   }
 
   @Test

@@ -217,7 +217,7 @@ final class RestSecurityTest {
 
   @Test
   void aNewCertificateIsServedWithoutARestart() throws Exception {
-    var agent = start(member(LOGIN, ""));
+    var agent = start(member(LOGIN, SECURE));
     assertThat(reload(remote("cacert: ca.crt, " + LOGIN)).status()).isEqualTo(202);
     ca.member("db1", 90, "subjectAltName=DNS:db1");
     agent.tls().reload();
@@ -230,7 +230,7 @@ final class RestSecurityTest {
   }
 
   @Test
-  void onlyLocalFilesPermitALoginInClearText() throws Exception {
+  void onlyLocalFilesForbidALoginInClearText() throws Exception {
     var older = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
     var logins = new AtomicInteger();
     older.createContext(
@@ -245,15 +245,14 @@ final class RestSecurityTest {
     older.start();
     cleanup.add(() -> older.stop(0));
     var file = member(LOGIN, "");
-    assertThatThrownBy(() -> reload(client(file))).hasMessageContaining("the login was not sent");
-    assertThatThrownBy(() -> reload(remote("cacert: ca.crt, " + LOGIN)))
-        .hasMessageContaining("the login was not sent");
+    assertThat(reload(client(file)).status()).isEqualTo(202);
+    assertThat(reload(remote("cacert: ca.crt, " + LOGIN)).status()).isEqualTo(202);
     Files.createDirectory(folder.resolve("control"));
     assertThat(reload(client(file)).status()).isEqualTo(202);
     Files.write(new TlsRequirementFile(folder).path(), TlsRequirementFile.encode(true));
     assertThatThrownBy(
             () -> client(file).post(address, "/reload", Map.of(), Duration.ofMillis(300)))
         .isInstanceOf(CliFailure.class);
-    assertThat(logins).hasValue(1);
+    assertThat(logins).hasValue(3);
   }
 }

@@ -242,7 +242,7 @@ public final class AgentClient implements AutoCloseable {
 
       var response = http.send(request.build(), true, BodyHandlers.ofString());
       return new Reply(response.statusCode(), response.body());
-    } catch (HttpClients.NotSent | SSLHandshakeException failure) {
+    } catch (SSLHandshakeException failure) {
       throw new CliFailure(
           "%s: %s. The request was not executed.".formatted(to, reason(failure, patience)));
     } catch (IOException failure) {
@@ -414,9 +414,7 @@ public final class AgentClient implements AutoCloseable {
             && failure.getCause().getCause() instanceof UnresolvedAddressException)) {
       return "unknown host";
     }
-    if (failure instanceof HttpClients.NotSent) {
-      return String.valueOf(failure.getMessage());
-    }
+
     if (failure instanceof SSLHandshakeException) {
       return "TLS handshake failed: %s. Set ctl.cacert to the CA certificate, or use --insecure"
           .formatted(failure.getMessage());

@@ -19,7 +19,7 @@ public record Encryption(
     /** {@code security.restapi_tls} is off, or there is no CA. */
     ALLOWED,
     /** This host or user cannot tell whether it is on. */
-    WITHOUT_LOGIN,
+    WITH_WARNING,
     NEVER
   }
 }

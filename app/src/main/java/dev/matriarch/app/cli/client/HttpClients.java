@@ -29,15 +29,6 @@ final class HttpClients implements AutoCloseable {
   /** Whether an agent has said that TLS is required. No response can reset it. */
   private volatile boolean isRequired;
 
-  /** The request was not sent, because its login would have been readable. */
-  static final class NotSent extends IOException {
-    NotSent() {
-      super(
-          "the agent offers no TLS, so the login was not sent. If it is an older agent, run the"
-              + " command on a member as root or postgres, or use --insecure");
-    }
-  }
-
   HttpClients(Encryption tls, Optional<String> authorization, Duration connectTimeout) {
     this.tls = tls;
     this.authorization = authorization;
@@ -53,8 +44,7 @@ final class HttpClients implements AutoCloseable {
   <T> HttpResponse<T> send(
       HttpRequest request, boolean needsLogin, HttpResponse.BodyHandler<T> body)
       throws IOException, InterruptedException {
-    var mayFallBack =
-        !needsLogin || authorization.isEmpty() || tls.clearText() == Encryption.ClearText.ALLOWED;
+
     var offer = offer(request, needsLogin);
     if (offer != TlsOffer.NONE) {
       try {
@@ -63,21 +53,25 @@ final class HttpClients implements AutoCloseable {
             needsLogin || isRequired || tls.clearText() != Encryption.ClearText.ALLOWED,
             body);
       } catch (SSLHandshakeException failure) {
-        if (offer == TlsOffer.REQUIRED || !mayFallBack) {
+        if (offer == TlsOffer.REQUIRED) {
           throw failure;
         }
-        if (!hasWarned.getAndSet(true)) {
-          tls.warnings()
-              .accept(
-                  "warning: using plain HTTP, because TLS with %s failed: %s"
-                      .formatted(request.uri().getAuthority(), failure.getMessage()));
-        }
+        warnOfPlainHttp(
+            "TLS with %s failed: %s".formatted(request.uri().getAuthority(), failure.getMessage()));
       }
-    }
-    if (!mayFallBack) {
-      throw new NotSent();
+    } else if (needsLogin
+        && authorization.isPresent()
+        && tls.clearText() == Encryption.ClearText.WITH_WARNING) {
+      warnOfPlainHttp(
+          request.uri().getAuthority() + " offers no TLS. To require TLS, use an https:// URL.");
     }
     return exchange(request, needsLogin, body);
+  }
+
+  private void warnOfPlainHttp(String reason) {
+    if (!hasWarned.getAndSet(true)) {
+      tls.warnings().accept("warning: using plain HTTP, because " + reason);
+    }
   }
 
   /** If TLS can be used for this request, makes it mandatory from now on. */

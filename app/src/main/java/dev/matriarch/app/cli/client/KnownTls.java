@@ -58,7 +58,7 @@ record KnownTls(KnownAgent file) {
             .orElse(client.authority().isPresent());
     return new Encryption(
         context,
-        mayRequireTls && !client.insecure() ? ClearText.WITHOUT_LOGIN : ClearText.ALLOWED,
+        mayRequireTls && !client.insecure() ? ClearText.WITH_WARNING : ClearText.ALLOWED,
         warnings);
   }
 

@@ -1,6 +1,5 @@
 package dev.matriarch.app;
 
-import dev.matriarch.app.cli.BackupCommand;
 import dev.matriarch.app.cli.ExplainCommand;
 import dev.matriarch.app.cli.FlushCommand;
 import dev.matriarch.app.cli.HistoryCommand;
@@ -20,6 +19,7 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.data.AcceptDataCommand;
+import dev.matriarch.app.cli.data.BackupCommand;
 import dev.matriarch.app.cli.data.RestoreCommand;
 import dev.matriarch.app.cli.data.UpgradeCommand;
 import dev.matriarch.app.cli.member.MemberCommand;

@@ -1,4 +1,4 @@
-/** Commands that replace the data of the whole cluster. */
+/** Commands that back up or replace the data of the whole cluster. */
 @NullMarked
 package dev.matriarch.app.cli.data;
 

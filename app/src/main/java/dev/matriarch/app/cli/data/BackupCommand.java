@@ -1,4 +1,4 @@
-package dev.matriarch.app.cli;
+package dev.matriarch.app.cli.data;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;

@@ -33,6 +33,7 @@ $(for node in "${@:2}"; do echo "    $node: {ansible_host: ${address[$node]}}"; 
     matriarch_package: "$1"
     matriarch_postgresql_packages: [$server]
     matriarch_install_force: true
+    matriarch_init_options: [--secure]
     matriarch_timeout: 240
     matriarch_config:
       pgbouncer: {socket: /var/run/postgresql/.s.PGSQL.6432}
@@ -75,7 +76,9 @@ ansible_install() {
 ansible_upgrade() {
   step 'running the role again'
   await 60 has_parameter
-  expect 'clients can connect through PgBouncer' sql 'SELECT 1' -h "${address[node1]}" -p 6432
+  sql "CREATE USER app PASSWORD '$password'"
+  expect 'clients can connect through PgBouncer' sql 'SELECT 1' -h "${address[node1]}" -p 6432 -U app -d postgres
+  expect 'the superuser cannot' not sql 'SELECT 1' -h "${address[node1]}" -p 6432
   expect 'a second run changes nothing' play_changes_nothing
   expect_no_ca_on_hosts
   step "upgrading to ${1##*/} with Ansible"

@@ -137,6 +137,7 @@ check_lifecycle() {
   expect 'the example is a valid configuration' on node1 matriarch --validate-config /usr/share/doc/matriarch/examples/matriarch.yml
   check_processes "$(leader)"
   start_writer
+  expect 'doctor --strict passes' on node1 matriarch doctor --strict
   step 'switching over'
   run_tutorial 6
   await_healthy

@@ -53,7 +53,7 @@ expect_no_lost_row() {
 start_cluster() {
   local name project=$work/projects/main
   step 'bootstrapping the cluster of compose.yaml'
-  init_project main "${members[@]}"
+  init_project main --secure "${members[@]}"
   echo 'CREATE TABLE rows (n bigint)' >"$project/initdb.d/rows.sql"
   admit_barman "$project"/*/matriarch.yml
   password=$(cut -d : -f 5 "$project/superuser.pgpass")

@@ -98,7 +98,7 @@ has_stopped_cleanly() { sed -n '/because the container is stopping/,$p' "$logs/$
 check_own_host() {
   local folder=$work/projects/hosts/node1
   step "starting a host's own compose.yaml, with HTTPS"
-  init_project hosts 10.0.0.200
+  init_project hosts --secure 10.0.0.200
   sed -i 's|^restapi:|ctl: {cacert: /etc/matriarch/ca.crt}\n&\n  certfile: /etc/matriarch/member.crt\n  keyfile: /etc/matriarch/member.key|' "$folder/matriarch.yml"
   load_project "$folder/compose.yaml"
   create node1 10.0.0.200

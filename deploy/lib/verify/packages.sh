@@ -30,6 +30,7 @@ run_package_suite() {
   case $1 in
     deb) deploy/package-check 12 "$old"/*.deb "$new"/*.deb ;;
     production) deploy/package-check --production 12 "$old"/*.deb ;;
+    hardening) deploy/package-check --hardening 12 "$new"/*.deb ;;
     busy) deploy/package-check --busy 12 "$old"/*.deb ;;
     rpm) deploy/package-check --rpm 12 "$old"/*.rpm "$new"/*.rpm ;;
     ansible) deploy/package-check --ansible 12 "$old"/*.deb "$new"/*.deb ;;

@@ -30,6 +30,7 @@ class SuiteTablesTest {
                 "platforms",
                 "deb",
                 "production",
+                "hardening",
                 "container",
                 "rpm",
                 "ansible",

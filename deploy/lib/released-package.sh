@@ -1,0 +1,20 @@
+#!/bin/bash
+# released-package.sh COMMIT prints the path of that commit's Debian package, which it builds once from the Git history. Exit status: 2 if
+# it cannot be built.
+set -euo pipefail
+here=$(dirname -- "${BASH_SOURCE[0]}")
+# shellcheck source=deploy/lib/unpack.sh
+source "$here/unpack.sh"
+
+from_git() {
+  try git -C "$here/../.." archive --prefix sources/ --output "$work/sources.tar" "$1"
+  tar -C "$work" -xf "$work/sources.tar"
+  # Linting and compiling the tests would take most of the time.
+  sed -i -E '/<arg>-(Xplugin:|Werror)/d' "$work/sources/pom.xml"
+  sed -i 's/-DskipTests/-Dmaven.test.skip=true -Dexec.skip/' "$work/sources/deploy/package"
+  try env DPKG_DEB_COMPRESSOR_LEVEL=0 "$work/sources/deploy/package" --formats deb --cache witness --output "$work/new"
+}
+
+unpack_for Package "${1:?usage: released-package.sh COMMIT}"
+unpack_once "$target" from_git "$1"
+echo "$target"/*.deb

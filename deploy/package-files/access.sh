@@ -24,7 +24,7 @@ accesses() {
   for user in postgres replicator rewinder pgbouncer_lookup; do
     secret=$(folder_password "$1" "$user")
     for route in 5432/postgres '5432/?replication=true' 6432/postgres 6432/pgbouncer; do
-      ! on "$1" env PGPASSWORD="$secret" PGCONNECT_TIMEOUT=10 PGSSLCERT="/root/$1/member.crt" PGSSLKEY="/root/$1/member.key" \
+      ! on "$1" env PGPASSWORD="$secret" PGCONNECT_TIMEOUT=10 \
         "$pg_bin/psql" -Xwq -c '\q' "postgresql://$user@$ip:$route" || echo "${route%/*}:$user"
     done | uniq
   done
@@ -99,5 +99,5 @@ check_operator() {
   type_on node1 'matriarch certificate revoke --operator alice'
   for node in "${nodes[@]}"; do await 10 refuses_operator "$node"; done
   expect 'the operator can no longer change anything' not in_home client "matriarch pause $as_operator"
-  expect 'the audit has the refusal' audited 'alice.* 40[13]'
+  expect 'the audit has the refusal' audited 'result: 403 .*alice is revoked'
 }

@@ -113,6 +113,8 @@ expect_secure_cluster() {
 # join_host HOST MEMBER
 join_host() {
   local line
+  # A starting agent has the highest priority, and would take all CPUs of a small machine from the other hosts for seconds.
+  taskset -pc "$(awk -F '[\t,-]' '/^Cpus_allowed_list/ { print $NF }' /proc/self/status)" "${init[$1]}" >/dev/null
   type_on client "scp -p matriarch_*.deb ${address[$1]}:"
   type_on "$1" "$(printed getting-started/production.md 'apt-get install')"
   line=$(printed operation/members.md 'scp ')
@@ -208,7 +210,7 @@ expect_no_secret_in_logs() {
   local host
   for host in "${!address[@]}"; do
     journal "$host"
-    find "$work/$host/root/var" \( -path '*/matriarch/control/*.log' -o -path '*/log/pgbackrest/*' -o -name pgbouncer.log \) -type f -exec cat {} +
+    find "$work/$host/root/var" -ignore_readdir_race \( -path '*/matriarch/control/*.log' -o -path '*/log/pgbackrest/*' -o -name pgbouncer.log \) -type f -exec cat {} +
   done >"$work/all.log"
   expect 'no log has a password' not grep -aFf "$secrets" "$work/all.log"
 }

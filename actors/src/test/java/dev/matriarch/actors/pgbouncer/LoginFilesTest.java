@@ -11,8 +11,10 @@ import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("clients")
 class LoginFilesTest {
   @Test
   void verificationUsesTheStandbysAuthoritiesAndLeavesTlsEnabled() throws IOException {

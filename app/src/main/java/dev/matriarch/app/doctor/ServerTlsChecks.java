@@ -98,7 +98,7 @@ public record ServerTlsChecks(PostgresHost host, NodeView view) {
     return poolers.allMatch(it -> it.logins().filter(its -> its.managed()).isPresent())
         ? "Run `matriarch edit-config -s security.verify_servers=true`."
         : "First let each PgBouncer use the agent's login settings, then turn on"
-              + " security.verify_servers.";
+            + " security.verify_servers.";
   }
 
   private String enablingTls() {

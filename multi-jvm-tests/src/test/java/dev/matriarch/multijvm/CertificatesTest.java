@@ -73,8 +73,9 @@ class CertificatesTest {
                   third.name(),
                   "--dir=" + directory,
                   "--force",
+                  "--no-certificate",
                   "--rotate-passwords"))
-          .contains("Revoked the earlier certificates", "Rotated the superuser password");
+          .contains("Revoked the certificates", "Rotated the superuser password");
       cluster.await(
           "the old host's replication to end",
           TIMEOUT,
@@ -98,6 +99,7 @@ class CertificatesTest {
           .contains(leader.operate("password", "show", "restapi").strip());
 
       third.crash();
+      leader.operate("certificate", "renew", "" + directory, third.name());
       Initialized.join(cluster, third, leader);
       third.start();
       cluster.await(

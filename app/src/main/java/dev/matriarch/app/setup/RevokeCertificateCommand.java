@@ -64,7 +64,7 @@ final class RevokeCertificateCommand extends ChangeCommand {
               out());
           operator.ifPresent(it -> cluster.revokeOperator(it, issued));
           member.ifPresent(it -> {
-            cluster.revokeMember(it, Optional.empty());
+            cluster.revokeMember(it);
             out()
                 .println(
                     "If a former host knows the passwords, run `matriarch password rotate all`.");

@@ -67,16 +67,19 @@ public record CertificateRequests(
           case "list" -> CertificateLedger.EMPTY;
           case "admit" -> held(given, false, known);
           case "renew" -> held(given, true, known);
+          case "replace" ->
+              replaceHost(new NodeId(name(body.path("member"))), given, known, warnings);
           case "revoke" -> {
             if (body.has("operator") == body.has("member")) {
               throw new Refusal(400, "the request must have either the field member or operator");
             }
             yield body.has("operator")
                 ? revokeOperator(name(body.path("operator")), given)
-                : revokeMember(new NodeId(name(body.path("member"))), given, known, warnings);
+                : revokeMember(new NodeId(name(body.path("member"))), known, warnings);
           }
           default ->
-              throw new Refusal(400, "the field action must be list, admit, renew or revoke");
+              throw new Refusal(
+                  400, "the field action must be list, admit, renew, replace or revoke");
         };
     known.store().merge(change);
     var pending = change.equals(CertificateLedger.EMPTY) ? List.<NodeId>of() : spread(change);
@@ -108,11 +111,22 @@ public record CertificateRequests(
   }
 
   private CertificateLedger revokeMember(
+      NodeId member, MemberCertificates known, List<String> warnings) throws Refusal {
+    requireLeader(known);
+    return revoking(member, known.policy().revoke(member), warnings);
+  }
+
+  private CertificateLedger replaceHost(
       NodeId member, List<X509Certificate> given, MemberCertificates known, List<String> warnings)
       throws Refusal {
     var admitted = held(given, false, known);
     var successor = admitted.heldBy(member).stream().map(HeldCertificate::facts).findFirst();
-    return switch (known.policy().revoke(member, successor)) {
+    return admitted.merge(revoking(member, known.policy().replace(member, successor), warnings));
+  }
+
+  private static CertificateLedger revoking(
+      NodeId member, RevocationPolicy.Decision decision, List<String> warnings) throws Refusal {
+    return switch (decision) {
       case RevocationPolicy.Refuse(var answer) ->
           throw new Refusal(
               answer.result() == OperatorAnswer.Result.BUSY ? 409 : 412, answer.text());
@@ -126,14 +140,13 @@ public record CertificateRequests(
               "the cluster had no record of a valid certificate of %1$s, so this revokes those with the common name %1$s. If your CA uses other names, also run `matriarch certificate revoke --member COMMON_NAME`."
                   .formatted(member));
         }
-        yield admitted.merge(CertificateLedger.revoking(Set.of(revocation)));
+        yield CertificateLedger.revoking(Set.of(revocation));
       }
     };
   }
 
-  /** Checks certificates for the members. Only the leader is sure to know who those are. */
-  private CertificateLedger held(
-      List<X509Certificate> given, boolean isRenewal, MemberCertificates known) throws Refusal {
+  /** Only the leader is sure to know who the members are. */
+  private void requireLeader(MemberCertificates known) throws Refusal {
     if (settings.get().store().isPresent()) {
       throw new Refusal(
           412,
@@ -144,6 +157,12 @@ public record CertificateRequests(
       throw new Refusal(
           412, "%s is not the leader. Check `matriarch list`.".formatted(settings.get().name()));
     }
+  }
+
+  /** Checks certificates for the members. */
+  private CertificateLedger held(
+      List<X509Certificate> given, boolean isRenewal, MemberCertificates known) throws Refusal {
+    requireLeader(known);
     var own = tls.orElseThrow();
     // A new host is not in cluster.tls.names yet.
     var trust =

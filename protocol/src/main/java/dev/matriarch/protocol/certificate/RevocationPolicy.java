@@ -38,22 +38,30 @@ public record RevocationPolicy(
   /** {@code BUSY} may pass within seconds. */
   public record Refuse(OperatorAnswer answer) implements Decision {}
 
-  /**
-   * Revokes all certificates of a former member, or the earlier ones of a current member.
-   *
-   * @param successor the certificate of the host that replaces the member's
-   */
-  public Decision revoke(NodeId member, Optional<CertificateFacts> successor) {
+  /** Revokes all certificates of a former member, or the earlier ones of a current member. */
+  public Decision revoke(NodeId member) {
     var inUse = Optional.ofNullable(running.get(member)).filter(_ -> members.contains(member));
-    if (successor.isPresent() && inUse.isPresent()) {
-      return busy("the agent of %s is running. Stop it first.".formatted(member));
-    }
-    var kept = successor.or(() -> inUse);
-    if (members.contains(member) && kept.isEmpty()) {
+    if (members.contains(member) && inUse.isEmpty()) {
       return busy(
           "%s is a member, and has not reported its certificate. Start or upgrade its agent, or use `matriarch member remove` or `member replace`."
               .formatted(member));
     }
+    return revokeExcept(member, inUse, inUse);
+  }
+
+  /**
+   * Revokes all certificates of a member's old host.
+   *
+   * @param successor the new host's certificate, if it has been issued
+   */
+  public Decision replace(NodeId member, Optional<CertificateFacts> successor) {
+    return members.contains(member) && running.containsKey(member)
+        ? busy("the agent of %s is running. Stop it first.".formatted(member))
+        : revokeExcept(member, successor, Optional.empty());
+  }
+
+  private Decision revokeExcept(
+      NodeId member, Optional<CertificateFacts> kept, Optional<CertificateFacts> inUse) {
     // A running member may be about to install a certificate that was issued after its current one.
     var issuedBefore = inUse.map(CertificateFacts::issued).orElse(now);
     var known =

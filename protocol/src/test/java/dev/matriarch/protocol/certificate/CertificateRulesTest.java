@@ -43,8 +43,16 @@ class CertificateRulesTest {
   }
 
   @Test
+  void aReplacedHostIsRevokedBeforeItsSuccessorHasACertificate() {
+    var revoked = revocation(policy(Map.of(C, OF_C), A, C).replace(C, Optional.empty()));
+
+    assertThat(revoked.covers(OF_C)).isTrue();
+    assertThat(revoked.covers(certificate("c", "c2", NOW))).isFalse();
+  }
+
+  @Test
   void aRemovalCoversKeysThatNoAgentHasSeenButNotLaterOnes() {
-    var revoked = revocation(policy(Map.of(B, OF_B), A, B).revoke(C, Optional.empty()));
+    var revoked = revocation(policy(Map.of(B, OF_B), A, B).revoke(C));
 
     assertThat(List.of(OF_C, certificate("c", "c2", NOW - 1))).allMatch(revoked::covers);
     assertThat(
@@ -59,9 +67,7 @@ class CertificateRulesTest {
   @Test
   void aKnownKeyStaysRevokedHoweverItIsSignedAgain() {
     var revoked =
-        revocation(
-            policy(Map.of(C, certificate("db3.example.com", "c1", 10)), A)
-                .revoke(C, Optional.empty()));
+        revocation(policy(Map.of(C, certificate("db3.example.com", "c1", 10)), A).revoke(C));
 
     assertThat(
             List.of(certificate("other", "c1", NOW + 50), certificate("db3.example.com", "c0", 5)))
@@ -71,10 +77,10 @@ class CertificateRulesTest {
   @Test
   void aReplacementSparesOnlyTheNewHostUntilThatIsReplacedToo() {
     var next = certificate("c", "c2", NOW - 5);
-    var first = revocation(policy(Map.of(C, OF_C), A, C).revoke(C, Optional.of(next)));
+    var first = revocation(policy(Map.of(C, OF_C), A, C).replace(C, Optional.of(next)));
     var second =
         revocation(
-            policy(Map.of(C, next), A, C).revoke(C, Optional.of(certificate("c", "c3", NOW))));
+            policy(Map.of(C, next), A, C).replace(C, Optional.of(certificate("c", "c3", NOW))));
 
     assertThat(first.covers(OF_C)).isTrue();
     assertThat(first.covers(next)).isFalse();
@@ -83,7 +89,7 @@ class CertificateRulesTest {
 
   @Test
   void aRunningMemberLosesOnlyItsEarlierCertificates() {
-    var revoked = revocation(policy(Map.of(A, OF_A), A).revoke(A, Optional.empty()));
+    var revoked = revocation(policy(Map.of(A, OF_A), A).revoke(A));
 
     assertThat(revoked.covers(certificate("a", "a0", 5))).isTrue();
     assertThat(List.of(OF_A, certificate("a", "not installed yet", 20))).noneMatch(revoked::covers);
@@ -98,9 +104,7 @@ class CertificateRulesTest {
     for (var a : all) {
       for (var b : all) {
         for (var c : all) {
-          var decision =
-              (RevocationPolicy.Revoke)
-                  policy(Map.of(A, a, B, b, C, c), A, B).revoke(C, Optional.empty());
+          var decision = (RevocationPolicy.Revoke) policy(Map.of(A, a, B, b, C, c), A, B).revoke(C);
           var isShared = c.key().equals(a.key()) || c.key().equals(b.key());
 
           assertThat(List.of(a, b)).noneMatch(decision.revocation()::covers);
@@ -115,19 +119,16 @@ class CertificateRulesTest {
   void aRevocationThatCouldLockOutAMemberIsRefused() {
     assertThat(
             List.of(
-                policy(Map.of(), A, B).revoke(C, Optional.empty()),
-                policy(Map.of(B, OF_B), A, B).revoke(B, Optional.empty()),
-                policy(Map.of(), A).revoke(A, Optional.of(certificate("a", "a2", NOW)))))
+                policy(Map.of(), A, B).revoke(C),
+                policy(Map.of(B, OF_B), A, B).revoke(B),
+                policy(Map.of(), A).replace(A, Optional.of(certificate("a", "a2", NOW)))))
         .hasOnlyElementsOfType(RevocationPolicy.Refuse.class);
   }
 
   @Test
   void formerMembersAreReportedUntilTheyAreRevoked() {
     var before = policy(Map.of(C, OF_C), A);
-    var revocations =
-        Set.of(
-            revocation(before.revoke(B, Optional.empty())),
-            revocation(before.revoke(C, Optional.empty())));
+    var revocations = Set.of(revocation(before.revoke(B)), revocation(before.revoke(C)));
     var after =
         new RevocationPolicy(
             before.ledger().merge(CertificateLedger.revoking(revocations)),
@@ -142,9 +143,7 @@ class CertificateRulesTest {
   @Test
   void anOutdatedLedgerUndoesNoRevocation() {
     var old = holding(Map.of(A, OF_A, C, OF_C));
-    var change =
-        CertificateLedger.revoking(
-            Set.of(revocation(policy(Map.of(), A).revoke(C, Optional.empty()))));
+    var change = CertificateLedger.revoking(Set.of(revocation(policy(Map.of(), A).revoke(C))));
     var merged = change.merge(old);
 
     assertThat(merged).isEqualTo(old.merge(change)).isEqualTo(merged.merge(old));

@@ -82,22 +82,30 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
         answer.pending().stream().filter(it -> names.contains(it.value())).toList());
   }
 
+  /** Revokes all certificates of a former member, or the earlier ones of a current member. */
+  public void revokeMember(String name) {
+    revoke(name, Map.of("action", "revoke", "member", name));
+  }
+
   /**
-   * Revokes all certificates of a former member, or the earlier ones of a current member.
+   * Revokes all certificates of a member's old host.
    *
-   * @param successor the certificate of the host that replaces the member's
+   * @param successor the new host's certificate, if it has been issued
    */
-  public void revokeMember(String name, Optional<X509Certificate> successor) {
-    var answer =
-        send(
-            leader(),
-            Map.of(
-                "action",
-                "revoke",
-                "member",
-                name,
-                "certificates",
-                encoded(successor.stream().toList())));
+  public void replaceHost(String name, Optional<X509Certificate> successor) {
+    revoke(
+        name,
+        Map.of(
+            "action",
+            "replace",
+            "member",
+            name,
+            "certificates",
+            encoded(successor.stream().toList())));
+  }
+
+  private void revoke(String name, Map<String, ?> request) {
+    var answer = send(leader(), request);
     answer.warnings().forEach(it -> err.println("warning: " + it));
     var isMember = answer.current().stream().anyMatch(it -> it.member().value().equals(name));
     conclude(

@@ -28,18 +28,31 @@ final class FormerHost {
     return rotate;
   }
 
-  /**
-   * The member list has already changed, so a failure here is only a warning unless a rotation was
-   * requested.
-   *
-   * @param successor the certificate of the host that replaces it
-   */
-  void lockOut(
+  void lockOutRemoved(String name, CertificateClient cluster, Consent consent) {
+    offerRotation(
+        revoke(name, cluster, () -> cluster.revokeMember(name), "Then run"), cluster, consent);
+  }
+
+  void lockOutReplaced(
       String name,
       Optional<X509Certificate> successor,
       CertificateClient cluster,
       Consent consent) {
-    var problem = revoke(name, successor, cluster);
+    offerRotation(
+        revoke(
+            name,
+            cluster,
+            () -> cluster.replaceHost(name, successor),
+            "When the new host has joined, run"),
+        cluster,
+        consent);
+  }
+
+  /**
+   * The member list has already changed, so a failed revocation is only a warning unless a rotation
+   * was requested.
+   */
+  private void offerRotation(Optional<String> problem, CertificateClient cluster, Consent consent) {
     if (problem.isPresent() && rotate) {
       throw new CliFailure(problem.get());
     } else if (problem.isPresent()) {
@@ -74,24 +87,19 @@ final class FormerHost {
   }
 
   private static Optional<String> revoke(
-      String name, Optional<X509Certificate> successor, CertificateClient cluster) {
+      String name, CertificateClient cluster, Runnable request, String whenToRepeat) {
     try {
       if (!cluster.hasTls()) {
         return Optional.of(
             "the old host of %s keeps its access, because cluster.tls is not set. Erase it, or change the passwords manually."
                 .formatted(name));
       }
-      cluster.revokeMember(name, successor);
+      request.run();
       return Optional.empty();
     } catch (CliFailure e) {
       return Optional.of(
           "could not revoke the certificates of %s: %s\n%s"
-              .formatted(
-                  name,
-                  e.getMessage(),
-                  remedy(
-                      name,
-                      successor.isPresent() ? "When the new host has joined, run" : "Then run")));
+              .formatted(name, e.getMessage(), remedy(name, whenToRepeat)));
     }
   }
 

@@ -43,7 +43,7 @@ final class RemoveMemberCommand extends ChangeCommand {
               "Its host still has the data. Stop PostgreSQL and PgBouncer there, because open"
                   + " sessions outlast a password, and erase it.");
       out().println(HostCommand.UPDATE_CLIENTS);
-      former.lockOut(name, Optional.empty(), new CertificateClient(agents, out(), err()), consent);
+      former.lockOutRemoved(name, new CertificateClient(agents, out(), err()), consent);
     }
     return 0;
   }

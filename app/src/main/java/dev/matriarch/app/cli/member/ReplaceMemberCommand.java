@@ -40,9 +40,9 @@ final class ReplaceMemberCommand extends JoinCommand {
 
   @Override
   void run(AgentClient agents, AgentSettings own) {
-    if (former.wantsRotation() && tls(own).isEmpty()) {
+    if (former.wantsRotation() && own.cluster().tls().isEmpty()) {
       throw new CliFailure(
-          "--rotate-passwords requires cluster.tls and a new certificate; otherwise the old host"
+          "--rotate-passwords requires cluster.tls; otherwise the old host"
               + " would receive the new passwords. Nothing was changed.");
     }
     var at =
@@ -72,18 +72,25 @@ final class ReplaceMemberCommand extends JoinCommand {
               "warning: the last status of %s is not known. If it had tags, add them to its file; if it was a witness, use --witness."
                   .formatted(name));
     }
-    if (own.cluster().tls().isPresent() && written.folder().certificate().isEmpty()) {
+    var lacksCertificate =
+        own.cluster().tls().isPresent() && written.folder().certificate().isEmpty();
+    if (lacksCertificate && !former.wantsRotation()) {
       err()
           .println(
-              "warning: the old host's certificate stays valid, because the new host may reuse it. "
-                  + FormerHost.remedy(name, "When the new host runs with a new key, run"));
+              "warning: the old host's certificate stays valid, because the new host may reuse it."
+                  + " To revoke it now, repeat this command with --rotate-passwords. "
+                  + FormerHost.remedy(name, "Or, when the new host runs with a new key, run"));
     } else {
-      former.lockOut(
+      former.lockOutReplaced(
           name,
           written.folder().certificate(),
           new CertificateClient(agents, out(), err()),
           consent);
       written.updatePasswords(RotatedSettings.load(own, it -> err().println("warning: " + it)));
+      if (lacksCertificate) {
+        out()
+            .println("The new host needs a certificate that is issued from now on, for a new key.");
+      }
     }
   }
 }

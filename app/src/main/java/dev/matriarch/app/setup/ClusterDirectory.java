@@ -69,6 +69,7 @@ record ClusterDirectory(Path path) {
         NewPgBouncer.put(cluster, folder, files);
       }
       files.put(folder.file(MemberFolder.CONFIGURATION), cluster.configuration(member));
+      cluster.origin().files(member).forEach((name, text) -> files.put(folder.file(name), text));
       files.put(folder.file("haproxy.cfg"), cluster.haproxy(options.withPgBouncer()));
     }
     files.write();

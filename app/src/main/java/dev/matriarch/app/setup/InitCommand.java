@@ -8,6 +8,7 @@ import dev.matriarch.config.yaml.ListenAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -81,7 +82,8 @@ public final class InitCommand implements Callable<Integer> {
             : hosts;
     var members = Member.parseAll(written, witnesses);
     var project = compose.project(scope, members, spec.commandLine().getParseResult());
-    var cluster = new NewCluster(scope, members, admitted(members), options);
+    var origin = new DataOrigin.Empty();
+    var cluster = new NewCluster(scope, members, admitted(members), options, origin, Map.of());
     var target = new ClusterDirectory(directory.orElse(Path.of(scope)));
     target.create(cluster, members, options);
     if (members.size() == 2) {
@@ -89,7 +91,7 @@ public final class InitCommand implements Callable<Integer> {
     }
     var steps =
         project.isPresent() ? project.get().write(target) : nextSteps(target, cluster, members);
-    spec.commandLine().getOut().print(steps);
+    spec.commandLine().getOut().print(origin.summary() + steps);
     if (options.encryptsBackups()) {
       spec.commandLine()
           .getOut()
@@ -150,7 +152,7 @@ public final class InitCommand implements Callable<Integer> {
     2. On each host, as root (FOLDER is the copy; remove it afterwards):
          %s
     3. Watch the cluster start with "matriarch list" on any member, then connect:
-         PGPASSFILE=%s psql 'host=%s user=postgres target_session_attrs=read-write'
+         PGPASSFILE=%s psql 'host=%s user=%s target_session_attrs=read-write'
 
     The members must reach each other on the ports 5432, 7400 and 8008.
     Clients may log in to PostgreSQL from %s.
@@ -170,6 +172,7 @@ public final class InitCommand implements Callable<Integer> {
             hostSteps(),
             word(target.pgpass()),
             cluster.withPostgres().map(Member::host).collect(Collectors.joining(",")),
+            cluster.origin().superuser(),
             clients.isEmpty()
                 ? "the members' subnets (see pg_hba in `matriarch show-config`)"
                 : String.join(", ", clients),

@@ -1,17 +1,23 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.yaml.snakeyaml.DumperOptions;
@@ -34,17 +40,25 @@ final class NewCluster {
   private final Credentials lookup = new Credentials("pgbouncer_lookup", Optional.of(password()));
   private final List<String> example;
   private final ClusterOptions options;
+  private final DataOrigin origin;
   private final Map<String, Object> dynamic;
 
   /**
    * @param clients addresses as {@code pg_hba.conf} has them
+   * @param sized parameters that fit the hosts, which yield to all others
    */
-  NewCluster(String name, List<Member> members, List<String> clients, ClusterOptions options) {
+  NewCluster(
+      String name,
+      List<Member> members,
+      List<String> clients,
+      ClusterOptions options,
+      DataOrigin origin,
+      Map<String, String> sized) {
     this.name = name;
     this.members = members;
     this.clients = clients;
     this.options = options;
-    dynamic = options.dynamic(name, members);
+    this.origin = origin;
     example =
         shipped("conf/matriarch.yml")
             .replace(
@@ -54,11 +68,37 @@ final class NewCluster {
                     .map(Path::toString)
                     .orElse(HostLayout.ofThisHost().dataDirectory()))
             .replaceFirst(
-                "(username: postgres\\s+password:) change-me", "$1 " + scalar(superuserPassword))
+                "username: postgres(\\s+password:) change-me",
+                "username: %s$1 %s"
+                    .formatted(
+                        Matcher.quoteReplacement(scalar(origin.superuser())),
+                        scalar(superuserPassword)))
             .lines()
             .dropWhile(it -> it.startsWith("#"))
             .map(it -> it.replace("change-me", scalar(password())))
             .toList();
+    Map<String, Map<String, Map<String, Object>>> defaults =
+        new Yaml().load(String.join("\n", example));
+    var merged = defaults.getOrDefault("bootstrap", Map.of()).getOrDefault("dcs", Map.of());
+    for (var layer :
+        List.<Map<String, ?>>of(
+            Map.of("postgresql", Map.of("pg_hba", defaultHba())),
+            sized.isEmpty() ? Map.of() : Map.of("postgresql", Map.of("parameters", sized)),
+            origin.dynamic(defaultHba()),
+            options.isStrict() ? Map.of("synchronous_mode_strict", true) : Map.of(),
+            options.dynamic(name, members))) {
+      merged = MergePatch.apply(merged, layer);
+    }
+    dynamic = merged;
+  }
+
+  DataOrigin origin() {
+    return origin;
+  }
+
+  /** The first dynamic configuration. */
+  DynamicSettings settings() {
+    return DynamicSettingsReader.read(dynamic).settings();
   }
 
   private static String password() {
@@ -74,16 +114,21 @@ final class NewCluster {
 
   /** The superuser's login for psql. */
   String pgpass() {
-    return "*:*:*:postgres:%s\n".formatted(superuserPassword);
+    return "*:*:*:%s:%s\n".formatted(origin.superuser(), superuserPassword);
   }
 
   String configuration(Member own) {
-    return example.stream()
-        .takeWhile(it -> !own.isWitness() || !it.equals("postgresql:"))
-        .flatMap(it -> adapted(it, own))
-        .collect(
-            Collectors.joining(
-                "\n", "# Written by \"matriarch init\". This file contains passwords.\n", "\n"));
+    var text =
+        example.stream()
+            .takeWhile(it -> !own.isWitness() || !it.equals("postgresql:"))
+            .flatMap(it -> adapted(it, own))
+            .collect(Collectors.joining("\n"));
+    var local = origin.local(own);
+    if (!local.isEmpty()) {
+      Map<String, Object> keys = new Yaml().load(text);
+      text = block(MergePatch.apply(keys, local), 0).collect(Collectors.joining("\n"));
+    }
+    return "# Written by \"matriarch init\". This file contains passwords.\n" + text + "\n";
   }
 
   private Stream<String> adapted(String line, Member own) {
@@ -106,14 +151,22 @@ final class NewCluster {
               "      username: " + lookup.username(),
               "      password: " + scalar(lookup.password().orElseThrow()),
               line);
-      case "synchronous_mode_strict:" -> Stream.of(key + " " + options.isStrict());
-      case "maximum_lag_on_failover:" -> Stream.concat(Stream.of(line), block(dynamic, 4));
-      case "use_pg_rewind:" -> Stream.concat(Stream.of(line), block(Map.of("pg_hba", hba()), 6));
+      case "synchronous_mode:", "synchronous_mode_strict:" ->
+          dynamicKeys(it -> key.strip().equals(it + ":"));
+      case "maximum_lag_on_failover:" ->
+          dynamicKeys(it -> !it.matches("synchronous_mode(_strict)?"));
+      case "postgresql:", "use_pg_rewind:" -> Stream.of(line).filter(it -> !it.startsWith(" "));
       case "pg_hba:" ->
           block(options.withTls() ? Map.of("parameters", tlsParameters()) : Map.of(), 2);
       case "node2:", "node3:" -> Stream.empty();
       default -> Stream.of(line);
     };
+  }
+
+  private Stream<String> dynamicKeys(Predicate<String> chosen) {
+    var keys = new LinkedHashMap<>(dynamic);
+    keys.keySet().removeIf(chosen.negate());
+    return block(keys, 4);
   }
 
   private static int port(String line) {
@@ -156,7 +209,7 @@ final class NewCluster {
   /**
    * The example's lines. They go into the dynamic configuration, which a member's own would hide.
    */
-  List<String> hba() {
+  private List<String> defaultHba() {
     return example.stream()
         .filter(it -> it.startsWith(HBA_LINE))
         .flatMap(it -> hbaLines(it.substring(HBA_LINE.length())))

@@ -25,7 +25,9 @@ final class NewPgBouncer {
 
   static void put(NewCluster cluster, MemberFolder folder, PrivateFiles files) {
     files
-        .put(folder.file(CONFIGURATION), configuration(cluster.tlsParameters(), cluster.hba()))
+        .put(
+            folder.file(CONFIGURATION),
+            configuration(cluster.tlsParameters(), cluster.settings().pgHba()))
         .put(folder.file(USERS), NO_USERS);
   }
 

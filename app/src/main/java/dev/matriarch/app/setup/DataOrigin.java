@@ -1,0 +1,42 @@
+package dev.matriarch.app.setup;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Where the data of a new cluster comes from, and the configuration that comes with it. The maps
+ * are merge patches, in which {@code null} removes a key.
+ */
+interface DataOrigin {
+  /** The first leader runs initdb. */
+  record Empty() implements DataOrigin {}
+
+  /**
+   * For {@code bootstrap.dcs}. It overrides the defaults, and yields to the options of {@code
+   * init}.
+   *
+   * @param hba the lines of an empty cluster, which apply unless the result has others
+   */
+  default Map<String, ?> dynamic(List<String> hba) {
+    return Map.of();
+  }
+
+  /** For the member's whole configuration file. */
+  default Map<String, ?> local(Member member) {
+    return Map.of();
+  }
+
+  default String superuser() {
+    return "postgres";
+  }
+
+  /** The texts of further files in the member's folder, by name. */
+  default Map<String, String> files(Member member) {
+    return Map.of();
+  }
+
+  /** Whole lines, which are printed before the next steps. */
+  default String summary() {
+    return "";
+  }
+}

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.backup;
 
 import dev.matriarch.protocol.backup.BackupRules;
+import dev.matriarch.protocol.backup.FirstBackup;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.status.BackupReport;
@@ -19,6 +20,7 @@ final class BackupJob {
 
   private final long id = System.currentTimeMillis();
   private final BackupRequest request;
+  private final boolean isAutomatic;
   private final PgBackRest pgBackRest;
   private final RepositoryWatch repository;
   private final Thread thread = Thread.ofPlatform().daemon().name("backup").unstarted(this::run);
@@ -26,8 +28,13 @@ final class BackupJob {
   private volatile Optional<String> canceled = Optional.empty();
   private volatile Optional<Result> result = Optional.empty();
 
-  BackupJob(BackupRequest request, PgBackRest pgBackRest, RepositoryWatch repository) {
+  BackupJob(
+      BackupRequest request,
+      boolean isAutomatic,
+      PgBackRest pgBackRest,
+      RepositoryWatch repository) {
     this.request = request;
+    this.isAutomatic = isAutomatic;
     this.pgBackRest = pgBackRest;
     this.repository = repository;
   }
@@ -36,8 +43,16 @@ final class BackupJob {
     thread.start();
   }
 
-  BackupRequest request() {
-    return request;
+  boolean isAutomatic() {
+    return isAutomatic;
+  }
+
+  boolean isCanceled() {
+    return canceled.isPresent();
+  }
+
+  boolean fulfills(BackupRequest other) {
+    return isAutomatic ? FirstBackup.fulfills(request, other) : other.isFulfilledBy(request);
   }
 
   BackupReport.Job report() {
@@ -57,6 +72,9 @@ final class BackupJob {
 
   private void run() {
     var ended = new Result(false, "an internal error occurred. See the agent's log");
+    if (isAutomatic) {
+      LOG.info("taking the first backup, because the repository has none of this data");
+    }
     try {
       ended = new Result(true, backUp());
       LOG.info("backup {} is complete", ended.text());
@@ -75,6 +93,7 @@ final class BackupJob {
       return stanza;
     }
     pgBackRest.write("stanza-create", List.of(), _ -> {});
+    repository.checkSoon();
     return pgBackRest.info();
   }
 
@@ -92,6 +111,8 @@ final class BackupJob {
       pgBackRest.write("stanza-upgrade", List.of(), _ -> {});
       // The backups of the former data are the way back from the upgrade.
       options = List.of("--type=full", "--no-expire-auto");
+    } else if (isAutomatic) {
+      options = List.of(options.getFirst(), "--no-expire-auto");
     }
     var chosen = request.repository().map(it -> "--repo=" + it);
     pgBackRest.write(

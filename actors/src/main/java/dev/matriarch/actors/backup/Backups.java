@@ -3,6 +3,7 @@ package dev.matriarch.actors.backup;
 import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.backup.BackupText;
+import dev.matriarch.protocol.backup.FirstBackup;
 import dev.matriarch.protocol.backup.StanzaMismatch;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -32,6 +33,9 @@ public final class Backups {
   private Optional<Watches> watches = Optional.empty();
   private Optional<BackupJob> job = Optional.empty();
   private int problemCount;
+  private Instant serverStartedAt = Instant.EPOCH;
+  private Duration jobSeenAt = Duration.ZERO;
+  private int attempts;
 
   public Backups(PostgresHost host, Problems problems) {
     this.host = host;
@@ -50,7 +54,7 @@ public final class Backups {
     if (settings.isEmpty()) {
       stopWatching();
     } else if (node.servesAsLeader() && !node.awaitsFirstStandby(now)) {
-      watch(node, settings.get());
+      takeFirst(node, settings.get(), now);
     }
     var report =
         new BackupReport(
@@ -61,6 +65,37 @@ public final class Backups {
     return Optional.of(report).filter(_ -> watches.isPresent() || job.isPresent());
   }
 
+  private void takeFirst(NodeState node, BackupSettings settings, Duration now) {
+    var repository = watch(node, settings).repository();
+    var startedAt = node.postgres().status().orElseThrow().startedAt();
+    if (!startedAt.equals(serverStartedAt)) {
+      serverStartedAt = startedAt;
+      attempts = 0;
+      // The restart may have turned archive_mode on.
+      repository.known().ifPresent(_ -> repository.checkSoon());
+    }
+    if (job.filter(BackupJob::isRunning).isPresent()) {
+      jobSeenAt = now;
+    } else if (now.minus(jobSeenAt).compareTo(FirstBackup.pause(attempts)) >= 0
+        && settings.repository().equals(repository.subject().configured())
+        && !node.isLeftToOperator()
+        && node.replacement().procedure().isEmpty()) {
+      repository
+          .firstBackup()
+          .ifPresent(it -> {
+            attempts++;
+            jobSeenAt = now;
+            run(it, true, repository);
+          });
+    }
+  }
+
+  private void run(BackupRequest request, boolean isAutomatic, RepositoryWatch repository) {
+    var pgBackRest = new PgBackRest(host, repository.subject().stanza());
+    job = Optional.of(new BackupJob(request, isAutomatic, pgBackRest, repository));
+    job.get().start();
+  }
+
   /** Starts a backup, or joins the running one. The text of a successful answer is the job's ID. */
   public OperatorAnswer start(BackupRequest request, NodeState node) {
     var running = job.filter(BackupJob::isRunning);
@@ -68,7 +103,11 @@ public final class Backups {
     if (obstacle.isPresent()) {
       return OperatorAnswer.notPossible(obstacle.get());
     }
-    if (running.filter(it -> !request.isFulfilledBy(it.request())).isPresent()) {
+    if (running.filter(BackupJob::isCanceled).isPresent()) {
+      return new OperatorAnswer(
+          OperatorAnswer.Result.BUSY, "a canceled backup has not ended yet. Try again.");
+    }
+    if (running.filter(it -> !it.fulfills(request)).isPresent()) {
       return new OperatorAnswer(
           OperatorAnswer.Result.BUSY,
           "a backup with other options is running. Wait for it with `matriarch backup`, then try"
@@ -81,18 +120,15 @@ public final class Backups {
             OperatorAnswer.Result.BUSY,
             "pgBackRest's configuration is not written yet. Try again.");
       }
-      var repository = watch(node, settings).repository();
-      job =
-          Optional.of(new BackupJob(request, new PgBackRest(host, settings.stanza()), repository));
-      job.get().start();
+      run(request, false, watch(node, settings).repository());
     }
     return new OperatorAnswer(
         OperatorAnswer.Result.DONE, Long.toString(job.orElseThrow().report().id()));
   }
 
   public void close() {
-    stopWatching();
     job.ifPresent(it -> it.cancel("the agent is stopping"));
+    stopWatching();
   }
 
   private static Optional<String> obstacle(NodeState node, boolean joins) {
@@ -153,6 +189,9 @@ public final class Backups {
   }
 
   private void stopWatching() {
+    job.filter(BackupJob::isAutomatic)
+        .ifPresent(it -> it.cancel("the backup settings or the data have changed"));
+    attempts = 0;
     watches.ifPresent(it -> it.threads().forEach(Thread::interrupt));
     watches = Optional.empty();
   }

@@ -228,7 +228,7 @@ public record PgBackRest(PostgresHost host, String stanza) {
       case 50 -> " (its lock is not available)";
       case 56 -> " (no connection to PostgreSQL)";
       case 82 -> " (WAL was not archived in time)";
-      case 87 -> " (archiving is disabled)";
+      case 87 -> " (archive_mode is off; turning it on requires a restart)";
       case 95 -> " (the backup key or backup.encrypt does not match the repository)";
       case 127 -> " (the program is not installed)";
       default -> "";

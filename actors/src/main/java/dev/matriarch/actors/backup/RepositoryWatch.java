@@ -5,11 +5,13 @@ import dev.matriarch.postgres.file.ArchiveQueue;
 import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.postgres.sql.Archiver;
 import dev.matriarch.protocol.backup.BackupRules;
+import dev.matriarch.protocol.backup.FirstBackup;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.backup.StanzaMismatch;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.BackupReport.Repository;
 import dev.matriarch.protocol.timeline.TimelineHistory;
@@ -47,6 +49,10 @@ final class RepositoryWatch {
   private volatile Optional<Lineage> lineage = Optional.empty();
   private volatile Lsn flushed = Lsn.ZERO;
   private volatile Optional<Repository> known = Optional.empty();
+  private volatile Optional<BackupRequest> first = Optional.empty();
+
+  /** A repository whose backups have vanished is probably not mounted, and must not be filled. */
+  private volatile boolean hadBackup;
 
   RepositoryWatch(PgBackRest pgBackRest, Subject subject) {
     this.pgBackRest = pgBackRest;
@@ -59,6 +65,11 @@ final class RepositoryWatch {
 
   Optional<Repository> known() {
     return known;
+  }
+
+  /** The backup that the leader should now take by itself. */
+  Optional<BackupRequest> firstBackup() {
+    return first;
   }
 
   void advance(Lsn end) {
@@ -95,12 +106,12 @@ final class RepositoryWatch {
 
   private Repository readOrKeep() {
     try {
-      var first = read();
+      var result = read();
       // A backup that ended during the check may have expired the WAL of the previous one.
-      var others = first.others().orElse(List.of());
-      return first.hole().isPresent() || others.stream().anyMatch(it -> it.hole().isPresent())
+      var others = result.others().orElse(List.of());
+      return result.hole().isPresent() || others.stream().anyMatch(it -> it.hole().isPresent())
           ? read()
-          : first;
+          : result;
     } catch (IOException | SQLException | RuntimeException e) {
       return new Repository(
           known.flatMap(Repository::last),
@@ -111,6 +122,7 @@ final class RepositoryWatch {
   }
 
   private Repository read() throws IOException, SQLException {
+    first = Optional.empty();
     var primary = lineage();
     var backlog =
         new ArchiveQueue(pgBackRest.host().dataDir())
@@ -120,6 +132,15 @@ final class RepositoryWatch {
     if (last.isEmpty() && !stanza.errors().isEmpty()) {
       throw new PgBackRest.Failure(stanza.errors().getFirst());
     }
+    hadBackup |= last.isPresent();
+    var needed =
+        FirstBackup.of(stanza, primary).filter(_ -> subject.configured().isPresent() && !hadBackup);
+    if (needed.isPresent() && !isArchiving()) {
+      throw new PgBackRest.Failure(
+          "archive_mode is off. The first backup starts after: matriarch restart --rolling"
+              + " --pending");
+    }
+    first = needed;
     Function<Stanza.Backup, Optional<String>> hole =
         backup ->
             BackupRules.hole(
@@ -133,6 +154,13 @@ final class RepositoryWatch {
                     .formatted(stanza.name()))
             : BackupRules.problem(stanza, mismatch(stanza)),
         last.map(it -> BackupRules.others(stanza, primary, it, hole)));
+  }
+
+  private boolean isArchiving() throws SQLException {
+    try (var connection =
+        pgBackRest.host().local().open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
+      return Archiver.isEnabled(connection);
+    }
   }
 
   Optional<StanzaMismatch> mismatch(Stanza stanza) throws SQLException {

@@ -45,7 +45,7 @@ class EncryptedBackupTest {
       var key = included.resolve("backup-key.conf");
       node.operate("backup", "--create-key", key.toString());
       assertThat(key.toFile().setReadable(true, false)).isTrue();
-      node.operate("backup");
+      repository.awaitBackup(node);
       assertThat(doctor(node)).contains("-s backup.encrypt=true -s backup.repository=" + encrypted);
       assertThat(move(node, old, true).body()).contains("a repository that is in use");
       var before = UncheckedFiles.read(old.resolve("backup/main/backup.info"));

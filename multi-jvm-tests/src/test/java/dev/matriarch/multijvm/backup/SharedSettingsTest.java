@@ -73,9 +73,9 @@ class SharedSettingsTest {
       cluster.await(
           "the advice",
           TestCluster.TIMEOUT,
-          () -> node.rest().get("/cluster").body().contains("create the stanza with"));
+          () -> node.rest().get("/cluster").body().contains("The first backup starts after"));
       node.operate("restart", "--force");
-      assertThat(node.operate("backup")).contains("Success");
+      new Repository(cluster, Unpacked.path("pgbackrest", "newest")).awaitBackup(node);
       assertThat(node.rest().get("/config").body() + node.rest().get("/cluster").body())
           .doesNotContain("trial-secret");
     }

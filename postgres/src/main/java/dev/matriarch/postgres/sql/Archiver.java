@@ -41,6 +41,12 @@ public final class Archiver {
     return Sql.row(connection, SETTINGS, row -> new Settings(row.getBoolean(1), row.getLong(2)));
   }
 
+  /** Whether {@code archive_mode} is {@code on} or {@code always}. */
+  public static boolean isEnabled(Connection connection) throws SQLException {
+    return Sql.row(
+        connection, "SELECT current_setting('archive_mode') <> 'off'", row -> row.getBoolean(1));
+  }
+
   /** Whether the archiver's last attempt failed. */
   public static boolean isFailing(Connection connection) throws SQLException {
     return Sql.row(connection, FAILING, row -> row.getBoolean(1));

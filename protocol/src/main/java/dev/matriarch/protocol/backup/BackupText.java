@@ -46,8 +46,12 @@ public final class BackupText {
     }
     var repository = report.repository().get();
     var last = repository.last();
-    repository.error().ifPresent(it -> problems.add("cannot use the backup repository: " + it));
     var isRunning = report.job().filter(it -> it.result().isEmpty()).isPresent();
+    // The first backup creates the stanza.
+    repository
+        .error()
+        .filter(_ -> last.isPresent() || !isRunning)
+        .ifPresent(it -> problems.add("cannot use the backup repository: " + it));
     if (last.isEmpty() && repository.error().isEmpty() && !isRunning) {
       problems.add("has no good backup in stanza " + settings.stanza() + RUN);
     }

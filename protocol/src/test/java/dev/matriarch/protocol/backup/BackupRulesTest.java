@@ -2,6 +2,7 @@ package dev.matriarch.protocol.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
@@ -45,6 +46,40 @@ class BackupRulesTest {
     assertThat(lastGood(newest, FIRST)).contains(newest);
     assertThat(lastGood(FIRST, backup(4, 0x102, 0x102), newest)).contains(backup(4, 0x102, 0x102));
     assertThat(lastGood()).isEmpty();
+  }
+
+  @Test
+  void theFirstBackupIsTakenOnlyIfAReadableStanzaOfThisDataHasNone() {
+    var damaged =
+        new Stanza.Backup(
+            FIRST.summary(), OURS, FIRST.firstSegment(), FIRST.lastSegment(), true, 0);
+
+    assertThat(firstType(List.of())).contains("full");
+    assertThat(firstType(List.of(OURS))).contains("full");
+    assertThat(firstType(List.of(OURS), backup(3, 0x102, 0x102))).contains("diff");
+    assertThat(firstType(List.of(OURS), FIRST)).isEmpty();
+    assertThat(firstType(List.of(OURS), damaged)).isEmpty();
+    assertThat(firstType(List.of(new Stanza.Database(1, "17-1", "72", "17")))).isEmpty();
+    assertThat(FirstBackup.of(new Stanza("main", List.of(), List.of(), List.of("denied")), PRIMARY))
+        .isEmpty();
+  }
+
+  @Test
+  void aRequestJoinsTheFirstBackupUnlessItAsksForMore() {
+    var full = new BackupRequest(Optional.of("full"), false);
+    var diff = new BackupRequest(Optional.of("diff"), false);
+    var second = new BackupRequest(Optional.empty(), false, Optional.of(2), Optional.empty());
+
+    assertThat(List.of(full, diff, second))
+        .map(it -> FirstBackup.fulfills(full, it))
+        .containsExactly(true, true, false);
+    assertThat(FirstBackup.fulfills(diff, full)).isFalse();
+  }
+
+  private static Optional<String> firstType(
+      List<Stanza.Database> databases, Stanza.Backup... backups) {
+    return FirstBackup.of(new Stanza("main", databases, List.of(backups), List.of()), PRIMARY)
+        .flatMap(BackupRequest::type);
   }
 
   @Test

@@ -8,7 +8,6 @@ import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.setup.BackupKeyFile;
 import dev.matriarch.protocol.operator.request.BackupRequest;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -93,8 +92,12 @@ public final class BackupCommand extends ChangeCommand {
     body.put("stanza_upgrade", stanzaUpgrade);
     try (var agents = agents()) {
       // Another host's agent must not answer in place of this one: two timers would both run.
-      var agent = ifLeader ? agents.addresses().getFirst() : leader(agents);
-      var reply = agents.post(Optional.of(agent), "/backup", body);
+      var start =
+          ifLeader
+              ? BackupStart.at(agents.addresses().getFirst(), agents, body)
+              : BackupStart.atLeader(agents, body, out());
+      var agent = start.agent();
+      var reply = start.reply();
       switch (reply.status()) {
         case 200 -> out().println(reply.text());
         case 202 -> {
@@ -116,15 +119,6 @@ public final class BackupCommand extends ChangeCommand {
       }
     }
     return 0;
-  }
-
-  private static URI leader(AgentClient agents) {
-    return agents
-        .cluster()
-        .leader()
-        .orElseThrow(() ->
-            new CliFailure("the cluster has no leader. Run `matriarch explain` for the reason."))
-        .agent();
   }
 
   private void follow(AgentClient agents, String member, long id) throws InterruptedException {

@@ -134,6 +134,21 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: the backup repository cannot be used; run matriarch list for the reason"
           manual: production/backup.md#backup-health
+      - alert: MatriarchRestoreTestFailed
+        expr: max by (scope) (matriarch_restore_test_failed) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: the last restore test failed; run matriarch list for the reason"
+          manual: production/backup.md#testing-a-restore
+      - alert: MatriarchRestoreTestOverdue
+        # The long "for" leaves a new cluster the time for its first weekly test.
+        expr: time() - max by (scope) (max_over_time(matriarch_restore_test_last_success_timestamp_seconds[1h])) > 7 * 86400
+        for: 8d
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: no recent restore test has passed; run matriarch backup --test"
+          manual: production/backup.md#testing-a-restore
       - alert: MatriarchArchiveFailing
         expr: max by (scope) (matriarch_archive_failing_seconds) > 300
         labels: {severity: critical}

@@ -21,6 +21,7 @@ import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
+import dev.matriarch.protocol.operator.request.BackupInspection;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.operator.request.LeaveStoreRequest;
 import dev.matriarch.protocol.operator.request.MemberRequest;
@@ -240,6 +241,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
                   it -> server.rebuild(request, it, replyTo),
                   () -> replyTo.tell(OperatorAnswer.agentIsStarting()));
       case Ask(AcceptDataRequest request, var replyTo) -> data.take(request, replyTo::tell);
+      case Ask(BackupInspection request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(RestoreRequest request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(UpgradeRequest request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(SourceRequest _, var replyTo) -> server.checkSource(view(), replyTo);
@@ -281,6 +283,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private void tick(NodeView view) {
     schedules.beginWhatIsDue(view, (due, reply) -> carryOut(due, false, reply), this::restart);
+    data.look(view);
     if (view.record().isPresent()) {
       data.resume();
     }

@@ -54,6 +54,7 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
+import dev.matriarch.protocol.status.RestoreTestReport;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -481,7 +482,12 @@ class WireMessageTest {
                 Optional.of(new BackupReport.ArchiverFailure("00000003.history", 3)),
                 Optional.of(
                     new BackupReport.Job(
-                        4, 50, Optional.of(new BackupReport.Result(false, "canceled")))))),
+                        4, 50, Optional.of(new BackupReport.Result(false, "canceled")))),
+                Optional.of(
+                    RestoreTestReport.NONE.after(
+                        new RestoreTestReport.Job(5, RestoreTestReport.State.FAILED, "damaged"),
+                        "b",
+                        6)))),
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),

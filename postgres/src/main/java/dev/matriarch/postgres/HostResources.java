@@ -11,9 +11,11 @@ import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.sync.SyncSettingWriter;
 import dev.matriarch.protocol.record.Generation;
+import dev.matriarch.protocol.status.RestoreTestReport;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
@@ -24,6 +26,7 @@ import java.util.function.Supplier;
  * @param syncSetting writes {@code synchronous_standby_names}
  * @param generation the data generation in the newest local cluster record
  * @param reloadRequested an operator has requested a reload that PostgreSQL has not received yet
+ * @param restoreTests what the member publishes about them
  */
 public record HostResources(
     GuardianHome guardian,
@@ -34,7 +37,8 @@ public record HostResources(
     MemberAddresses members,
     SlotFiles slotFiles,
     Latest<Optional<Generation>> generation,
-    AtomicBoolean reloadRequested) {
+    AtomicBoolean reloadRequested,
+    AtomicReference<RestoreTestReport> restoreTests) {
   /**
    * Creates the resources of an agent.
    *
@@ -54,6 +58,7 @@ public record HostResources(
         new MemberAddresses(source.get().otherHosts().values()),
         new SlotFiles(settings.dataDir()),
         generation,
-        new AtomicBoolean());
+        new AtomicBoolean(),
+        new AtomicReference<>(RestoreTestReport.NONE));
   }
 }

@@ -2,15 +2,20 @@ package dev.matriarch.actors.request;
 
 import dev.matriarch.actors.replacement.DataAcceptance;
 import dev.matriarch.actors.replacement.OwnAgent;
+import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.actors.restore.BackupListing;
+import dev.matriarch.actors.restore.RestoreTests;
 import dev.matriarch.actors.restore.Restores;
 import dev.matriarch.actors.upgrade.PeerCall;
 import dev.matriarch.actors.upgrade.UpgradeLinks;
 import dev.matriarch.actors.upgrade.Upgrades;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
+import dev.matriarch.protocol.operator.request.BackupInspection;
 import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.status.NodeView;
@@ -22,8 +27,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * Passes the requests that replace the cluster's data to the work that they begin: {@code
- * accept-data}, {@code restore} and {@code upgrade}. Used only by the operator actor.
+ * Passes the requests that restore or replace the cluster's data to the work that they begin:
+ * {@code accept-data}, {@code restore}, the inspection of backups, and {@code upgrade}. Used only
+ * by the operator actor.
  */
 public final class DataRequests {
   /** Sends a call to a member's agent, which may be this one. The answer carries the same ID. */
@@ -34,10 +40,12 @@ public final class DataRequests {
   private final OwnAgent agent;
   private final DataAcceptance acceptance;
 
-  /** Both are absent on a witness. */
+  /** These are absent on a witness. */
   private final Optional<Restores> restores;
 
   private final Optional<Upgrades> upgrades;
+  private final Optional<RestoreTests> tests;
+  private final Optional<PostgresHost> host;
 
   /** An answer to a call of an earlier agent must not be taken for one of this. */
   private final AtomicLong nextCall = new AtomicLong(-HostClock.bootNanos());
@@ -46,6 +54,8 @@ public final class DataRequests {
 
   public DataRequests(Optional<PostgresHost> host, OwnAgent agent, Sender sender) {
     this.agent = agent;
+    this.host = host;
+    tests = host.map(RestoreTests::new);
     var links = new UpgradeLinks(agent, (member, call) -> send(sender, member, call));
     acceptance = new DataAcceptance(host, agent);
     restores = host.map(it -> new Restores(it, agent, links));
@@ -72,7 +82,13 @@ public final class DataRequests {
     upgrades.ifPresent(Upgrades::resume);
   }
 
+  /** Called every second. */
+  public void look(NodeView view) {
+    tests.ifPresent(it -> it.look(view));
+  }
+
   public void close() {
+    tests.ifPresent(RestoreTests::close);
     restores.ifPresent(Restores::close);
     upgrades.ifPresent(Upgrades::close);
   }
@@ -86,7 +102,40 @@ public final class DataRequests {
             () -> reply.accept(OperatorAnswer.agentIsStarting()));
   }
 
+  public void take(BackupInspection request, Consumer<OperatorAnswer> reply) {
+    switch (request) {
+      case TEST ->
+          whenReady(
+              tests,
+              reply,
+              it ->
+                  reply.accept(
+                      agent
+                          .views()
+                          .get()
+                          .map(it::start)
+                          .orElseGet(OperatorAnswer::agentIsStarting)));
+      case LIST ->
+          whenReady(
+              host,
+              reply,
+              it ->
+                  BlockingWork.start(
+                      "list-backups",
+                      () ->
+                          new OperatorAnswer(
+                              OperatorAnswer.Result.DONE,
+                              new BackupListing(it, agent.view()).json()),
+                      reply,
+                      e -> reply.accept(StepFailure.answer(e))));
+    }
+  }
+
   public void take(RestoreRequest request, Consumer<OperatorAnswer> reply) {
+    if (request instanceof RestoreRequest.Begin) {
+      // It needs the space, and pgBackRest's lock.
+      tests.ifPresent(it -> it.cancel("a restore was requested"));
+    }
     whenReady(restores, reply, it -> it.take(request, reply));
   }
 

@@ -33,6 +33,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -74,6 +75,14 @@ final class PrivateServer {
           "track_commit_timestamp",
           "wal_level",
           "wal_log_hints");
+
+  /** Runs a program with a low CPU priority, and as the first victim if memory runs out. */
+  static final List<String> EXPENDABLE =
+      List.of(
+          "sh",
+          "-c",
+          "echo 1000 >/proc/self/oom_score_adj; unset PG_OOM_ADJUST_FILE; exec nice \"$@\"",
+          "sh");
 
   private final PostgresHost host;
   private final RestorePlan plan;
@@ -230,7 +239,7 @@ final class PrivateServer {
   }
 
   /** Returns when the server accepts connections; it may be running already. */
-  private void start(SortedMap<String, String> settings, Consumer<String> progress)
+  void start(SortedMap<String, String> settings, Consumer<String> progress)
       throws IOException, InterruptedException {
     if (RunningPostmaster.find(directory).isEmpty()) {
       stop(); // ends what is left of a killed server
@@ -238,13 +247,14 @@ final class PrivateServer {
       write("postgresql.conf", ParameterText.of(settings));
       write(HBA, "local all all trust\n");
       var tools = tools();
-      var argv =
+      var argv = new ArrayList<String>(plan.onlyTests() ? EXPENDABLE : List.of());
+      argv.addAll(
           List.of(
               tools.binaries().program("pg_ctl"),
               "start",
               "--pgdata=" + directory,
               "--log=" + directory.resolve(LOG),
-              "--timeout=" + PostgresHost.LOCAL_WORK.toSeconds());
+              "--timeout=" + PostgresHost.LOCAL_WORK.toSeconds()));
       var command = new PgCommand(tools.user().switchTo(), argv, tools.user().environment());
       var started = command.runToSuccess(PostgresHost.LOCAL_WORK);
       if (Files.notExists(directory.resolve(LOG))) {
@@ -277,15 +287,22 @@ final class PrivateServer {
                       .map("Its last commit was at %s."::formatted)
                       .orElse("It has no commit after the backup.")));
     }
+    if (plan.onlyTests()) {
+      // The log is deleted with the copy.
+      return new StepFailure(
+          cause.contains("symbolic link \"pg_tblspc/")
+              ? TestCopy.NEW_TABLESPACE
+              : "the recovery failed: " + cause);
+    }
     return new StepFailure(
         "PostgreSQL has exited: %s. See %s.".formatted(cause, directory.resolve(LOG)));
   }
 
-  private Optional<String> lastCommit() throws IOException {
+  Optional<String> lastCommit() throws IOException {
     return lastInLog("last completed transaction was at log time (.*)");
   }
 
-  private Optional<String> lastInLog(String expression) throws IOException {
+  Optional<String> lastInLog(String expression) throws IOException {
     var pattern = Pattern.compile(expression);
     try (var reader = ShortLines.of(directory.resolve(LOG))) {
       return reader
@@ -296,7 +313,7 @@ final class PrivateServer {
     }
   }
 
-  private PostgresInstallation.Tools tools() {
+  PostgresInstallation.Tools tools() {
     return switch (host.resources().tools().find(Optional.of(plan.major()))) {
       case PostgresInstallation.Search.Found(var tools) -> tools;
       case PostgresInstallation.Search.Missing(var reason) -> throw new StepFailure(reason);

@@ -63,7 +63,8 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
 
   /** Why a backup of this size cannot be restored here. */
   List<String> problems(long bytes) throws IOException {
-    var problems = new ArrayList<>(DataLayout.problems(host.dataDir()));
+    var problems =
+        new ArrayList<String>(plan.onlyTests() ? List.of() : DataLayout.problems(host.dataDir()));
     all().stream()
         .map(DurableFiles::parentOf)
         .filter(it -> !Files.isDirectory(it) || !Files.isWritable(it))
@@ -173,8 +174,20 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
     }
   }
 
+  /**
+   * Makes the replay of CREATE TABLESPACE fail. It would link to the directory that the command
+   * named, which the running server may be using, and write there.
+   */
+  void forbidNewTablespaces() throws IOException {
+    Files.setPosixFilePermissions(
+        path().resolve("pg_tblspc"), PosixFilePermissions.fromString("r-x------"));
+  }
+
   /** PostgreSQL must not be running in it. */
   void delete() throws IOException {
+    if (Files.isDirectory(path().resolve("pg_tblspc"), LinkOption.NOFOLLOW_LINKS)) {
+      Files.setPosixFilePermissions(path().resolve("pg_tblspc"), mode());
+    }
     if (Files.exists(path())) {
       // The agent has created them, but an interrupted copy may not have linked them yet.
       for (var directory : all()) {

@@ -37,6 +37,15 @@ record RestorePlanner(PostgresHost host, NodeView view) {
    */
   RestorePlan plan(RestoreTarget target) throws IOException {
     require(RestoreRules.obstacle(view));
+    return plan(target, "restore");
+  }
+
+  /** As {@link #plan(RestoreTarget)}, for a copy that replaces nothing. */
+  RestorePlan planTest() throws IOException {
+    return plan(new RestoreTarget.Latest(), RestorePlan.TEST);
+  }
+
+  private RestorePlan plan(RestoreTarget target, String purpose) throws IOException {
     if (target instanceof RestoreTarget.At && target.isAfter(Instant.now())) {
       throw new StepFailure("%s is in the future".formatted(target.text()));
     }
@@ -59,11 +68,12 @@ record RestorePlanner(PostgresHost host, NodeView view) {
             data.orElseThrow().timeline(),
             RestoreRules.newTimeline(record),
             data.orElseThrow().major(),
-            MoveAside.suffix("restore", LocalDateTime.now(ZoneId.systemDefault())),
+            MoveAside.suffix(purpose, LocalDateTime.now(ZoneId.systemDefault())),
             pgBackRest.tablespaces(backup));
     var problems = new RestoreDirectory(host, plan).problems(backup.bytes());
 
     RestoreRules.tablespaceProblem(tablespacesInUse(), plan.tablespaces().keySet(), timelines)
+        .map(it -> plan.onlyTests() ? TestCopy.NEW_TABLESPACE : it)
         .ifPresent(problems::add);
     if (host.resources().tools().find(Optional.of(plan.major()))
         instanceof PostgresInstallation.Search.Missing(var reason)) {
@@ -84,7 +94,7 @@ record RestorePlanner(PostgresHost host, NodeView view) {
   }
 
   /** The newest of the timelines that the archive has; a skipped number has an empty history. */
-  private Optional<Lineage> lineage(
+  Optional<Lineage> lineage(
       PgBackRest pgBackRest, Stanza.Database database, RestoreRules.Timelines timelines) {
     var archived = pgBackRest.archived(database, "");
     for (var timeline = timelines.last(); timeline >= timelines.first(); timeline--) {

@@ -32,6 +32,7 @@ import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.sql.ArrivingWal;
 import dev.matriarch.postgres.sql.OldestTransactions;
 import dev.matriarch.postgres.wal.WalBytes;
+import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -46,6 +47,7 @@ import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -281,6 +283,11 @@ public final class LocalServer {
     stalls.look(node, now);
     operations.turn(node, now);
     var backup = backups.look(node, now);
+    var tests = Objects.requireNonNull(host.resources().restoreTests().get());
+    problems.report(
+        "restore test",
+        BackupText.failedTest(tests)
+            .filter(_ -> node.holdsLease() && node.dynamic().backup().isPresent()));
     foreignTimelines.look(node);
     archive.look(node, now);
     archiveAccess.look(node, now);
@@ -292,6 +299,6 @@ public final class LocalServer {
         Optional.of(rehearsals.look(node, now)),
         problems.with(node.failures()),
         archive.backlog(),
-        backup);
+        BackupReport.of(backup, tests));
   }
 }

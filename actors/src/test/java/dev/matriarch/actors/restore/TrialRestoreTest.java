@@ -15,20 +15,29 @@ import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.restore.RestorePlan;
+import dev.matriarch.protocol.sync.StandbyNames;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Restores beside a running server, whose data, WAL and tablespace each have their own disk. */
@@ -46,6 +55,13 @@ class TrialRestoreTest {
   @ValueSource(strings = {"2.45", "newest"})
   void aBackupOnAnAbandonedTimelineIsRestored(String version) throws IOException {
     run(version, "abandoned");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2.45,isolated", "newest,isolated", "2.45,damaged", "newest,unchecksummed"})
+  void aRestoreTestTouchesNothingAndFindsDamage(String version, String scenario)
+      throws IOException {
+    run(version, scenario);
   }
 
   /** pgBackRest and its configuration are found through the environment. */
@@ -83,6 +99,9 @@ class TrialRestoreTest {
         switch (arguments[1]) {
           case "space" -> scenario.space();
           case "abandoned" -> scenario.abandoned();
+          case "isolated" -> scenario.isolated();
+          case "damaged" -> scenario.damaged();
+          case "unchecksummed" -> scenario.unchecksummed();
           default -> throw new IllegalArgumentException(arguments[1]);
         }
       }
@@ -185,6 +204,135 @@ class TrialRestoreTest {
       }
     }
 
+    private void isolated() throws Exception {
+      asOwner("mkdir", folder + "/space/a", folder + "/space/b");
+      host.execute("CREATE TABLESPACE s LOCATION '%s/space/a'".formatted(folder));
+      host.execute("CREATE DATABASE \"odd /?'name\"");
+      fill("t", "s", 1);
+      var settings =
+          "data_directory = '%s'\nexternal_pid_file = '%s/pid'\nhba_file = '/none'\n"
+              .formatted(host.dataDir(), folder);
+      Files.writeString(host.dataDir().resolve("postgresql.auto.conf"), settings);
+      var backup = backUp();
+      var segment = archive();
+      assertThat(
+              BackupListing.lastCommitIn(
+                      host.postgres.resources().tools().found().orElseThrow(), "main", segment)
+                  .orElseThrow())
+          .isBetween(Instant.ofEpochSecond(backup.summary().finishedAt()), Instant.now());
+      var seen = new ArrayList<String>();
+      var copy = new RestoreDirectory(host.postgres, testPlan(backup)).path();
+      assertThat(
+              test(
+                  backup,
+                  step -> {
+                    seen.add(step);
+                    if (step.startsWith("checking database 1")) {
+                      assertThat(folder.resolve("pid")).doesNotExist();
+                      var server = RunningPostmaster.find(copy).orElseThrow().process();
+                      assertThat(ServerProcesses.children(server))
+                          .isNotEmpty()
+                          .allSatisfy(it -> {
+                            assertThat(it.commandLine().orElse(""))
+                                .doesNotContain("archiver", "launcher");
+                            assertThat(it.read("oom_score_adj").orElse("1000")).contains("1000");
+                          });
+                    }
+                  }))
+          .isPresent();
+      assertThat(seen).contains("checking database 3 of 3", "verifying page checksums: 100%");
+      assertThat(pgBackRest.archived(backup.database(), "")).isEmpty();
+
+      // As if it had appeared after the plan was made. A replay would bring the dropped table back.
+      host.execute("CREATE TABLESPACE late LOCATION '%s/space/b'".formatted(folder));
+      fill("late", "late", 1);
+      var file = host.dataDir().resolve(host.query("SELECT pg_relation_filepath('late')"));
+      archive();
+      host.execute("DROP TABLE late");
+      host.execute("CHECKPOINT");
+      assertThatThrownBy(() -> test(backup, _ -> {})).hasMessage(TestCopy.NEW_TABLESPACE);
+      assertThat(file).doesNotExist();
+      assertThat(host.query("SELECT count(*) FROM t")).isEqualTo("128");
+    }
+
+    private void damaged() throws Exception {
+      var backup = backUp();
+      var segment = inRepository(archive());
+      damage(segment);
+      assertThatThrownBy(() -> test(backup, _ -> {}))
+          .hasMessageContaining("could not restore file");
+      Files.delete(segment);
+      assertThatThrownBy(() -> test(backup, _ -> {}))
+          .hasMessageContaining("the replay ended early");
+      damage(newTable());
+      var later = backUp();
+      assertThatThrownBy(() -> test(later, _ -> {}))
+          .hasMessageContainingAll("pg_checksums", "checksum verification failed");
+      damage(folder.resolve("repo/backup/main/%s/bundle/1".formatted(later.summary().label())));
+      assertThatThrownBy(() -> test(later, _ -> {}))
+          .hasMessageContaining("pgbackrest restore exited");
+    }
+
+    private void unchecksummed() throws Exception {
+      StepFailure.unless(host.postgres.stop(false));
+      asOwner(
+          TestPrograms.BINARIES.program("pg_checksums"), "--disable", "--pgdata=" + host.dataDir());
+      StepFailure.unless(
+          host.postgres.startPrimary(
+              host.dynamic(), StandbyNames.NONE, () -> HostClock.bootMillis() + 600_000, _ -> {}));
+      var file = newTable();
+      var _ = test(backUp(), _ -> {});
+      damage(file);
+      assertThatThrownBy(() -> test(backUp(), _ -> {})).hasMessageContaining("invalid page");
+      Files.delete(file);
+      assertThatThrownBy(() -> test(backUp(), _ -> {}))
+          .hasMessageContaining("lacks the file base/");
+    }
+
+    private Optional<String> test(Stanza.Backup backup, Consumer<String> progress)
+        throws Exception {
+      var current = host.query("SELECT pg_walfile_name(pg_current_wal_insert_lsn())");
+      try {
+        return new TestCopy(host.postgres, testPlan(backup))
+            .check(host.dynamic(), Optional.of(current), progress);
+      } finally {
+        TestCopy.cleanUp(host.postgres);
+        for (var disk : List.of("data/a", "wal", "space")) {
+          assertThat(folder.resolve(disk)).isDirectoryNotContaining("glob:**.restore-test");
+        }
+      }
+    }
+
+    private RestorePlan testPlan(Stanza.Backup backup) {
+      return plan(backup, RestorePlan.TEST);
+    }
+
+    /** Returns the segment, which ends with a commit. */
+    private String archive() throws Exception {
+      var segment = host.query("SELECT pg_walfile_name(pg_current_wal_insert_lsn())");
+      new WalSwitch(host.postgres).run();
+      return segment;
+    }
+
+    /** Returns its file, which PostgreSQL will not write again. */
+    private Path newTable() throws SQLException {
+      host.execute("CREATE TABLE \"o'd?d\" WITH (autovacuum_enabled = off) AS SELECT 1");
+      host.execute("CHECKPOINT");
+      return host.dataDir().resolve(host.query("SELECT pg_relation_filepath('\"o''d?d\"')"));
+    }
+
+    private Path inRepository(String segment) throws IOException {
+      try (var files = Files.walk(folder.resolve("repo/archive"))) {
+        return files.filter(it -> it.toString().contains(segment + "-")).findFirst().orElseThrow();
+      }
+    }
+
+    private static void damage(Path file) throws IOException {
+      var bytes = Files.readAllBytes(file);
+      Arrays.fill(bytes, 8, 100, (byte) -1);
+      Files.write(file, bytes);
+    }
+
     private void requireStopped(RestoreDirectory directory, DiskReserve.Work work)
         throws Exception {
       assertThatThrownBy(work::run).hasMessageContaining("less than 64 MB were left");
@@ -213,6 +361,10 @@ class TrialRestoreTest {
     }
 
     private RestorePlan plan(Stanza.Backup backup) {
+      return plan(backup, "restore");
+    }
+
+    private RestorePlan plan(Stanza.Backup backup, String purpose) {
       return new RestorePlan(
           RestoreTarget.LATEST,
           "main",
@@ -221,7 +373,7 @@ class TrialRestoreTest {
           1,
           11,
           Integer.parseInt(backup.database().major()),
-          ".20270314T020000.restore",
+          ".20270314T020000." + purpose,
           pgBackRest.tablespaces(backup));
     }
 

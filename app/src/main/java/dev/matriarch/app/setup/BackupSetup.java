@@ -65,7 +65,8 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
     }
     checkAccess(repository.get(), hasKeys);
     plan.link("matriarch-backup@.service");
-    for (var timer : List.of(TIMER + "full.timer", TIMER + "diff.timer")) {
+    plan.link(TIMER + "test.service");
+    for (var timer : List.of(TIMER + "full.timer", TIMER + "diff.timer", TIMER + "test.timer")) {
       plan.link(timer);
       plan.enable(timer);
     }

@@ -63,16 +63,17 @@ final class BackupApi {
             body.path(STANZA_UPGRADE).asBoolean(),
             repository,
             abandoned.map(JsonNode::asText)),
-        it ->
-            it.result() == OperatorAnswer.Result.DONE
-                ? accepted(member, Long.parseLong(it.text()), repository)
-                : Answer.text(it.result() == OperatorAnswer.Result.BUSY ? 409 : 412, it.text()));
+        it -> started(it, member, repository));
   }
 
-  private static Answer accepted(String member, long id, Optional<Integer> repository) {
+  /** For an answer whose text is the ID of a job, if that has started. */
+  static Answer started(OperatorAnswer answer, String member, Optional<Integer> repository) {
+    if (answer.result() != OperatorAnswer.Result.DONE) {
+      return Answer.text(answer.result() == OperatorAnswer.Result.BUSY ? 409 : 412, answer.text());
+    }
     var job = new LinkedHashMap<String, Object>();
     job.put("member", member);
-    job.put("id", id);
+    job.put("id", Long.parseLong(answer.text()));
     repository.ifPresent(it -> job.put("repo", it));
     return Answer.json(202, job);
   }

@@ -9,6 +9,7 @@ import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
+import dev.matriarch.protocol.operator.request.BackupInspection;
 import dev.matriarch.protocol.operator.request.LeaveStoreRequest;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
@@ -44,6 +45,8 @@ public record ControlApi(AgentAccess sources) {
   private static final String RESTART_AGENT = "/restart-agent";
   private static final String REINITIALIZE = "/reinitialize";
   private static final String BACKUP = "/backup";
+  private static final String LIST_BACKUPS = "/list-backups";
+  private static final String TEST_BACKUP = "/test-backup";
   private static final String ACCEPT_DATA = "/accept-data";
   private static final String RESTORE = "/restore";
   private static final String UPGRADE = "/upgrade";
@@ -65,8 +68,8 @@ public record ControlApi(AgentAccess sources) {
       case FAILOVER, REINITIALIZE, RELOAD, REMOVE, RESTART_AGENT, LEAVE_STORE ->
           method.equals("POST");
       // Read-only, but protected: they reveal weaknesses of the host, or connect to another host.
-      case DOCTOR, CHECK_SOURCE -> method.equals("POST");
-      case BACKUP, MEMBERS, CERTIFICATES, ROTATE_PASSWORD -> method.equals("POST");
+      case DOCTOR, CHECK_SOURCE, LIST_BACKUPS -> method.equals("POST");
+      case BACKUP, TEST_BACKUP, MEMBERS, CERTIFICATES, ROTATE_PASSWORD -> method.equals("POST");
       case FAILSAFE -> method.equals("POST") && sources.store().isPresent();
       case CONFIG -> method.equals("PATCH") || method.equals("PUT");
       default -> false;
@@ -117,6 +120,14 @@ public record ControlApi(AgentAccess sources) {
     }
     if (path.equals(DOCTOR)) {
       return sources.doctor().get();
+    }
+    if (path.equals(LIST_BACKUPS)) {
+      return ask(BackupInspection.LIST, ControlApi::json);
+    }
+    if (path.equals(TEST_BACKUP)) {
+      return ask(
+          BackupInspection.TEST,
+          it -> BackupApi.started(it, sources.identity().name().value(), Optional.empty()));
     }
     if (path.equals(CHECK_SOURCE)) {
       return ask(new SourceRequest(), it -> Answer.text(status(it.result()), it.text()));

@@ -2,8 +2,10 @@ package dev.matriarch.http.status;
 
 import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.RestoreTestReport;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 
 /** A member's {@code backup} field in {@code /cluster} and {@code /patroni}. */
@@ -22,6 +24,30 @@ final class BackupJson {
         });
     report.archiver().ifPresent(it -> json.put("archive_failing_since", time(it.since())));
     report.job().ifPresent(it -> json.put("job", job(it)));
+    report
+        .tests()
+        .flatMap(RestoreTestReport::last)
+        .ifPresent(it -> json.put("last_test", test(it)));
+    report
+        .tests()
+        .flatMap(RestoreTestReport::job)
+        .ifPresent(it -> json.put("test_job", testJob(it)));
+    return json;
+  }
+
+  private static Map<String, Object> test(RestoreTestReport.Result result) {
+    var json = new LinkedHashMap<String, Object>();
+    json.put("member", result.member());
+    json.put("finished_at", time(result.finishedAt()));
+    result.error().ifPresent(it -> json.put("error", it));
+    return json;
+  }
+
+  private static Map<String, Object> testJob(RestoreTestReport.Job job) {
+    var json = new LinkedHashMap<String, Object>();
+    json.put("id", job.id());
+    json.put("state", job.state().name().toLowerCase(Locale.ROOT));
+    json.put("text", job.text());
     return json;
   }
 

@@ -19,6 +19,7 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.PoolerReport;
 import dev.matriarch.protocol.status.Rehearsal;
+import dev.matriarch.protocol.status.RestoreTestReport;
 import dev.matriarch.protocol.store.state.StoreFacts;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncSetting;
@@ -367,8 +368,25 @@ final class Metrics {
     }
   }
 
+  /** On every member with data, so that a failover does not interrupt an alert. */
+  private void addRestoreTest(Optional<RestoreTestReport.Result> last) {
+    text.gauge(
+        "matriarch_restore_test_failed",
+        "1 if the cluster's last restore test failed",
+        last.flatMap(RestoreTestReport.Result::error).isPresent() ? 1 : 0);
+    text.gauge(
+        "matriarch_restore_test_last_success_timestamp_seconds",
+        "End of the last restore test that passed in epoch seconds, 0 if none has",
+        last.map(RestoreTestReport.Result::passedAt).orElse(0L));
+  }
+
   private void addBackups(NodeView view) {
     var settings = view.settings().backup();
+    if (settings.isPresent()
+        && view.settings().standbyCluster().isEmpty()
+        && view.self().postgres().isPresent()) {
+      addRestoreTest(RestoreTestReport.of(view.self()).last());
+    }
     var report = view.self().backup().filter(_ -> view.holdsLease());
     if (settings.isEmpty() || report.isEmpty()) {
       return;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Json;
 import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.RestoreTestReport;
 import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -47,6 +48,30 @@ class BackupStatusTest {
         .containsPattern("matriarch_archive_failing_seconds\\{.*} [1-9]");
     assertThat(metrics(Views.leader()) + metrics(Views.replica().backup(DAMAGED)))
         .doesNotContain("matriarch_backup", "matriarch_archive");
+  }
+
+  @Test
+  void theLastRestoreTestCountsWhateverTheClocksSayUnlessItWasCanceled() {
+    var passed =
+        RestoreTestReport.NONE.after(
+            new RestoreTestReport.Job(1, RestoreTestReport.State.PASSED, ""), "db1", 300);
+    var failed =
+        passed
+            .after(
+                new RestoreTestReport.Job(2, RestoreTestReport.State.FAILED, "damaged"), "db3", 240)
+            .after(
+                new RestoreTestReport.Job(3, RestoreTestReport.State.CANCELED, "promoted"),
+                "db3",
+                360);
+    assertThat(failed.merged(passed.last())).isEqualTo(failed);
+    var report = BackupReport.of(Optional.of(DAMAGED), passed.merged(failed.last())).orElseThrow();
+
+    assertThat(Json.write(BackupJson.of(report, Instant.ofEpochSecond(420))))
+        .contains("; restore test failed 3 min ago", "\"error\": \"damaged\"");
+    assertThat(metrics(Views.replica().backup(report)))
+        .containsPattern("matriarch_restore_test_failed.*} 1\n")
+        .containsPattern("matriarch_restore_test_last_success_timestamp_seconds.*} 300\n");
+    assertThat(metrics(Views.leader())).doesNotContain("matriarch_restore_test");
   }
 
   private static String metrics(Views views) {

@@ -88,7 +88,11 @@ class MonitoringTest {
   @Test
   void prometheusTakesTheAlertsAndTheyFireWhenTheyShould() throws Exception {
     promtool("check", "rules", SHIPPED.resolve("alerts.yml").toString());
-    promtool("test", "rules", "src/test/resources/monitoring/alerts-test.yml");
+    promtool(
+        "test",
+        "rules",
+        "src/test/resources/monitoring/alerts-test.yml",
+        "src/test/resources/monitoring/restore-alerts-test.yml");
   }
 
   @Test

@@ -5,6 +5,7 @@ import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.procedure.FinishStep;
+import dev.matriarch.protocol.restore.RestorePlan;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -106,12 +107,19 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
     return suffix.group();
   }
 
-  /** The directories that were moved aside from here, oldest first. */
+  /**
+   * The directories that were moved aside from here, oldest first; never the copy of a restore
+   * test.
+   */
   public List<Path> earlier() throws IOException {
     var real = Files.exists(dataDir) ? dataDir.toRealPath() : dataDir;
     var name = Pattern.compile(Pattern.quote(real.toString()) + SUFFIX);
     try (var siblings = Files.list(DurableFiles.parentOf(real))) {
-      return siblings.filter(it -> name.matcher(it.toString()).matches()).sorted().toList();
+      return siblings
+          .filter(it -> name.matcher(it.toString()).matches())
+          .filter(it -> !it.toString().endsWith("." + RestorePlan.TEST))
+          .sorted()
+          .toList();
     }
   }
 

@@ -97,7 +97,8 @@ public final class SyncScene implements AutoCloseable {
             site.members(),
             site.slotFiles(),
             site.generation(),
-            site.reloadRequested()));
+            site.reloadRequested(),
+            site.restoreTests()));
   }
 
   /** Resets to asynchronous replication with a streaming standby, and records that on disk. */

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.backup;
 
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.RestoreTestReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -29,7 +30,30 @@ public final class BackupText {
                 .last()
                 .map(it -> "%s ago (%s, %s)".formatted(text(age(it, now)), it.type(), it.label()))
                 .orElse(repository.error().isPresent() ? "unknown" : "none"))
-        .map(it -> "Last good backup: " + it + running);
+        .map(it ->
+            "Last good backup: "
+                + it
+                + running
+                + report.tests().map(tests -> tested(tests, now)).orElse(""));
+  }
+
+  private static String tested(RestoreTestReport tests, Instant now) {
+    return tests
+        .last()
+        .map(it ->
+            "; restore test %s %s ago"
+                .formatted(
+                    it.error().isEmpty() ? "passed" : "failed", text(age(it.finishedAt(), now))))
+        .orElse("; no restore test yet");
+  }
+
+  /** A sentence whose subject, the leader, is left out. */
+  public static Optional<String> failedTest(RestoreTestReport tests) {
+    return tests
+        .last()
+        .flatMap(it ->
+            it.error()
+                .map(why -> "reports a failed restore test on %s: %s".formatted(it.member(), why)));
   }
 
   /** Sentences whose subject, the leader, is left out. */
@@ -89,7 +113,11 @@ public final class BackupText {
   }
 
   private static Duration age(BackupReport.Backup backup, Instant now) {
-    return Duration.ofSeconds(Math.max(0, now.getEpochSecond() - backup.finishedAt()));
+    return age(backup.finishedAt(), now);
+  }
+
+  private static Duration age(long epochSeconds, Instant now) {
+    return Duration.ofSeconds(Math.max(0, now.getEpochSecond() - epochSeconds));
   }
 
   private static String text(Duration age) {

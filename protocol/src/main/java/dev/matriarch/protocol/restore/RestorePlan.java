@@ -23,8 +23,14 @@ public record RestorePlan(
     int major,
     String suffix,
     Map<String, String> tablespaces) {
+  /** Ends the suffix of a copy that is only checked and deleted. */
+  public static final String TEST = "restore-test";
 
   public RestorePlan {
     tablespaces = Map.copyOf(tablespaces);
+  }
+
+  public boolean onlyTests() {
+    return suffix.endsWith("." + TEST);
   }
 }

@@ -11,8 +11,12 @@ import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Chooses what a restore replays. {@link RestoreSteps} decides what it does to the cluster. */
 public final class RestoreRules {
@@ -39,13 +43,34 @@ public final class RestoreRules {
       return Optional.of(
           RecordChange.Replace.NOT_WITH_ETCD + ". Bootstrap a new cluster from the backup.");
     }
+    // Members that are unreachable now may be back by the confirmation.
+    return unconfigured(view).or(() -> AcceptDataPolicy.ofHolder(view).stream().findFirst());
+  }
+
+  public static Optional<String> unconfigured(NodeView view) {
     if (view.settings().backup().isEmpty()) {
       return Optional.of(
           "backups are not configured. Name pgBackRest's stanza with `matriarch edit-config -s"
               + " backup.stanza=NAME`.");
     }
-    // Members that are unreachable now may be back by the confirmation.
-    return AcceptDataPolicy.ofHolder(view).stream().findFirst();
+    return Optional.empty();
+  }
+
+  /** What {@link #timelines} chooses, by the epoch second from which it does so. */
+  public static SortedMap<Long, Timelines> generations(ClusterRecord record) {
+    var generations = new TreeMap<Long, Timelines>();
+    var changes =
+        record.wholeHistory().stream()
+            .flatMap(it -> it.at().flatMap(ScheduledTime::instant).stream())
+            .map(it -> it.getEpochSecond() + 1);
+    Stream.concat(Stream.of(0L), changes)
+        .forEach(second ->
+            timelines(
+                    record,
+                    new RestoreTarget.At(Instant.ofEpochSecond(second).atOffset(ZoneOffset.UTC)))
+                .filter(it -> !generations.containsValue(it))
+                .ifPresent(it -> generations.put(second, it)));
+    return generations;
   }
 
   /**

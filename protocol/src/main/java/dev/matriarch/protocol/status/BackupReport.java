@@ -9,9 +9,30 @@ import java.util.Optional;
  * @param repository absent: not the leader, or it has not read the repository yet
  * @param archiver absent: not the leader, or archiving works
  * @param job the running or the last backup of this agent, also after it has lost the lease
+ * @param tests absent from earlier agents
  */
 public record BackupReport(
-    Optional<Repository> repository, Optional<ArchiverFailure> archiver, Optional<Job> job) {
+    Optional<Repository> repository,
+    Optional<ArchiverFailure> archiver,
+    Optional<Job> job,
+    Optional<RestoreTestReport> tests) {
+
+  /** Without restore tests. */
+  public BackupReport(
+      Optional<Repository> repository, Optional<ArchiverFailure> archiver, Optional<Job> job) {
+    this(repository, archiver, job, Optional.empty());
+  }
+
+  /** Empty if there is nothing to report. */
+  public static Optional<BackupReport> of(Optional<BackupReport> backups, RestoreTestReport tests) {
+    return Optional.of(
+            new BackupReport(
+                backups.flatMap(BackupReport::repository),
+                backups.flatMap(BackupReport::archiver),
+                backups.flatMap(BackupReport::job),
+                Optional.of(tests)))
+        .filter(_ -> backups.isPresent() || !tests.equals(RestoreTestReport.NONE));
+  }
 
   /**
    * The result of reading the repository.

@@ -52,7 +52,8 @@ import java.util.Set;
  *     was still running, and which timeout would have avoided that
  * @param problems for operators, failures on this member that need attention
  * @param archiveBacklog only on a primary with {@code archive_mode = on}, if known
- * @param backup only if it watches the backups as the leader, or has taken one
+ * @param backup only if it watches the backups as the leader, has taken one, or knows of a restore
+ *     test
  * @param slots only while PostgreSQL is running
  * @param hold the leader's request to pause PgBouncer before a planned stop
  * @param poolers only if the agent controls a PgBouncer

@@ -190,6 +190,44 @@ class BackupRulesTest {
         new Stanza("main", List.of(OURS), List.of(backups), List.of()), PRIMARY);
   }
 
+  @Test
+  void aHoleSplitsWhatCanBeRestored() {
+    var oldest = backup(1, 0xFC, 0xFC);
+    var abandoned = backup(1, 0xFE, 0xFF);
+    var broken = backup(2, 0xFF, 0x100);
+    var newest = backup(2, 0x101, 0x101);
+    var stanza =
+        new Stanza("main", List.of(OURS), List.of(oldest, abandoned, broken, newest), List.of());
+    var end = Optional.of(segment(4, 0x104));
+
+    assertThat(coverage(stanza, end, "").spans())
+        .containsExactly(new ArchiveCoverage.Span(oldest, 0x104, Optional.empty()));
+    var split = coverage(stanza, end, segment(2, 0x100));
+    assertThat(split.spans())
+        .containsExactly(
+            new ArchiveCoverage.Span(oldest, 0x100, Optional.of(segment(2, 0x100))),
+            new ArchiveCoverage.Span(newest, 0x104, Optional.empty()));
+    assertThat(stanza.backups())
+        .map(it -> split.status(it).name())
+        .containsExactly("GOOD", "ABANDONED_TIMELINE", "WAL_MISSING", "GOOD");
+    assertThat(coverage(stanza, end, segment(4, 0x103)).spans().getLast().hole())
+        .contains(segment(4, 0x103));
+    assertThat(coverage(stanza, Optional.empty(), segment(4, 0x102)).spans().getLast().hole())
+        .contains(segment(4, 0x102));
+  }
+
+  private static ArchiveCoverage coverage(
+      Stanza stanza, Optional<String> firstUnarchived, String missing) {
+    return new ArchiveCoverage(
+        stanza,
+        PRIMARY,
+        firstUnarchived,
+        directory ->
+            ARCHIVE.stream()
+                .filter(it -> it.startsWith(directory) && !it.equals(missing))
+                .collect(Collectors.toSet()));
+  }
+
   private static Optional<String> hole(
       Stanza.Backup backup, ArchiveBacklog backlog, String... missing) {
     return BackupRules.hole(

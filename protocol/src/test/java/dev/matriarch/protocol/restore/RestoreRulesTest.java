@@ -58,6 +58,15 @@ class RestoreRulesTest {
   }
 
   @Test
+  void eachGenerationIsListedFromItsBeginning() {
+    assertThat(RestoreRules.generations(FIRST)).isEqualTo(Map.of(0L, new Timelines(1, 2, true)));
+    assertThat(RestoreRules.generations(TWICE))
+        .hasSize(3)
+        .containsEntry(
+            Instant.parse("2027-03-14T03:00:01Z").getEpochSecond(), new Timelines(13, 14, false));
+  }
+
+  @Test
   void aTimeBeforeTheKnownHistoryIsRefusedOnlyIfTheDataWasEverReplaced() {
     var early = RestoreTarget.parse("2027-03-14 00:30Z");
     assertThat(RestoreRules.timelines(TWICE, early)).isEmpty();

@@ -6,12 +6,14 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.table.OutputFormat;
 import dev.matriarch.app.setup.BackupKeyFile;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -20,8 +22,9 @@ import picocli.CommandLine.ParameterException;
 @Command(
     name = "backup",
     description = {
-      "Take a backup with pgBackRest on the leader.",
-      "The backup continues if this command is interrupted. Run the command again to follow it."
+      "Take a backup with pgBackRest on the leader, or list or test the backups.",
+      "A backup or test continues if this command is interrupted. Run the command again to follow"
+          + " it."
     })
 public final class BackupCommand extends ChangeCommand {
   private static final Duration POLL_EVERY = Duration.ofMillis(500);
@@ -67,8 +70,37 @@ public final class BackupCommand extends ChangeCommand {
       description = "Only write a new key for backup.encrypt into FILE, unless it has one.")
   private Optional<Path> keyFile = Optional.empty();
 
+  @Option(
+      names = "--list",
+      description = "Only show the backups, and the times that can be restored.")
+  private boolean lists;
+
+  @Option(
+      names = {"-f", "--format"},
+      paramLabel = "FORMAT",
+      description = "With --list: pretty or json.")
+  private Optional<OutputFormat> format = Optional.empty();
+
+  @Option(
+      names = "--test",
+      description =
+          "Only restore the last good backup beside a standby, check it and delete it. The"
+              + " cluster's data is not changed.")
+  private boolean tests;
+
+  @Option(
+      names = "--on",
+      paramLabel = "MEMBER",
+      description = "With --test or --list: the member that does it.")
+  private Optional<String> on = Optional.empty();
+
   @Override
   public Integer call() throws InterruptedException, JsonProcessingException {
+    requireMatchingOptions();
+    if (lists || tests) {
+      inspect();
+      return 0;
+    }
     if (keyFile.isPresent()) {
       if (type.isPresent() || repository.isPresent() || ifLeader || stanzaUpgrade) {
         throw new ParameterException(
@@ -119,6 +151,41 @@ public final class BackupCommand extends ChangeCommand {
       }
     }
     return 0;
+  }
+
+  private void requireMatchingOptions() {
+    var writes =
+        stanzaUpgrade
+            || Stream.of(type, repository, abandoned, keyFile).anyMatch(Optional::isPresent);
+    reject(
+        lists && (tests || writes || ifLeader),
+        "--list can be combined only with --format and --on");
+    reject(tests && writes, "--test can be combined only with --on and --if-leader");
+    reject(on.isPresent() && !lists && !tests, "--on requires --test or --list");
+    reject(format.isPresent() && !lists, "--format requires --list");
+    reject(
+        format.filter(it -> it != OutputFormat.PRETTY && it != OutputFormat.JSON).isPresent(),
+        "--format must be pretty or json");
+  }
+
+  private void reject(boolean isWrong, String message) {
+    if (isWrong) {
+      throw new ParameterException(spec.commandLine(), message);
+    }
+  }
+
+  private void inspect() throws InterruptedException {
+    try (var agents = agents()) {
+      var test = new RestoreTestClient(agents, out());
+      if (lists) {
+        var list = BackupList.read(agents, on);
+        print(format.equals(Optional.of(OutputFormat.JSON)) ? list.json().toString() : list.text());
+      } else if (ifLeader && !test.isOnLeader()) {
+        print("this member does not run the primary; no restore test was started");
+      } else {
+        test.run(on);
+      }
+    }
   }
 
   private void follow(AgentClient agents, String member, long id) throws InterruptedException {

@@ -9,6 +9,7 @@ public sealed interface OperatorRequest
         SwitchoverSchedule,
         SettingsRequest,
         BackupRequest,
+        BackupInspection,
         RestartRequest,
         RestartSchedule,
         RebuildRequest,

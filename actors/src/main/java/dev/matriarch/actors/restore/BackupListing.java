@@ -1,0 +1,168 @@
+package dev.matriarch.actors.restore;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.matriarch.actors.backup.PgBackRest;
+import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.protocol.backup.ArchiveCoverage;
+import dev.matriarch.protocol.backup.ArchiveCoverage.Status;
+import dev.matriarch.protocol.backup.BackupRules;
+import dev.matriarch.protocol.backup.Stanza;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.restore.RestoreRules;
+import dev.matriarch.protocol.restore.RestoreTestRules;
+import dev.matriarch.protocol.status.NodeView;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Lists the backups, and the times that {@link RestorePlanner} can reach from them. */
+public record BackupListing(PostgresHost host, NodeView view) {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupListing.class);
+
+  /** How many segments are fetched in search of the last commit. */
+  private static final int SEARCHED_MAX = 8;
+
+  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
+  private static final Pattern COMMIT =
+      Pattern.compile("desc: COMMIT.*? (\\d{4}-\\d\\d-\\d\\d) (\\d\\d:\\d\\d:\\d\\d)");
+
+  /** Prints the last commit record of a segment. Arguments: stanza, segment and pg_waldump. */
+  private static final String LAST_COMMIT =
+      """
+      directory=$(mktemp -d) || exit
+      trap 'rm -r "$directory"' EXIT
+      pgbackrest --stanza="$1" --log-level-console=off --log-level-stderr=error --no-archive-async archive-get "$2" "$directory/$2" || exit
+      TZ=UTC "$3" --rmgr=Transaction "$directory/$2" | grep 'desc: COMMIT' | tail -n 1
+      """;
+
+  /** Blocks while it reads the repository. */
+  public String json() throws IOException {
+    StepFailure.ifAny(RestoreRules.unconfigured(view).stream().toList());
+    var pgBackRest = new PgBackRest(host, view.settings().backup().orElseThrow().stanza());
+    var stanza = pgBackRest.info();
+    StepFailure.ifAny(BackupRules.unavailable(stanza).stream().toList());
+    var json = JsonNodeFactory.instance.objectNode().put("stanza", stanza.name());
+    var backups = json.putArray("backups");
+    var ranges = json.putArray("ranges");
+    stanza.errors().forEach(json.putArray("errors")::add);
+    var coverages = coverages(pgBackRest, stanza);
+    coverages.forEach((since, coverage) ->
+        coverage
+            .spans()
+            .forEach(span -> {
+              // pgBackRest rounds the time down, and a target must lie after the backup.
+              var from =
+                  Instant.ofEpochSecond(Math.max(since, span.backup().summary().finishedAt() + 2));
+              var last = coverage.segments(span).findFirst().orElseThrow();
+              var until = lastCommit(stanza.name(), coverage.segments(span));
+              if (until.filter(it -> it.getEpochSecond() + 1 < since).isPresent()
+                  && span.hole().isPresent()) {
+                return; // it ends in the data that this generation has replaced
+              }
+              var range = ranges.addObject().put("from", from.toString());
+              until
+                  .filter(it -> !it.isBefore(from))
+                  .ifPresent(it -> range.put("until", it.toString()));
+              range.put("last_segment", last).put("replaced", !since.equals(coverages.lastKey()));
+              span.hole().ifPresent(it -> range.put("hole", it));
+            }));
+    var others = new LinkedHashSet<>(stanza.labels());
+    stanza.backups().forEach(it -> others.remove(it.summary().label()));
+    others.forEach(
+        it -> backups.addObject().put("label", it).put("status", text(Status.OTHER_DATA)));
+    for (var backup : stanza.backups()) {
+      var status =
+          coverages.values().stream().map(it -> it.status(backup)).min(Comparator.naturalOrder());
+      backups
+          .addObject()
+          .put("label", backup.summary().label())
+          .put("type", backup.summary().type())
+          .put("repo", backup.database().repository())
+          .put("finished_at", Instant.ofEpochSecond(backup.summary().finishedAt()).toString())
+          .put("timeline", Integer.parseInt(backup.lastSegment(), 0, 8, 16))
+          .put("bytes", backup.bytes())
+          .put("status", text(status.orElse(Status.OTHER_DATA)));
+    }
+    return json.toString();
+  }
+
+  /** For each generation of the data, by the epoch second from which it served. */
+  private SortedMap<Long, ArchiveCoverage> coverages(PgBackRest pgBackRest, Stanza stanza) {
+    var record = view.record().orElseThrow();
+    var databases =
+        stanza.databases().stream()
+            .filter(it -> record.systemIdentifier().equals(Optional.of(it.systemIdentifier())))
+            .toList();
+    // A recovery takes each segment from any repository that has it.
+    Function<String, Set<String>> archived =
+        directory ->
+            databases.stream()
+                .flatMap(it -> pgBackRest.archived(it, directory).stream())
+                .collect(Collectors.toSet());
+    var coverages = new TreeMap<Long, ArchiveCoverage>();
+    RestoreRules.generations(record)
+        .forEach((since, timelines) -> {
+          var firstUnarchived =
+              RestoreTestRules.firstUnarchived(view).filter(_ -> timelines.isCurrent());
+          databases.stream()
+              .findFirst()
+              .flatMap(it -> new RestorePlanner(host, view).lineage(pgBackRest, it, timelines))
+              .ifPresent(it ->
+                  coverages.put(since, new ArchiveCoverage(stanza, it, firstUnarchived, archived)));
+        });
+    return coverages;
+  }
+
+  /** The time of a file would overstate it, because an archiver can lag by hours. */
+  private Optional<Instant> lastCommit(String stanza, Stream<String> segments) {
+    return host.resources()
+        .tools()
+        .found()
+        .flatMap(tools ->
+            segments
+                .limit(SEARCHED_MAX)
+                .flatMap(it -> lastCommitIn(tools, stanza, it).stream())
+                .findFirst());
+  }
+
+  static Optional<Instant> lastCommitIn(
+      PostgresInstallation.Tools tools, String stanza, String segment) {
+    var argv =
+        List.of(
+            "sh", "-c", LAST_COMMIT, "sh", stanza, segment, tools.binaries().program("pg_waldump"));
+    var command = new PgCommand(tools.user().switchTo(), argv, tools.user().environment());
+    return switch (command.outcome(command.runWhileActive(IDLE_TIMEOUT, PgCommand.Listener.NONE))) {
+      case Outcome.Done(var record) ->
+          COMMIT
+              .matcher(record)
+              .results()
+              .findFirst()
+              .map(it -> Instant.parse("%sT%sZ".formatted(it.group(1), it.group(2))));
+      case Outcome.Failed(var reason) -> {
+        LOG.warn("could not read WAL segment {} from the archive: {}", segment, reason);
+        yield Optional.empty();
+      }
+    };
+  }
+
+  private static String text(Status status) {
+    return status.name().toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,198 @@
+package dev.matriarch.actors.restore;
+
+import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.actors.replacement.StepFile;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.os.HostMemory;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.PgStop;
+import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.restore.RestorePlan;
+import dev.matriarch.protocol.restore.RestoreTestRules;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/** Restores a backup beside the data directory, checks it and deletes it. All calls block. */
+record TestCopy(PostgresHost host, RestorePlan plan) {
+  static final String NEW_TABLESPACE =
+      "a tablespace was created after the backup began, so the recovery could overwrite files of"
+          + " this member. Run `matriarch backup`, and test again.";
+
+  private static final long FREE_MEMORY_MIN_MB = 128;
+  private static final long BUFFERS_MAX_MB = 512;
+  private static final Pattern PERCENT = Pattern.compile("\\((\\d+)%\\) computed");
+
+  /** A database that an interrupted DROP has left has the limit -2. */
+  private static final String DATABASES =
+      "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2";
+
+  private static final String MISSING_FILE =
+      """
+      SELECT path FROM pg_class, pg_relation_filepath(oid) path
+      WHERE relpersistence = 'p' AND path IS NOT NULL AND (pg_stat_file(path, true)).size IS NULL LIMIT 1
+      """;
+
+  /** Unlike a query, COPY runs no function that a table's owner has written. */
+  private static final String NEXT_TABLE =
+      """
+      SELECT oid, format('COPY %s TO %L', oid::regclass, '/dev/null') FROM pg_class
+      WHERE relkind = 'r' AND relpersistence = 'p' AND oid > ?::oid ORDER BY oid LIMIT 1
+      """;
+
+  /** Deletes the copy of the last test, also one that a killed agent has left. */
+  static void cleanUp(PostgresHost host) throws IOException {
+    var plan = file(host).read();
+    if (plan.isPresent()) {
+      new PrivateServer(host, plan.get()).stop(PgStop.Mode.IMMEDIATE);
+      new RestoreDirectory(host, plan.get()).delete();
+      file(host).delete();
+    }
+  }
+
+  /** Not the file of a restore, so that no confirmation can find this copy. */
+  private static StepFile<RestorePlan> file(PostgresHost host) {
+    return StepFile.of(host, "restore-test", RestorePlan.class);
+  }
+
+  /**
+   * Fails unless the backup is good. In any case {@link #cleanUp} must follow.
+   *
+   * @param firstUnarchived the replay must reach this segment
+   * @return the time of the last commit, unless none was replayed
+   */
+  Optional<String> check(
+      DynamicSettings dynamic, Optional<String> firstUnarchived, Consumer<String> progress)
+      throws IOException, InterruptedException {
+    var directory = new RestoreDirectory(host, plan);
+    var server = new PrivateServer(host, plan);
+    var _ = buffers(HostMemory.OWN); // fails before a copy that may take hours
+    file(host).write(plan);
+    directory.copy(
+        it -> progress.accept("copying backup %s: %d%%".formatted(plan.backup(), it / 5 * 5)));
+    directory.forbidNewTablespaces();
+    directory.guard(() -> {
+      server.start(settings(server, dynamic), it -> progress.accept("replaying WAL segment " + it));
+      var control = control(server.tools(), directory.path());
+      var end =
+          server
+              .lastInLog("redo done at (\\p{XDigit}+/\\p{XDigit}+)")
+              .map(Lsn::parse)
+              .orElse(Lsn.ZERO);
+      if (firstUnarchived
+          .filter(it -> !RestoreTestRules.isComplete(end, it, control.walSegmentBytes()))
+          .isPresent()) {
+        throw new StepFailure(
+            "the replay ended early, at %s: a WAL segment is missing or damaged. See `matriarch backup --list`, and take a new backup."
+                .formatted(end));
+      }
+      checkDatabases(directory.path(), !control.dataChecksums(), progress);
+      server.stop();
+      if (control.dataChecksums()) {
+        checkPages(server.tools(), directory.path(), progress);
+      }
+    });
+    return server.lastCommit();
+  }
+
+  private SortedMap<String, String> settings(PrivateServer server, DynamicSettings dynamic) {
+    var settings = server.recovery(dynamic);
+    settings.put("archive_mode", "off");
+    settings.put("autovacuum", "off");
+    settings.put("fsync", "off");
+    // No extension's scheduler or replication may act on the copy.
+    settings.put("max_worker_processes", "0");
+    if (plan.major() >= 17) {
+      settings.put("event_triggers", "off"); // they can fire on a login
+    }
+    settings.put("restart_after_crash", "off");
+    settings.put("shared_buffers", buffers(HostMemory.OWN));
+    return settings;
+  }
+
+  static String buffers(HostMemory memory) {
+    var free = memory.available() >> 20;
+    if (free < FREE_MEMORY_MIN_MB) {
+      throw new StepFailure(
+          "the test needs %d MB of free memory, and this member has %d MB. Use --on with another member."
+              .formatted(FREE_MEMORY_MIN_MB, free));
+    }
+    return Math.min(BUFFERS_MAX_MB, free / 8) + "MB";
+  }
+
+  private static ControlData control(PostgresInstallation.Tools tools, Path directory) {
+    return switch (ControlData.read(tools.binaries(), tools.user(), directory)) {
+      case ControlData.Reading.Read(var control) -> control;
+      case ControlData.Reading.Unreadable(var reason) -> throw new StepFailure(reason);
+    };
+  }
+
+  private void checkDatabases(Path directory, boolean readsTables, Consumer<String> progress)
+      throws SQLException {
+    List<String> names;
+    try (var connection = host.local().openBySocket(directory, PostgresHost.LOCAL_WORK)) {
+      names = Sql.rows(connection, DATABASES, row -> row.getString(1));
+    }
+    for (var i = 0; i < names.size(); i++) {
+      progress.accept("checking database %d of %d".formatted(i + 1, names.size()));
+      try (var connection =
+          host.local().in(names.get(i)).openBySocket(directory, PostgresHost.LOCAL_WORK)) {
+        var missing = Sql.value(connection, MISSING_FILE);
+        if (missing.isPresent()) {
+          throw new StepFailure("the restored data lacks the file " + missing.get());
+        }
+        if (readsTables) {
+          readTables(connection);
+        }
+      }
+    }
+  }
+
+  private static void readTables(Connection connection) throws SQLException {
+    var next = Sql.rows(connection, NEXT_TABLE, Sql::columns, "0");
+    while (!next.isEmpty()) {
+      // A SQL_ASCII database can hold text that the session's encoding cannot.
+      Sql.execute(connection, next.getFirst().getLast() + " (ENCODING 'SQL_ASCII')");
+      next = Sql.rows(connection, NEXT_TABLE, Sql::columns, next.getFirst().getFirst());
+    }
+  }
+
+  private static void checkPages(
+      PostgresInstallation.Tools tools, Path directory, Consumer<String> progress) {
+    var argv = new ArrayList<>(PrivateServer.EXPENDABLE);
+    argv.addAll(
+        List.of(
+            tools.binaries().program("pg_checksums"),
+            "--check",
+            "--progress",
+            "--pgdata=" + directory));
+    var result =
+        PgCommand.of(tools.user().switchTo(), argv)
+            .runToSuccess(
+                PostgresHost.LOCAL_WORK,
+                line -> {
+                  var percent = PERCENT.matcher(line).results().findFirst();
+                  percent.ifPresent(it ->
+                      progress.accept(
+                          "verifying page checksums: %d%%"
+                              .formatted(Integer.parseInt(it.group(1)) / 5 * 5)));
+                  return percent.isPresent();
+                });
+    if (result instanceof Outcome.Failed(var reason)) {
+      throw new StepFailure(
+          reason.replaceFirst("^sh", "pg_checksums").replace(directory + "/", ""));
+    }
+  }
+}

@@ -1,0 +1,128 @@
+package dev.matriarch.app.cli.data;
+
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterReport;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** {@code backup --test}: chooses a member, starts the test there, and follows it. */
+record RestoreTestClient(AgentClient agents, PrintWriter out) {
+  private static final Duration POLL_EVERY = Duration.ofMillis(500);
+  private static final Duration LOST_AFTER = Duration.ofMinutes(1);
+
+  /** Another host's agent must not answer in place of this one: two timers would both act. */
+  boolean isOnLeader() {
+    var own = agents.addresses().getFirst();
+    var name =
+        agents
+            .status(own)
+            .orElseThrow(() -> new CliFailure("the agent at %s is unreachable".formatted(own)))
+            .at("/patroni/name")
+            .asText();
+    return agents.cluster().member(name).filter(it -> it.role().equals("leader")).isPresent();
+  }
+
+  void run(Optional<String> named) throws InterruptedException {
+    var cluster = agents.cluster();
+    var member = named.map(it -> named(cluster, it)).orElseGet(() -> choose(cluster));
+    var reply = agents.post(Optional.of(member.agent()), "/test-backup", Map.of());
+    if (reply.status() != 202) {
+      throw refusal("start a restore test", member, reply);
+    }
+    print(
+        "A restore test is running on %s. It continues if you interrupt this command."
+            .formatted(member.name()));
+    follow(member, StepClient.json(member, reply).path("id").asLong());
+  }
+
+  static CliFailure refusal(String action, Member member, AgentClient.Reply reply) {
+    return new CliFailure(
+        "could not %s on %s: %s"
+            .formatted(
+                action,
+                member.name(),
+                reply.status() == 501 ? "its agent is too old. Upgrade it." : reply.text()));
+  }
+
+  static Member named(ClusterReport cluster, String name) {
+    var members = StepClient.withData(cluster).stream().filter(it -> !it.isUnreachable()).toList();
+    return members.stream()
+        .filter(it -> it.name().equals(name))
+        .findFirst()
+        .orElseThrow(() ->
+            new CliFailure(
+                "\"%s\" is not a reachable member with PostgreSQL. Choose one of: %s."
+                    .formatted(
+                        name,
+                        members.stream().map(Member::name).collect(Collectors.joining(", ")))));
+  }
+
+  /** Prefers the standby that commits and failovers depend on least. */
+  static Member choose(ClusterReport cluster) {
+    var members = StepClient.withData(cluster);
+    var reachable = members.stream().filter(it -> !it.isUnreachable()).toList();
+    return reachable.stream()
+        .filter(it -> it.json().at("/backup/test_job/state").asText().equals("running"))
+        .findFirst()
+        .or(() ->
+            reachable.stream()
+                .filter(it -> !it.leads() && it.replicates())
+                .min(
+                    Comparator.comparing(Member::isSynchronous)
+                        .thenComparing(Member::mayBePromoted)))
+        .or(() -> cluster.leader().filter(_ -> members.size() == 1))
+        .orElseThrow(() ->
+            new CliFailure(
+                "no standby is replicating. Try again later, or name a member with --on."));
+  }
+
+  private void follow(Member member, long id) throws InterruptedException {
+    var seen = System.nanoTime();
+    var shown = "";
+    while (System.nanoTime() - seen < LOST_AFTER.toNanos()) {
+      Thread.sleep(POLL_EVERY);
+      var job =
+          agents
+              .status(member.agent())
+              .map(it -> it.at("/backup/test_job"))
+              .filter(it -> it.path("id").asLong() == id);
+      if (job.isEmpty()) {
+        continue;
+      }
+      seen = System.nanoTime();
+      var text = job.get().path("text").asText();
+      switch (job.get().path("state").asText()) {
+        case "passed" -> {
+          print("Success: " + text);
+          return;
+        }
+        case "failed" -> throw new CliFailure("the restore test failed: " + text);
+        case "canceled" ->
+            throw new CliFailure(
+                "the restore test was canceled, because %s. Run it again.".formatted(text));
+        default -> {
+          // One line for 256 segments.
+          var step = text.replaceFirst("(?<=\\p{XDigit}{22})\\p{XDigit}{2}$", "");
+          if (!step.equals(shown)) {
+            shown = step;
+            print(text);
+          }
+        }
+      }
+    }
+    throw new CliFailure(
+        "the outcome of the restore test is unknown: the agent of %s is unreachable or was restarted. Check the last result with `matriarch list`."
+            .formatted(member.name()));
+  }
+
+  private void print(String line) {
+    out.println(line);
+    out.flush();
+  }
+}

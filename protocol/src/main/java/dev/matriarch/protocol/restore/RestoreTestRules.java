@@ -1,0 +1,74 @@
+package dev.matriarch.protocol.restore;
+
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.RestoreTestReport;
+import java.util.Optional;
+
+/** Decides when a restore test may use a member's host, and how far it must get. */
+public final class RestoreTestRules {
+  private RestoreTestRules() {}
+
+  /** Why no test can begin on this member. That is no failure of the backups. */
+  public static Optional<String> obstacle(NodeView view) {
+    if (view.settings().standbyCluster().isPresent()) {
+      return Optional.of("a standby cluster takes no backups. Test those of its source cluster.");
+    }
+    if (leader(view).isEmpty()) {
+      return Optional.of("the cluster has no leader. Run `matriarch explain` for the reason.");
+    }
+    return RestoreRules.unconfigured(view)
+        .or(() ->
+            leader(view)
+                .flatMap(MemberStatus::backup)
+                .flatMap(BackupReport::repository)
+                .filter(it -> it.last().isEmpty() && it.error().isEmpty())
+                .map(_ -> "there is no good backup. Run `matriarch backup` first."))
+        .or(() ->
+            view.members().values().stream()
+                .filter(
+                    it -> !it.node().equals(view.self().node()) && RestoreTestReport.of(it).runs())
+                .findFirst()
+                .map(it -> "a restore test is running on " + it.node()))
+        .or(() -> reasonToCancel(view.holdsLease(), view));
+  }
+
+  /** Why the member needs its host for itself now. */
+  public static Optional<String> reasonToCancel(boolean beganAsLeader, NodeView view) {
+    var self = view.self();
+    if (view.holdsLease() && !beganAsLeader) {
+      return Optional.of(self.node() + " has become the leader");
+    }
+    if (self.state() != PgState.RUNNING || self.rebuilding().isPresent()) {
+      return Optional.of("PostgreSQL is not running on " + self.node());
+    }
+    return view.members().values().stream()
+        .flatMap(it -> it.procedure().stream())
+        .findFirst()
+        .map("`matriarch %s` is in progress"::formatted);
+  }
+
+  /** The first WAL segment that the leader has not archived, if known. */
+  public static Optional<String> firstUnarchived(NodeView view) {
+    return leader(view).flatMap(MemberStatus::archiveBacklog).map(ArchiveBacklog::firstSegment);
+  }
+
+  /**
+   * Whether a replay got into the last archived segment. PostgreSQL takes a missing or invalid
+   * segment for the end of the WAL, and reports no error.
+   */
+  public static boolean isComplete(Lsn lastRecord, String firstUnarchived, long segmentBytes) {
+    var end =
+        (Long.parseLong(firstUnarchived, 8, 16, 16) << 32)
+            + Long.parseLong(firstUnarchived, 16, 24, 16) * segmentBytes;
+    return lastRecord.bytes() >= end - segmentBytes;
+  }
+
+  private static Optional<MemberStatus> leader(NodeView view) {
+    return view.leader().flatMap(view::statusIfReachable);
+  }
+}

@@ -487,7 +487,8 @@ class WireMessageTest {
                     RestoreTestReport.NONE.after(
                         new RestoreTestReport.Job(5, RestoreTestReport.State.FAILED, "damaged"),
                         "b",
-                        6)))),
+                        6)),
+                Optional.of("Recovered"))),
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),

@@ -31,12 +31,17 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /** Bootstraps a new database cluster on this host, with initdb or from a backup. */
-record ClusterBootstrap(PostgresHost host) {
+public record ClusterBootstrap(PostgresHost host) {
   private static final String UNFINISHED = "unfinished";
   private static final String FAILED = "failed";
 
   /** The limit on kept directories of failed attempts; each can be as large as the whole backup. */
   private static final int FAILED_MAX = 3;
+
+  /** Fills the empty data directory, and recovers it. */
+  public interface Attempt {
+    Outcome run() throws IOException;
+  }
 
   /**
    * Runs initdb, unless {@link #restore} has provided the data, and starts the first primary.
@@ -114,15 +119,35 @@ record ClusterBootstrap(PostgresHost host) {
   Outcome restore(DynamicSettings dynamic) {
     return host.withTools(tools ->
         switch (host.agent().bootstrap().method()) {
-          case BootstrapMethod.InitDb() ->
-              new Outcome.Failed("bootstrap.method has changed to initdb");
+          case BootstrapMethod.InitDb _, BootstrapMethod.FromBackup _ ->
+              new Outcome.Failed("bootstrap.method has changed");
           case BootstrapMethod.Command method -> restore(tools, dynamic, method);
         });
   }
 
   private Outcome restore(Tools tools, DynamicSettings dynamic, BootstrapMethod.Command method) {
+    return obstacle(tools, method)
+        .<Outcome>map(Outcome.Failed::new)
+        .orElseGet(() ->
+            restore(
+                method.name(),
+                () -> {
+                  var filled =
+                      new BootstrapCommand(
+                              method, tools.user(), host.agent().scope(), host.dataDir())
+                          .run();
+                  return filled instanceof Outcome.Done ? recover(tools, dynamic, method) : filled;
+                }));
+  }
+
+  /**
+   * Until the attempt has succeeded, the data directory counts as empty, also after a crash.
+   *
+   * @param method its key below {@code bootstrap}
+   */
+  public Outcome restore(String method, Attempt attempt) {
     try {
-      var obstacle = obstacle(tools, method);
+      var obstacle = tooManyFailures();
       if (obstacle.isPresent()) {
         return new Outcome.Failed(obstacle.get());
       }
@@ -131,10 +156,7 @@ record ClusterBootstrap(PostgresHost host) {
         return moved;
       }
       mark().set(RebuildMark.Work.FOUNDING, host.dataDir());
-      var filled =
-          new BootstrapCommand(method, tools.user(), host.agent().scope(), host.dataDir()).run();
-      var made = filled instanceof Outcome.Done ? recover(tools, dynamic, method) : filled;
-      return switch (made) {
+      return switch (attempt.run()) {
         case Outcome.Done done -> {
           mark().set(RebuildMark.Work.RESTORED, host.dataDir());
           yield done;
@@ -143,14 +165,12 @@ record ClusterBootstrap(PostgresHost host) {
         case Outcome.Failed(var reason) -> failed(method, reason);
       };
     } catch (IOException e) {
-      return new Outcome.Failed(
-          "could not run %s for %s: %s".formatted(method.name(), host.dataDir(), e));
+      return new Outcome.Failed("could not run %s for %s: %s".formatted(method, host.dataDir(), e));
     }
   }
 
   /** Finds predictable failures before a restore that may take hours. */
-  private Optional<String> obstacle(Tools tools, BootstrapMethod.Command method)
-      throws IOException {
+  private Optional<String> obstacle(Tools tools, BootstrapMethod.Command method) {
     var where = "bootstrap." + method.name();
     if (method.words().isEmpty()) {
       return Optional.of(where + ".command is not set, so the cluster cannot be bootstrapped");
@@ -164,6 +184,10 @@ record ClusterBootstrap(PostgresHost host) {
             it -> "%s.recovery_conf.%s: %s".formatted(where, it.name(), it.reason()));
       }
     }
+    return Optional.empty();
+  }
+
+  private Optional<String> tooManyFailures() throws IOException {
     var failed = failedBefore();
     return Optional.of(failed)
         .filter(it -> it.size() >= FAILED_MAX)
@@ -189,14 +213,14 @@ record ClusterBootstrap(PostgresHost host) {
     }
   }
 
-  private Outcome failed(BootstrapMethod.Command method, String reason) throws IOException {
+  private Outcome failed(String method, String reason) throws IOException {
     var moved = new Remains(host.dataDir()).moveAside(FAILED);
     if (moved instanceof Outcome.Done) {
       mark().clear();
     }
     return new Outcome.Failed(
         "bootstrap.%s: %s. %s. The agent retries automatically. If you correct the configuration file, restart the agent."
-            .formatted(method.name(), reason, what(moved)));
+            .formatted(method, reason.replaceFirst("\\.$", ""), what(moved)));
   }
 
   private static String what(Outcome moved) {
@@ -206,9 +230,8 @@ record ClusterBootstrap(PostgresHost host) {
     };
   }
 
-  private Outcome recover(Tools tools, DynamicSettings dynamic, BootstrapMethod.Command method)
-      throws IOException {
-    var recovery = recovery(tools, dynamic, method.recovery());
+  /** Writes this member's configuration into restored data. */
+  public Outcome prepareRecovery(Tools tools, DynamicSettings dynamic) throws IOException {
     var written = host.files().write(tools, dynamic, new PgConf.ServerRole.Primary(), true);
     if (written instanceof Outcome.Failed) {
       return written;
@@ -218,6 +241,16 @@ record ClusterBootstrap(PostgresHost host) {
       return new Outcome.Failed(reason);
     }
     IncarnationFile.remove(host.dataDir()); // that ID belongs to the backup's source
+    return written;
+  }
+
+  private Outcome recover(Tools tools, DynamicSettings dynamic, BootstrapMethod.Command method)
+      throws IOException {
+    var recovery = recovery(tools, dynamic, method.recovery());
+    if (prepareRecovery(tools, dynamic) instanceof Outcome.Failed failed) {
+      return failed;
+    }
+
     var recovered =
         new TargetRecovery(tools.binaries(), tools.user(), host.dataDir(), recovery).run();
     return recovered instanceof Outcome.Failed

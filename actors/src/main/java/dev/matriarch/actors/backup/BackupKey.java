@@ -60,7 +60,7 @@ public record BackupKey(String passphrase) {
         .anyMatch(it -> isOperators(it, included(it)));
   }
 
-  private static Path includePath() {
+  public static Path includePath() {
     var environment = System.getenv();
     return Path.of(
         environment.getOrDefault(

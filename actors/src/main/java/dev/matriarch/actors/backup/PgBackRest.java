@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,8 +29,10 @@ import org.slf4j.LoggerFactory;
  * Runs pgBackRest as PostgreSQL's user. The program and its configuration are found through the
  * agent's environment, as they are for {@code archive_command}. Each call blocks until the program
  * exits, and an interrupt kills the program.
+ *
+ * @param overrides environment variables that override the configuration
  */
-public record PgBackRest(PostgresHost host, String stanza) {
+public record PgBackRest(PostgresHost host, String stanza, Map<String, String> overrides) {
   private static final Logger LOG = LoggerFactory.getLogger(PgBackRest.class);
 
   /** A large or distant repository may take any time, as long as pgBackRest is not blocked. */
@@ -54,6 +57,21 @@ public record PgBackRest(PostgresHost host, String stanza) {
     Failure(String message) {
       super(message);
     }
+  }
+
+  public PgBackRest(PostgresHost host, String stanza) {
+    this(host, stanza, Map.of());
+  }
+
+  /** Puts a file that is not a segment into the archive, or replaces it there. */
+  public void archive(Path file) {
+    var _ =
+        read(
+            List.of(),
+            "archive-push",
+            "--no-archive-async",
+            "--reset-archive-push-queue-max",
+            file.toString());
   }
 
   /** The output goes through a file, because it can be too large for the agent's heap. */
@@ -203,7 +221,9 @@ public record PgBackRest(PostgresHost host, String stanza) {
             command));
     argv.addAll(options);
     var user = OsUser.of(host.dataDir());
-    return switch (new PgCommand(user.switchTo(), argv, user.environment())
+    var environment = new HashMap<>(user.environment());
+    environment.putAll(overrides);
+    return switch (new PgCommand(user.switchTo(), argv, environment)
         .runWhileActive(timeout, listener)) {
       case PgCommand.Result.Exited(var code, var output, _) when code == 0 -> output;
       case PgCommand.Result.Exited(var code, _, var said) -> {
@@ -220,7 +240,8 @@ public record PgBackRest(PostgresHost host, String stanza) {
     };
   }
 
-  private static String meaning(int status) {
+  /** What an exit status means, in parentheses; "" if that is not known. */
+  public static String meaning(int status) {
     return switch (status) {
       case 29 -> " (a file has invalid syntax)";
       case 31, 32, 37 -> " (an option is invalid or missing)";

@@ -119,7 +119,7 @@ public final class PgBackRestFile {
     return String.join("\n", lines) + "\n";
   }
 
-  private static List<String> options(BackupSettings.Bucket bucket) {
+  public static List<String> options(BackupSettings.Bucket bucket) {
     // A wildcard certificate does not cover a bucket name with dots.
     var isInPath = bucket.endpoint().isPresent() || bucket.name().contains(".");
     return List.of(

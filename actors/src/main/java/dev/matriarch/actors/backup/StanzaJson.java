@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reads the output of {@code pgbackrest info --output=json} for one stanza. */
-final class StanzaJson {
+public final class StanzaJson {
   private static final Logger LOG = LoggerFactory.getLogger(StanzaJson.class);
   private static final Pattern ERROR_TYPE = Pattern.compile("\\[(\\w+Error)]");
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -33,8 +33,20 @@ final class StanzaJson {
 
   private StanzaJson() {}
 
-  /** Takes the backups one by one: each lists all that it refers to, which adds up to megabytes. */
+  /**
+   * Also has the databases from before each {@code stanza-upgrade}, oldest first, and their
+   * backups.
+   */
+  public static Stanza readWithFormerData(String name, Path output) throws IOException {
+    return read(name, output, true);
+  }
+
   static Stanza read(String name, Path output) throws IOException {
+    return read(name, output, false);
+  }
+
+  /** Takes the backups one by one: each lists all that it refers to, which adds up to megabytes. */
+  private static Stanza read(String name, Path output, boolean withFormer) throws IOException {
     var stanza = JSON.createObjectNode();
     var entries = new ArrayList<Entry>();
     var labels = new ArrayList<String>();
@@ -57,11 +69,11 @@ final class StanzaJson {
     } catch (JsonProcessingException e) {
       throw new PgBackRest.Failure("the output of pgbackrest info is not valid JSON");
     }
-    return stanza(name, stanza, entries, labels);
+    return stanza(name, stanza, entries, labels, withFormer);
   }
 
   private static Stanza stanza(
-      String name, JsonNode stanza, List<Entry> entries, List<String> labels) {
+      String name, JsonNode stanza, List<Entry> entries, List<String> labels, boolean withFormer) {
     if (!stanza.path("repo").isArray()) {
       throw new PgBackRest.Failure(
           "pgbackrest info lists no repository. Version 2.33 or later is required");
@@ -84,8 +96,11 @@ final class StanzaJson {
           .path("db")
           .valueStream()
           .filter(it -> it.path("repo-key").asInt() == key)
-          .max(Comparator.comparingInt(it -> it.path("id").asInt()))
-          .ifPresent(current -> {
+          .sorted(Comparator.comparingInt(it -> -it.path("id").asInt()))
+          .limit(withFormer ? Long.MAX_VALUE : 1)
+          .toList()
+          .reversed()
+          .forEach(current -> {
             var database = database(stanza, current);
             databases.add(database);
             entries.stream()

@@ -1,5 +1,8 @@
 package dev.matriarch.actors.operation;
 
+import dev.matriarch.actors.recovery.BackupBootstrap;
+import dev.matriarch.actors.recovery.EmptyClusterCheck;
+import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StartCheck;
 import dev.matriarch.postgres.Upstream;
@@ -159,8 +162,19 @@ public final class Operations {
 
     return switch (decision) {
       case Decision.Initialise _ ->
-          plain(Operation.INITIALISE, () -> host.initialise(dynamic, deadlineMs::get, watching));
-      case Decision.Restore _ -> plain(Operation.RESTORE, () -> host.restore(dynamic));
+          plain(
+              Operation.INITIALISE,
+              () ->
+                  EmptyClusterCheck.obstacle(host, dynamic)
+                      .<Outcome>map(Outcome.Failed::new)
+                      .orElseGet(() -> host.initialise(dynamic, deadlineMs::get, watching)));
+      case Decision.Restore _ ->
+          plain(
+              Operation.RESTORE,
+              () ->
+                  host.agent().bootstrap().method() instanceof BootstrapMethod.FromBackup source
+                      ? new BackupBootstrap(host, source).run(dynamic)
+                      : host.restore(dynamic));
       case Decision.StartPrimary(var timeline, _) ->
           () -> new PrimaryStart(host, deadlineMs::get, watching).run(timeline, node);
       case Decision.StartStandby(var upstream, _) when upstream.isEmpty() && node.isSynchronous() ->

@@ -4,10 +4,12 @@ import dev.matriarch.actors.address.KeeperPipe;
 import dev.matriarch.actors.address.VirtualAddresses;
 import dev.matriarch.actors.backup.ArchiveAccessWatch;
 import dev.matriarch.actors.backup.Backups;
+import dev.matriarch.actors.backup.ConfigurationBackup;
 import dev.matriarch.actors.operation.CheckpointBeforeStop;
 import dev.matriarch.actors.operation.CurrentOperation;
 import dev.matriarch.actors.operation.Operations;
 import dev.matriarch.actors.pgbouncer.PgBouncerKeeper;
+import dev.matriarch.actors.recovery.RecoveryNote;
 import dev.matriarch.actors.replacement.NewData;
 import dev.matriarch.actors.upgrade.PreparedData;
 import dev.matriarch.actors.upkeep.ArchiveWatch;
@@ -90,6 +92,8 @@ public final class LocalServer {
   private final RewindLoginWatch rewindLogin;
   private final StreamTlsWatch streamTls;
   private final Problems problems = new Problems();
+  private final ConfigurationBackup configurationBackup;
+  private final RecoveryNote recoveryNote;
   private final ForeignTimelines foreignTimelines;
   private final ArchiveWatch archive;
   private final ArchiveAccessWatch archiveAccess;
@@ -127,6 +131,8 @@ public final class LocalServer {
     writes = new WriteAttempts(host, inbox);
     stalls = new StallWatch(host, inbox);
     chores = new PrimaryChores(host, inbox, reports, problems, now);
+    configurationBackup = new ConfigurationBackup(host, problems);
+    recoveryNote = new RecoveryNote(host.dataDir());
     foreignTimelines = new ForeignTimelines(host, problems);
     archive = new ArchiveWatch(host, problems, foreignTimelines);
     archiveAccess = new ArchiveAccessWatch(host);
@@ -141,6 +147,7 @@ public final class LocalServer {
     pgBouncer.close();
     addresses.close();
     backups.close();
+    configurationBackup.close();
     archiveAccess.close();
     foreignTimelines.close();
   }
@@ -288,6 +295,7 @@ public final class LocalServer {
         "restore test",
         BackupText.failedTest(tests)
             .filter(_ -> node.holdsLease() && node.dynamic().backup().isPresent()));
+    configurationBackup.look(node, backup, now);
     foreignTimelines.look(node);
     archive.look(node, now);
     archiveAccess.look(node, now);
@@ -299,6 +307,6 @@ public final class LocalServer {
         Optional.of(rehearsals.look(node, now)),
         problems.with(node.failures()),
         archive.backlog(),
-        BackupReport.of(backup, tests));
+        BackupReport.of(backup, tests, recoveryNote.look(node)));
   }
 }

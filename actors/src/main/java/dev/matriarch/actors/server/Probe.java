@@ -303,7 +303,7 @@ public final class Probe {
 
   private Seen noData(boolean remains) {
     var toRestore =
-        host.agent().bootstrap().method() instanceof BootstrapMethod.Command
+        !(host.agent().bootstrap().method() instanceof BootstrapMethod.InitDb)
             && !host.resources().mark().isOf(RebuildMark.Work.RESTORED);
     return new Seen.NoData(remains, toRestore, !host.agent().scripts().withoutLeader().isEmpty());
   }

@@ -18,6 +18,9 @@ public final class BackupKeyFile {
       description = "An existing backup-key.conf, for encrypted backups.")
   private Optional<Path> file = Optional.empty();
 
+  /** Kept, because the file may be a pipe. */
+  private Optional<BackupKey> key = Optional.empty();
+
   /** Writes a new key unless the file has one, and returns the message for the operator. */
   public static String create(Path file) {
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
@@ -40,7 +43,8 @@ public final class BackupKeyFile {
   }
 
   Optional<BackupKey> given() {
-    return file.map(BackupKeyFile::read);
+    key = key.or(() -> file.map(BackupKeyFile::read));
+    return key;
   }
 
   /**

@@ -4,6 +4,7 @@ import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.actors.backup.PgBackRestFile;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.Security;
@@ -38,6 +39,13 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
       plan.enabled(TIMER).forEach(plan::disable);
     }
     var repository = backup.flatMap(BackupSettings::repository);
+    // A copy only reads the original's repository.
+    if (repository.isEmpty()
+        && settings.bootstrap().method() instanceof BootstrapMethod.FromBackup
+        && plan.requireProgram("pgbackrest", "pgbackrest")
+        && hasKeys) {
+      linkS3Keys();
+    }
     if (repository.isEmpty() || !plan.requireProgram("pgbackrest", "pgbackrest")) {
       return;
     }
@@ -58,12 +66,7 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
     } else {
       linkOnlyForPostgres(file);
     }
-    if (hasKeys) {
-      link(
-          plan.etc("pgbackrest/conf.d/matriarch-" + S3Keys.FILE),
-          plan.etc("matriarch/" + S3Keys.FILE));
-    }
-    checkAccess(repository.get(), hasKeys);
+    provideAccess(repository.get(), hasKeys);
     plan.link("matriarch-backup@.service");
     plan.link(TIMER + "test.service");
     for (var timer : List.of(TIMER + "full.timer", TIMER + "diff.timer", TIMER + "test.timer")) {
@@ -101,8 +104,12 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
             () -> link(included.resolve(BackupKey.LINK), plan.etc("matriarch/" + BackupKey.FILE)));
   }
 
-  private void checkAccess(BackupSettings.Repository repository, boolean hasKeys) {
+  private void provideAccess(BackupSettings.Repository repository, boolean hasKeys) {
     var included = plan.etc("pgbackrest/conf.d");
+    if (hasKeys) {
+      linkS3Keys();
+    }
+
     if (repository.bucket().isEmpty()) {
       if (!HostPlan.postgresCanWriteTo(Path.of(repository.path()))) {
         plan.leave(
@@ -115,6 +122,12 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
             .noneMatch(it -> HostPlan.textOf(included.resolve(it)).contains("repo1-s3-key"))) {
       plan.leave("this host has no keys for S3. Specify them with --s3-key-file.");
     }
+  }
+
+  private void linkS3Keys() {
+    link(
+        plan.etc("pgbackrest/conf.d/matriarch-" + S3Keys.FILE),
+        plan.etc("matriarch/" + S3Keys.FILE));
   }
 
   private PostgresOnlyLink guarded() {

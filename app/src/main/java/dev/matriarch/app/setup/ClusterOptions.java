@@ -4,6 +4,8 @@ import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.SettingsReview;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.Security;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -81,6 +83,31 @@ final class ClusterOptions {
   @Mixin private final S3Keys keys = new S3Keys();
   @Mixin private final BackupKeyFile backupKey = new BackupKeyFile();
 
+  /** The stanza of {@code --from-backup}. */
+  private Optional<String> existingStanza = Optional.empty();
+
+  private boolean isCopy;
+
+  /** The repository is then encrypted exactly if a key is given. */
+  void useExistingStanza(String name) {
+    existingStanza = Optional.of(name);
+  }
+
+  /** Turns on what a recovered cluster has used. A copy only reads the repository. */
+  void inherit(DynamicSettings carried, boolean usedTls, boolean asCopy) {
+    withTls |= usedTls;
+    withPgBouncer |= !carried.routing().poolerSockets().isEmpty();
+    secure |= carried.security().equals(new Security(true, true, true));
+    if (virtualIps.isEmpty()) {
+      virtualIps = carried.routing().virtualIps();
+    }
+    isCopy = asCopy;
+  }
+
+  boolean archives() {
+    return withBackups() && !isCopy;
+  }
+
   boolean isStrict() {
     return strict;
   }
@@ -106,7 +133,7 @@ final class ClusterOptions {
   }
 
   boolean encryptsBackups() {
-    return withBackups() && (isSecure() || backupKey.isGiven());
+    return withBackups() && ((isSecure() && existingStanza.isEmpty()) || backupKey.isGiven());
   }
 
   /** The given key, or else a new one with each call. */
@@ -134,7 +161,9 @@ final class ClusterOptions {
     if (withPgBouncer) {
       config.put("pgbouncer", Map.of("socket", NewPgBouncer.SOCKET));
     }
-    repository.ifPresent(it -> config.put("backup", backup(scope, it)));
+    repository
+        .filter(_ -> archives())
+        .ifPresent(it -> config.put("backup", backup(existingStanza.orElse(scope), it)));
     if (secure) {
       // Also without PgBouncer, so that one added later is never open.
       config.put(
@@ -163,6 +192,7 @@ final class ClusterOptions {
           String.join("\n", problems)
               .replace("virtual_ip", "--virtual-ip")
               .replace("backup.repository", "--backup")
+              .replace("backup.stanza", "--stanza")
               .replace("backup.s3_", "--s3-"));
     }
     return config;

@@ -6,12 +6,14 @@ import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
@@ -21,6 +23,7 @@ record HostSetup(HostPlan plan, AgentSettings settings) {
 
   /** The agent creates and renames directories beside the data directory. */
   void prepareDataDirectory() {
+    requireNewHost();
     var parent = settings.postgresql().orElseThrow().dataDir().resolve("..").normalize();
     if (HostPlan.postgresCanWriteTo(parent)) {
       return;
@@ -36,6 +39,22 @@ record HostSetup(HostPlan plan, AgentSettings settings) {
       plan.leave(
           "user postgres cannot write to %s, the parent of the data directory. Change its owner."
               .formatted(parent));
+    }
+  }
+
+  /** What an earlier cluster has left would take the place of the backup or its configuration. */
+  private void requireNewHost() {
+    var left =
+        Stream.of(
+                settings.cluster().dataDir().resolve("voter.json"),
+                settings.postgresql().orElseThrow().dataDir().resolve("PG_VERSION"))
+            .filter(Files::exists)
+            .map(it -> String.valueOf(it.getParent()))
+            .toList();
+    if (settings.bootstrap().method() instanceof BootstrapMethod.FromBackup && !left.isEmpty()) {
+      throw new CliFailure(
+          "this host has an earlier cluster's files, which the agent would use instead of the backup; nothing was changed. Stop the agent, and move the content of %s away."
+              .formatted(String.join(" and ", left)));
     }
   }
 

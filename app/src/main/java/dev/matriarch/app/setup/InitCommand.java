@@ -61,6 +61,8 @@ public final class InitCommand implements Callable<Integer> {
 
   @Mixin private final ClusterOptions options = new ClusterOptions();
 
+  @Mixin private final FromBackupOptions fromBackup = new FromBackupOptions();
+
   @Option(
       names = "--dir",
       paramLabel = "DIRECTORY",
@@ -82,8 +84,12 @@ public final class InitCommand implements Callable<Integer> {
             : hosts;
     var members = Member.parseAll(written, witnesses);
     var project = compose.project(scope, members, spec.commandLine().getParseResult());
-    var origin = new DataOrigin.Empty();
+    var origin =
+        fromBackup.origin(scope, members, clients, options).orElseGet(DataOrigin.Empty::new);
     var cluster = new NewCluster(scope, members, admitted(members), options, origin, Map.of());
+    if (origin instanceof DataOrigin.Empty) {
+      FromBackupOptions.requireNoBackups(cluster.settings());
+    }
     var target = new ClusterDirectory(directory.orElse(Path.of(scope)));
     target.create(cluster, members, options);
     if (members.size() == 2) {
@@ -206,7 +212,7 @@ public final class InitCommand implements Callable<Integer> {
           "Clients verify the servers with %s and sslmode=verify-full (verify-ca through HAProxy).\n"
               .formatted(target.path().resolve(MemberFolder.CA)));
     }
-    if (options.withBackups()) {
+    if (options.archives()) {
       notes.append(
           "Once the cluster is running, run \"matriarch backup\". WAL is not archived before"
               + " that.\n");

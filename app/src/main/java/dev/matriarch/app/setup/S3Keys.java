@@ -19,14 +19,21 @@ final class S3Keys {
       description = "A file with the line ACCESS_KEY:SECRET_KEY, for backups in S3.")
   private Optional<Path> file = Optional.empty();
 
+  private Optional<String> options = Optional.empty();
+
   boolean isGiven() {
     return file.isPresent();
   }
 
   /** Reads the file, which may be a pipe, and returns the keys as options of pgBackRest. */
   Optional<String> options() {
+    options = options.or(this::read);
+    return options;
+  }
+
+  private Optional<String> read() {
     return file.map(it -> {
-      var pair = PAIR.matcher(PrivateFiles.read(it).strip());
+      var pair = PAIR.matcher(PrivateFiles.read(it).replace("\uFEFF", "").strip());
       if (!pair.matches()) {
         throw new CliFailure(
             "--s3-key-file: %s must have one line of the form ACCESS_KEY:SECRET_KEY."

@@ -73,8 +73,12 @@ record BootstrapMethodKeys(
         }
       }
     }
+    // A custom method may have the same name.
+    var fromBackup =
+        bootstrap.section(FromBackupKeys.KEY).filter(it -> !it.keys().contains("command"));
     return name.filter(it -> !INITDB.contains(it))
         .<BootstrapMethod>map(this::command)
+        .or(() -> fromBackup.flatMap(FromBackupKeys::read))
         .orElseGet(BootstrapMethod.InitDb::new);
   }
 

@@ -1,13 +1,35 @@
 package dev.matriarch.config.settings;
 
+import dev.matriarch.protocol.backup.RecoveryRequest;
 import dev.matriarch.protocol.model.OrderedCopy;
+import dev.matriarch.protocol.settings.BackupSettings;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** How the data directory of a new cluster is created. */
 public sealed interface BootstrapMethod {
 
   record InitDb() implements BootstrapMethod {}
+
+  /**
+   * The agent restores a pgBackRest backup, and replays the archive.
+   *
+   * @param lastWrite when the cluster that this one replaces last wrote to the stanza
+   */
+  record FromBackup(
+      String stanza,
+      BackupSettings.Repository repository,
+      RecoveryRequest request,
+      Optional<Instant> lastWrite)
+      implements BootstrapMethod {
+
+    /** Whether the original may keep running. */
+    public boolean isCopy() {
+      return lastWrite.isEmpty();
+    }
+  }
 
   /**
    * A user script fills the data directory, for example from a backup. PostgreSQL then recovers it

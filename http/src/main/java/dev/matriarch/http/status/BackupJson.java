@@ -15,6 +15,7 @@ final class BackupJson {
   static Map<String, Object> of(BackupReport report, Instant now) {
     var json = new LinkedHashMap<String, Object>();
     BackupText.summary(report, now).ifPresent(it -> json.put("text", it));
+    report.recovered().ifPresent(it -> json.put("recovered", it));
     report
         .repository()
         .ifPresent(repository -> {

@@ -64,7 +64,9 @@ class BackupStatusTest {
                 "db3",
                 360);
     assertThat(failed.merged(passed.last())).isEqualTo(failed);
-    var report = BackupReport.of(Optional.of(DAMAGED), passed.merged(failed.last())).orElseThrow();
+    var report =
+        BackupReport.of(Optional.of(DAMAGED), passed.merged(failed.last()), Optional.empty())
+            .orElseThrow();
 
     assertThat(Json.write(BackupJson.of(report, Instant.ofEpochSecond(420))))
         .contains("; restore test failed 3 min ago", "\"error\": \"damaged\"");

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -24,29 +23,18 @@ class LostHostsTest extends WithPgBackRest {
     var info = shared.resolve("repo/backup/main/backup.info");
     var before = Files.readString(info);
 
+    // With the stanza configured from the start, no empty cluster would be created.
+    node.edit("stanza: main", "stanza: other");
     replaceHost(node, "first");
-    await("the advice", () -> node.operate("list").contains("Loss of all hosts"));
+    node.operate("edit-config", "--force", "-s", "backup.stanza=main");
+    await("the advice", () -> node.operate("list").contains("--from-backup"));
     assertThat(node.operate("list")).doesNotContain("--stanza-upgrade");
     assertThatThrownBy(() -> node.operate("backup", "--stanza-upgrade"))
         .hasMessageContaining("--abandon-backups " + first);
     assertThat(info).hasContent(before);
 
-    var method = methodOfTheManual();
-    node.edit("bootstrap:\n", method);
-    replaceHost(node, "second");
-    assertThat(node.query("SELECT n FROM t")).containsExactly("1");
-    var second = backUp(node);
-
-    node.edit(method, "bootstrap:\n");
-    replaceHost(node, "third");
-    assertThat(node.operate("backup", "--stanza-upgrade", "--abandon-backups", second))
+    assertThat(node.operate("backup", "--stanza-upgrade", "--abandon-backups", first))
         .contains("Success");
-  }
-
-  private static String methodOfTheManual() throws IOException {
-    return Files.readString(Path.of("../docs/operation/disaster-recovery.md"))
-        .replaceFirst("(?s).*## Loss of all hosts.*?```yaml\n(.*?)```.*", "$1")
-        .stripIndent();
   }
 
   private static String backUp(JvmNode node) {

@@ -3,6 +3,7 @@ package dev.matriarch.postgres.data;
 import dev.matriarch.postgres.os.PgCommand;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,9 +21,11 @@ record LongProgram(String name, boolean verbose) {
   /** Receives the program's output, on the reader threads. */
   private static final class Output implements PgCommand.Listener {
     private final LongProgram program;
+    private final Consumer<String> reader;
     private volatile Optional<String> last = Optional.empty();
 
-    Output(LongProgram program) {
+    Output(LongProgram program, Consumer<String> reader) {
+      this.reader = reader;
       this.program = program;
     }
 
@@ -35,6 +38,7 @@ record LongProgram(String name, boolean verbose) {
     @Override
     public void printed(String line) {
       last = Optional.of(line);
+      reader.accept(line);
       if (program.verbose) {
         LOG.info("{}: {}", program.name, line);
       }
@@ -42,7 +46,11 @@ record LongProgram(String name, boolean verbose) {
   }
 
   PgCommand.Result run(PgCommand command) {
-    var output = new Output(this);
+    return run(command, _ -> {});
+  }
+
+  PgCommand.Result run(PgCommand command, Consumer<String> reader) {
+    var output = new Output(this, reader);
     var began = System.nanoTime();
     var reporter =
         Thread.ofVirtual()

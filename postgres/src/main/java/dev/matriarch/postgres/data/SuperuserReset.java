@@ -40,7 +40,12 @@ public record SuperuserReset(
           "synchronous_standby_names=");
 
   public Outcome run() {
-    try (var statement = SecretFile.of(agentDir, statement(), user.switchTo())) {
+    return run("");
+  }
+
+  /** Also runs this SQL, which must have no empty line. */
+  public Outcome run(String sql) {
+    try (var statement = SecretFile.of(agentDir, statement() + sql, user.switchTo())) {
       var argv = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" <\"$0\""));
       argv.addAll(
           List.of(

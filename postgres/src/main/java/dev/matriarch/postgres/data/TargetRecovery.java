@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Recovers a backup up to a target, promotes it to a new timeline, and stops it. No client can
@@ -30,6 +31,9 @@ public record TargetRecovery(
     PgBinaries binaries, OsUser user, Path dataDir, SortedMap<String, String> recovery) {
   private static final Duration POLL_EVERY = Duration.ofMillis(50);
   private static final Duration STOP_TIMEOUT = Duration.ofDays(1);
+
+  /** For reading the rest of the log of the stopped server. */
+  private static final Duration LOG_TIMEOUT = Duration.ofSeconds(30);
 
   /**
    * With {@code hot_standby} off, recovery also works if the WAL was written with higher limits.
@@ -49,6 +53,11 @@ public record TargetRecovery(
 
   /** An interrupt cancels it. */
   public Outcome run() {
+    return run(Map.of(), _ -> {});
+  }
+
+  /** With further environment variables for the server, and a reader of its log. */
+  public Outcome run(Map<String, String> variables, Consumer<String> log) {
     try {
       OwnedFile.replace(dataDir.resolve(PgStart.RECOVERY_SIGNAL), new byte[0], dataDir);
     } catch (IOException e) {
@@ -58,11 +67,13 @@ public record TargetRecovery(
     var server =
         Thread.ofVirtual()
             .name("recovery")
-            .start(() -> ended.complete(new LongProgram("recovery", false).run(command())));
+            .start(() ->
+                ended.complete(new LongProgram("recovery", false).run(command(variables), log)));
     try {
       while (!ended.isDone()) {
         if (PidFile.read(dataDir).filter(it -> it.status() == PidFile.Status.READY).isPresent()) {
           var stopped = new PgStop(dataDir, PgStop.Mode.FAST, STOP_TIMEOUT).run();
+          var _ = server.join(LOG_TIMEOUT);
           return stopped instanceof Outcome.Done ? new Outcome.Done("recovered") : stopped;
         }
         Thread.sleep(POLL_EVERY);
@@ -77,11 +88,12 @@ public record TargetRecovery(
     }
   }
 
-  private PgCommand command() {
+  private PgCommand command(Map<String, String> variables) {
     var argv = new ArrayList<>(List.of(binaries.program("postgres"), "-D", dataDir.toString()));
     recovery.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
     ALONE.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
     var environment = new TreeMap<>(user.environment());
+    environment.putAll(variables);
     environment.putAll(RunningPostmaster.ignoringStaleFile(dataDir));
     return new PgCommand(user.switchTo(), argv, environment);
   }

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.backup;
 
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.util.Locale;
 
@@ -16,12 +17,7 @@ public record Lineage(
    * which a timeline begins is read from the new timeline.
    */
   public String segment(long number) {
-    var owner =
-        history.ancestors().stream()
-            .filter(it -> number < Long.divideUnsigned(it.forkLsn().bytes(), segmentBytes))
-            .map(TimelineHistory.Ancestor::timeline)
-            .findFirst()
-            .orElse(timeline);
+    var owner = history.ancestorAt(new Lsn((number + 1) * segmentBytes - 1)).orElse(timeline);
     return String.format(Locale.ROOT, "%08X%08X%08X", owner, number / perId(), number % perId());
   }
 

@@ -17,8 +17,8 @@ import java.util.Optional;
 public record StanzaMismatch(
     Stanza stanza, Stanza.Database database, Lineage primary, boolean isUpgrade) {
   public static final String HOW_TO_RECOVER =
-      "To recover the data in its backups, follow \"Loss of all hosts\" in the manual's"
-          + " operation/disaster-recovery.md.";
+      "To recover the data in its backups, use `matriarch init --from-backup`; see \"Loss of all"
+          + " hosts\" in the manual.";
 
   /** The text is sent with the member's status, whose size is limited. */
   private static final int LISTED_MAX = 30;

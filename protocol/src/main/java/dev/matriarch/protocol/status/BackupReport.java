@@ -10,28 +10,33 @@ import java.util.Optional;
  * @param archiver absent: not the leader, or archiving works
  * @param job the running or the last backup of this agent, also after it has lost the lease
  * @param tests absent from earlier agents
+ * @param recovered what this cluster has recently recovered from a repository
  */
 public record BackupReport(
     Optional<Repository> repository,
     Optional<ArchiverFailure> archiver,
     Optional<Job> job,
-    Optional<RestoreTestReport> tests) {
+    Optional<RestoreTestReport> tests,
+    Optional<String> recovered) {
 
   /** Without restore tests. */
   public BackupReport(
       Optional<Repository> repository, Optional<ArchiverFailure> archiver, Optional<Job> job) {
-    this(repository, archiver, job, Optional.empty());
+    this(repository, archiver, job, Optional.empty(), Optional.empty());
   }
 
   /** Empty if there is nothing to report. */
-  public static Optional<BackupReport> of(Optional<BackupReport> backups, RestoreTestReport tests) {
+  public static Optional<BackupReport> of(
+      Optional<BackupReport> backups, RestoreTestReport tests, Optional<String> recovered) {
     return Optional.of(
             new BackupReport(
                 backups.flatMap(BackupReport::repository),
                 backups.flatMap(BackupReport::archiver),
                 backups.flatMap(BackupReport::job),
-                Optional.of(tests)))
-        .filter(_ -> backups.isPresent() || !tests.equals(RestoreTestReport.NONE));
+                Optional.of(tests),
+                recovered))
+        .filter(_ ->
+            backups.isPresent() || recovered.isPresent() || !tests.equals(RestoreTestReport.NONE));
   }
 
   /**

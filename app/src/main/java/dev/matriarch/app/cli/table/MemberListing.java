@@ -227,10 +227,12 @@ public final class MemberListing {
     // Scripts read the last line, and search the output for names of members.
     if (!dialect.isPatroni()) {
       lines.addAll(warnings(cluster));
-      cluster
-          .leader()
-          .map(it -> it.json().at("/backup/text").textValue())
-          .ifPresent(it -> lines.add(" " + it));
+      for (var field : List.of("/backup/recovered", "/backup/text")) {
+        cluster
+            .leader()
+            .map(it -> it.json().at(field).textValue())
+            .ifPresent(it -> lines.add(" " + it));
+      }
       cluster.ifLeaderLost().ifPresent(it -> lines.add(" " + it));
     }
     return lines;

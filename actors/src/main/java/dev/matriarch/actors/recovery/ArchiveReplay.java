@@ -1,0 +1,134 @@
+package dev.matriarch.actors.recovery;
+
+import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.config.settings.BootstrapMethod;
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.data.TargetRecovery;
+import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.protocol.backup.RecoveryRules;
+import dev.matriarch.protocol.operator.request.RestoreTarget;
+import dev.matriarch.protocol.operator.request.ScheduledTime;
+import dev.matriarch.protocol.postgres.Outcome;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/** Replays the archive on a restored backup, and verifies how far it got. */
+final class ArchiveReplay {
+  private static final Pattern COMMIT =
+      Pattern.compile("last completed transaction was at log time (.*)");
+  private static final String TIME = "recovery_target_time";
+
+  private final PostgresInstallation.Tools tools;
+  private final Path dataDir;
+  private final BootstrapMethod.FromBackup source;
+  private final RecoveryRules.Route route;
+  private volatile Optional<String> lastCommit = Optional.empty();
+  private volatile boolean hasReadAll;
+  private volatile boolean hasMissedTarget;
+
+  ArchiveReplay(
+      PostgresInstallation.Tools tools,
+      Path dataDir,
+      BootstrapMethod.FromBackup source,
+      RecoveryRules.Route route) {
+    this.tools = tools;
+    this.dataDir = dataDir;
+    this.source = source;
+    this.route = route;
+  }
+
+  /**
+   * Leaves the server stopped on a new timeline, and describes the point reached.
+   *
+   * @throws StepFailure if that is not the requested one
+   */
+  String run() {
+    var parameters = parameters();
+    var outcome = replay(parameters);
+    if (hasMissedTarget) {
+      // PostgreSQL recognizes a target only by a later commit. Without one, the end is the target.
+      requireEnd();
+      parameters.remove(TIME);
+      outcome = replay(parameters);
+    }
+    StepFailure.unless(outcome);
+
+    var reached =
+        lastCommit
+            .map("last commit at "::concat)
+            .orElse(
+                "no commit after the backup, which ended at "
+                    + Instant.ofEpochSecond(route.backup().summary().finishedAt()));
+    if (parameters.containsKey(TIME)) {
+      return reached;
+    }
+    requireEnd();
+    if (lastCommit
+        .flatMap(ScheduledTime::instant)
+        .filter(it -> !source.request().target().isAfter(it.minusNanos(1)))
+        .isPresent()) {
+      throw new StepFailure("the original archived commits after the target during the recovery");
+    }
+    return reached
+        + route.hole().map("; the WAL from the missing %s on is lost"::formatted).orElse("");
+  }
+
+  private void requireEnd() {
+    if (!source.request().stopsAtHole() && (!hasReadAll || route.hole().isPresent())) {
+      throw new StepFailure(
+          "the recovery ended early, because %s. Its last commit: %s. To accept that, set bootstrap.from_backup.stop_at_hole to true"
+              .formatted(
+                  hasReadAll
+                      ? route.hole().orElseThrow() + " is missing"
+                      : "the WAL before %s is damaged".formatted(route.lastSegment()),
+                  lastCommit.orElse("none")));
+    }
+  }
+
+  private Outcome replay(SortedMap<String, String> parameters) {
+    return new TargetRecovery(tools.binaries(), tools.user(), dataDir, parameters)
+        .run(RepositoryReader.environment(source.repository(), ""), this::observe);
+  }
+
+  private void observe(String line) {
+    COMMIT.matcher(line).results().forEach(it -> lastCommit = Optional.of(it.group(1)));
+    if (line.contains("restored log file \"" + route.lastSegment())) {
+      hasReadAll = true;
+    }
+    if (line.contains("recovery ended before configured recovery target")) {
+      hasMissedTarget = true;
+    }
+  }
+
+  private SortedMap<String, String> parameters() {
+    var parameters =
+        new TreeMap<>(
+            Map.of(
+                "cron.launch_active_jobs", "off",
+                "max_logical_replication_workers", "0",
+                "lc_messages", "C",
+                "log_min_messages", "warning",
+                "timezone", "UTC"));
+    // The archive need not have the history file of the backup's own timeline.
+    var staysOnTimeline =
+        RecoveryRules.timelineOf(route.backup().firstSegment()) == route.timeline();
+    parameters.put(
+        "recovery_target_timeline",
+        staysOnTimeline ? "current" : Integer.toString(route.timeline()));
+    if (source.request().target() instanceof RestoreTarget.At at) {
+      parameters.put(TIME, at.text());
+    }
+
+    // Only status 1 means that the file is missing, and may end the recovery.
+    parameters.put(
+        PgConf.RESTORE_COMMAND,
+        "pgbackrest --stanza=%s --pg1-path=\"$PWD\" --log-level-console=warn --no-archive-async archive-get %%f \"%%p\" || exit $(($? == 1 ? 1 : 126))"
+            .formatted(source.stanza()));
+    return parameters;
+  }
+}

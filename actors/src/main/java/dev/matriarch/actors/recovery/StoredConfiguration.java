@@ -1,0 +1,85 @@
+package dev.matriarch.actors.recovery;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.actors.backup.PgBackRest;
+import dev.matriarch.postgres.conf.RestoredFiles;
+import dev.matriarch.postgres.file.SecretFile;
+import dev.matriarch.postgres.os.OsUser;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What the leader of a timeline keeps beside its WAL, as JSON.
+ *
+ * @param began when the timeline began, in epoch milliseconds
+ * @param config the dynamic configuration
+ * @param parameters those of the leader's own file, which override the dynamic ones
+ * @param hba the leader's {@code pg_hba.conf}; empty if it comes from the dynamic configuration
+ * @param hosts of the members
+ * @param rewind the name of that role, or ""
+ */
+public record StoredConfiguration(
+    String scope,
+    long began,
+    Map<String, Object> config,
+    Map<String, String> parameters,
+    List<String> hba,
+    List<String> hosts,
+    String superuser,
+    String replication,
+    String rewind) {
+
+  static final String SUFFIX = ".matriarch";
+
+  private static final ObjectMapper JSON =
+      new ObjectMapper()
+          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES);
+
+  /** Each timeline has its own file, so a former leader cannot overwrite its successor's. */
+  static String fileName(int timeline) {
+    return "%08X%s".formatted(timeline, SUFFIX);
+  }
+
+  /** The substitute for a repository that has none. */
+  public static StoredConfiguration inBackup(String scope, BackupManifest backup) {
+    var parameters = RestoredFiles.parameters(backup.file("postgresql.conf").orElse(""));
+    var hba = backup.file("pg_hba.conf").or(() -> backup.file("pg_hba.conf.backup")).orElse("");
+    return new StoredConfiguration(
+        scope,
+        0,
+        Map.of("synchronous_mode", "quorum"),
+        parameters,
+        hba.lines().toList(),
+        List.of(),
+        "postgres",
+        "",
+        "");
+  }
+
+  static StoredConfiguration read(Path file) throws IOException {
+    return JSON.readValue(file.toFile(), StoredConfiguration.class);
+  }
+
+  /**
+   * Archives it like a history file: pgBackRest encrypts it, replaces an earlier one, needs no
+   * lock, and refuses if the stanza is for other data.
+   */
+  public void store(PgBackRest pgBackRest, int timeline) throws IOException {
+    var host = pgBackRest.host();
+    var file = host.agentDir().resolve(fileName(timeline));
+    try (var text =
+        SecretFile.of(
+            host.agentDir(), JSON.writeValueAsString(this), OsUser.of(host.dataDir()).switchTo())) {
+      Files.move(text.path(), file, StandardCopyOption.ATOMIC_MOVE);
+      pgBackRest.archive(file);
+    } finally {
+      Files.deleteIfExists(file);
+    }
+  }
+}

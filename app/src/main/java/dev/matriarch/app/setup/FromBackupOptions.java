@@ -1,0 +1,193 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.actors.backup.BackupKey;
+import dev.matriarch.actors.recovery.EmptyClusterCheck;
+import dev.matriarch.actors.recovery.RecoveryPlan;
+import dev.matriarch.actors.recovery.RepositoryReader;
+import dev.matriarch.actors.recovery.StoredConfiguration;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.protocol.backup.RecoveryRequest;
+import dev.matriarch.protocol.operator.request.RestoreTarget;
+import dev.matriarch.protocol.settings.BackupSettings;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import picocli.CommandLine.Option;
+
+/** The options of {@code init --from-backup}, which it checks against the repository. */
+final class FromBackupOptions {
+  /** A leader writes to its stanza every minute. */
+  private static final Duration SILENCE = Duration.ofMinutes(3);
+
+  @Option(
+      names = "--from-backup",
+      description = "Recover the data and the configuration from the repository in --backup.")
+  private boolean isGiven;
+
+  @Option(
+      names = "--to",
+      paramLabel = "TIME",
+      description =
+          "With --from-backup: leave out the commits after TIME, such as '2027-03-14 02:00+01'.")
+  private Optional<String> time = Optional.empty();
+
+  @Option(
+      names = "--stanza",
+      paramLabel = "NAME",
+      description =
+          "With --from-backup: the stanza to read (default: CLUSTER). Under another name than the"
+              + " original's, the cluster is a copy that never writes to it.")
+  private Optional<String> stanza = Optional.empty();
+
+  @Option(
+      names = "--timeline",
+      paramLabel = "NUMBER",
+      description =
+          "With --from-backup: the timeline to follow (default: the one that the cluster was on).")
+  private Optional<Integer> timeline = Optional.empty();
+
+  @Option(
+      names = "--stop-at-hole",
+      description =
+          "With --from-backup: accept the loss of all commits after a missing WAL segment.")
+  private boolean stopsAtHole;
+
+  @Option(
+      names = "--original-is-gone",
+      description =
+          "With --from-backup: continue although the original has archived within the last 3"
+              + " minutes.")
+  private boolean isOriginalGone;
+
+  /**
+   * Reads the repository, and adds what the cluster used to {@code options}. Empty without {@code
+   * --from-backup}.
+   *
+   * @param clients the networks of {@code --clients}
+   */
+  Optional<DataOrigin> origin(
+      String scope, List<Member> members, List<String> clients, ClusterOptions options) {
+    if (!isGiven) {
+      if (time.isPresent()
+          || stanza.isPresent()
+          || timeline.isPresent()
+          || stopsAtHole
+          || isOriginalGone) {
+        throw new CliFailure(
+            "--to, --stanza, --timeline, --stop-at-hole and --original-is-gone require"
+                + " --from-backup.");
+      }
+      return Optional.empty();
+    }
+    if (!options.withBackups()) {
+      throw new CliFailure(
+          "--from-backup requires the repository: --backup DIRECTORY or --backup"
+              + " s3://BUCKET/PATH.");
+    }
+
+    var request = new RecoveryRequest(target(), timeline, stopsAtHole);
+    var name = stanza.orElse(scope);
+    options.useExistingStanza(name);
+    var typed = options.dynamic(scope, members);
+    var plan =
+        read(DynamicSettingsReader.read(typed).settings().backup().orElseThrow(), request, options);
+    var isCopy = !scope.equals(plan.configuration().map(StoredConfiguration::scope).orElse(name));
+    if (!isCopy) {
+      requireSilence(name, plan.lastWrite());
+    }
+
+    var keys = new LinkedHashMap<String, Object>();
+    keys.put("backup", Objects.requireNonNull(typed.get("backup")));
+    keys.put("to", request.target().text());
+    timeline.ifPresent(it -> keys.put("timeline", it));
+    keys.put("stop_at_hole", stopsAtHole);
+    if (!isCopy) {
+      keys.put("last_write", plan.lastWrite().toString());
+    }
+
+    var stored =
+        plan.configuration()
+            .orElseGet(() -> reading(() -> StoredConfiguration.inBackup(name, plan.manifest())));
+    var carried =
+        new CarriedConfiguration(stored, members, isCopy, !options.virtualIps().isEmpty());
+    var hba = new CarriedHba(stored, clients, options.withTls());
+    options.inherit(carried.settings(), carried.usedTls() || hba.requiresTls(), isCopy);
+    return Optional.of(
+        new BackupOrigin(plan, request.target(), keys, stored, carried, hba, isCopy));
+  }
+
+  /** For an empty cluster. Only the agents check a bucket, because this contacts no host. */
+  static void requireNoBackups(DynamicSettings settings) {
+    settings
+        .backup()
+        .ifPresent(backup ->
+            backup
+                .repository()
+                .filter(it -> it.bucket().isEmpty())
+                .flatMap(it ->
+                    EmptyClusterCheck.refusal(
+                        backup.stanza(),
+                        HostPlan.names(Path.of(it.path(), "backup", backup.stanza()))))
+                .ifPresent(it -> {
+                  throw new CliFailure(it);
+                }));
+  }
+
+  private RestoreTarget target() {
+    try {
+      var target = RestoreTarget.parse(time.orElse(RestoreTarget.LATEST));
+      if (target instanceof RestoreTarget.At && target.isAfter(Instant.now())) {
+        throw new CliFailure(
+            "--to: %s is in the future. Omit --to for the latest data.".formatted(target.text()));
+      }
+      return target;
+    } catch (IllegalArgumentException e) {
+      throw new CliFailure("--to: " + e.getMessage());
+    }
+  }
+
+  private static RecoveryPlan read(
+      BackupSettings backup, RecoveryRequest request, ClusterOptions options) {
+    if (ProgramRun.of(List.of("pgbackrest", "version"), Path.of("/")).isEmpty()) {
+      throw new CliFailure(
+          "--from-backup reads the repository with pgBackRest. Install the package pgbackrest on"
+              + " this host.");
+    }
+
+    var secrets = options.s3Keys().orElse("") + options.backupKey().map(BackupKey::text).orElse("");
+    var reader =
+        new RepositoryReader(
+            backup.stanza(),
+            RepositoryReader.environment(backup.repository().orElseThrow(), secrets),
+            Optional.of("postgres").filter(_ -> RootAccess.isRoot()),
+            Path.of(System.getProperty("java.io.tmpdir")));
+    return reading(() -> RecoveryPlan.read(reader, request));
+  }
+
+  private static <T> T reading(Supplier<T> work) {
+    try {
+      return work.get();
+    } catch (RepositoryReader.Failure e) {
+      throw new CliFailure(
+          e.detail().contains("requires option: repo1-s3-key")
+              ? "the bucket requires keys. Specify them with --s3-key-file."
+              : (e.getMessage() + "\n" + e.detail()).strip());
+    }
+  }
+
+  private void requireSilence(String name, Instant lastWrite) {
+    if (!isOriginalGone && lastWrite.plus(SILENCE).isAfter(Instant.now())) {
+      throw new CliFailure(
+          "the original cluster may still be running: it wrote to stanza %1$s at %2$s. For a copy, use another cluster name and --stanza %1$s. If the original will never run again, add --original-is-gone."
+              .formatted(name, lastWrite));
+    }
+  }
+}

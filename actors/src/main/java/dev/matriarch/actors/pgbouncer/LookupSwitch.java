@@ -17,6 +17,10 @@ import java.util.stream.Stream;
  */
 public record LookupSwitch(LocalPoolers poolers) {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  /** Any client can begin a lookup that never ends, which must not prevent a rotation. */
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(4);
+
   private static final int NAME_BYTES_MAX = 63;
 
   /** Before the rotation begins. */
@@ -53,31 +57,38 @@ public record LookupSwitch(LocalPoolers poolers) {
   }
 
   /**
-   * Waits until PgBouncer uses the role of the stored phase, and has finished all lookups as the
-   * other one.
+   * Waits until PgBouncer uses the role of the stored phase, and gives lookups as the other one
+   * time to finish.
    */
   public Optional<String> await() {
     return poolers.ask(console -> {
       var lookup = RotatedSettings.lookup(poolers.host().agent());
-      return lookup.isEmpty() || Console.await(TIMEOUT, () -> hasSwitched(console, lookup.get()))
-          ? Optional.empty()
-          : Optional.of(
-              "PgBouncer has not switched to role %s within %d s. Check its log."
-                  .formatted(lookup.get().user(), TIMEOUT.toSeconds()));
+      if (lookup.isEmpty()) {
+        return Optional.empty();
+      }
+      if (Console.await(TIMEOUT, () -> hasSwitched(console, lookup.get()))) {
+        var _ = Console.await(DRAIN_TIMEOUT, () -> hasDrained(console, lookup.get()));
+        return Optional.empty();
+      }
+      return Optional.of(
+          "PgBouncer has not switched to role %s within %d s. Check its log."
+              .formatted(lookup.get().user(), TIMEOUT.toSeconds()));
     });
   }
 
   private boolean hasSwitched(Console console, LookupLogins lookup) throws IOException {
-
     return console.setting("auth_user").equals(lookup.user())
-        && DatabasesFile.of(poolers.host().agent()).hasCaller(lookup.user())
-        && console
-            .run(
-                "SHOW POOLS",
-                it ->
-                    lookup.unused().equals(it.get("user"))
-                        && !Stream.of("sv_login", "sv_active", "cl_waiting")
-                            .allMatch(key -> "0".equals(it.get(key))))
-            .isEmpty();
+        && DatabasesFile.of(poolers.host().agent()).hasCaller(lookup.user());
+  }
+
+  private static boolean hasDrained(Console console, LookupLogins lookup) throws IOException {
+    return console
+        .run(
+            "SHOW POOLS",
+            it ->
+                lookup.unused().equals(it.get("user"))
+                    && !Stream.of("sv_login", "sv_active", "cl_waiting")
+                        .allMatch(key -> "0".equals(it.get(key))))
+        .isEmpty();
   }
 }

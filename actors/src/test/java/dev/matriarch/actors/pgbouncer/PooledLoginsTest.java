@@ -19,7 +19,10 @@ import dev.matriarch.protocol.pooler.CatalogAccess;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.status.PoolerReport;
 import dev.matriarch.protocol.status.StatusBuilder;
+import java.io.DataOutputStream;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.StandardCopyOption;
 import java.sql.SQLException;
@@ -301,7 +304,9 @@ class PooledLoginsTest {
         rotate(server, local, "second");
         assertThat(removedHost.isValid(0)).isFalse();
       }
-      rotate(server, local, "th\"ird");
+      try (var _ = beginConsoleLogin(server)) {
+        rotate(server, local, "th\"ird");
+      }
       assertThat(
               new LocalPoolers(host.postgres, host.dynamic())
                   .ask(it -> it.ask("RECONNECT").error()))
@@ -315,6 +320,16 @@ class PooledLoginsTest {
             .hasMessageContaining("authentication failed");
       }
     }
+  }
+
+  /** In PgBouncer 1.18 it waits for a lookup until the login times out. */
+  private static Socket beginConsoleLogin(PooledServer server) throws IOException {
+    var socket = new Socket(InetAddress.getLoopbackAddress(), server.port);
+    var startup = "\0\3\0\0user\0nobody\0database\0pgbouncer\0\0";
+    var out = new DataOutputStream(socket.getOutputStream());
+    out.writeInt(Integer.BYTES + startup.length());
+    out.writeBytes(startup);
+    return socket;
   }
 
   private static void rotate(PooledServer server, LocalPasswords local, String wanted)

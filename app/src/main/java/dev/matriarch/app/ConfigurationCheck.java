@@ -87,7 +87,9 @@ final class ConfigurationCheck {
     return switch (PgBinaries.find(local.binDir(), PgVersion.majorOf(local.dataDir()))) {
       case PgBinaries.Search.Found(var binaries) ->
           Stream.concat(
-                  SyncVersions.problem(binaries.version(), dynamic).stream(),
+                  Stream.concat(
+                      binaries.version().traits().untested().stream(),
+                      SyncVersions.problem(binaries.version(), dynamic).stream()),
                   new ParameterTrial(binaries)
                       .refused(EffectiveParameters.of(dynamic, local, settings.scope())).stream()
                           .flatMap(List::stream)

@@ -2,6 +2,7 @@ package dev.matriarch.multijvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
@@ -62,7 +63,8 @@ class VersionsTest {
   /** All other tests run on the usual version. */
   static IntStream otherVersions() {
     var usual = PostgresPrograms.usual().version();
-    return IntStream.of(13, 14, 16, 17, 18).filter(it -> !usual.startsWith(it + "."));
+    return IntStream.rangeClosed(ServerTraits.OLDEST, ServerTraits.NEWEST)
+        .filter(it -> !usual.startsWith(it + "."));
   }
 
   /** Freezes the leader's WAL senders, commits locally, and crashes the leader. */

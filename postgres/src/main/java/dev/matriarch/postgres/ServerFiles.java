@@ -286,6 +286,7 @@ public record ServerFiles(
 
   /** Checks the settings against PostgreSQL's binaries before they apply, and logs any problems. */
   void tryOut(Tools tools, DynamicSettings dynamic) {
+    tools.binaries().version().traits().untested().ifPresent(LOG::warn);
     SyncVersions.problem(tools.binaries().version(), dynamic).ifPresent(LOG::warn);
     var _ = accepted(tools, dynamic);
   }

@@ -4,6 +4,7 @@ import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.pgbouncer.LoginReview;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.MemberReview;
+import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.config.dynamic.SettingsRisks;
@@ -12,6 +13,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StartCheck;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.process.ParameterTrial;
+import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.backup.EncryptionRules;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
@@ -183,10 +185,10 @@ public record SettingsWork(
     }
   }
 
-  /** PostgreSQL does not start with a logical slot and a lower {@code wal_level}. */
+  /** Before 19, PostgreSQL does not start with a logical slot and a lower {@code wal_level}. */
   private List<String> walLevelInUse(ClusterRecord record, SettingsChange.Proposed proposed) {
     var before = DynamicSettingsReader.read(record.config()).settings();
-    if (!decodes(before) || decodes(proposed.settings())) {
+    if (!decodes(before) || decodes(proposed.settings()) || decodesOnDemand()) {
       return List.of();
     }
     return view.get().stream()
@@ -196,6 +198,12 @@ public record SettingsWork(
             "postgresql.parameters.wal_level must remain logical while the replication slot %s exists on %s. Drop the slot first."
                 .formatted(it.name(), it.retainedBytes().firstKey()))
         .toList();
+  }
+
+  private boolean decodesOnDemand() {
+    return host.flatMap(it -> PgVersion.majorOf(it.dataDir()))
+        .filter(it -> new ServerTraits(it).decodesOnDemand())
+        .isPresent();
   }
 
   private static boolean decodes(DynamicSettings settings) {

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.upgrade;
 
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.NodeView;
@@ -54,6 +55,14 @@ record ClusterCheck(
     var view = links.cluster().view();
     var problems = new ArrayList<>(UpgradePolicy.problems(view, plan));
     var notes = new ArrayList<String>();
+    var next = new ServerTraits(plan.to());
+    next.untested().ifPresent(notes::add);
+    if (next.defaultLocks() > new ServerTraits(plan.from()).defaultLocks()
+        && view.settings().parameters().containsKey("max_locks_per_transaction")) {
+      notes.add(
+          "PostgreSQL %d needs twice the max_locks_per_transaction for the same number of locks. Consider raising it first."
+              .formatted(plan.to()));
+    }
     problems.addAll(ServerFacts.query(host, STATE));
     var lacksLinks = UpgradePolicy.keepProblem(view, plan).isPresent();
     MemberFacts.unlinkable(host, links)

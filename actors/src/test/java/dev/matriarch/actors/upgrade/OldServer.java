@@ -2,6 +2,7 @@ package dev.matriarch.actors.upgrade;
 
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.TestPrograms;
@@ -17,9 +18,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A primary without an agent, which also has the programs of PostgreSQL 18. */
+/** A primary without an agent, which also has the programs of the newest PostgreSQL. */
 record OldServer(TestHost host, int major) implements AutoCloseable {
-  static final int NEXT = 18;
+  static final int NEXT = ServerTraits.NEWEST;
   private static final Map<String, Object> LOGICAL =
       Map.of("postgresql", Map.of("parameters", Map.of("wal_level", "logical")));
 

@@ -65,7 +65,7 @@ class WalStatesTest {
 
   @TestFactory
   Stream<DynamicTest> onTheNewestVersion() throws Exception {
-    return on(TestPrograms.unpacked("postgresql", "18"));
+    return on(TestPrograms.unpacked("postgresql", Integer.toString(ServerTraits.NEWEST)));
   }
 
   @AfterEach

@@ -17,6 +17,12 @@ public record ServerTraits(int major) {
   public static final int OLDEST = 13;
 
   /**
+   * The newest tested version. Before raising it, compare xlog_internal.h, xlogrecord.h and
+   * pg_control.h: release notes do not mention their changes.
+   */
+  public static final int NEWEST = 19;
+
+  /**
    * For each major version, the first minor version that enforces synchronous commit right from
    * startup. In older ones, backends did not wait until the checkpointer had read the setting
    * (fixed in May 2025, {@code SYNC_STANDBY_INIT} in {@code syncrep.c}). Later major versions never
@@ -27,6 +33,19 @@ public record ServerTraits(int major) {
 
   public boolean isTooOld() {
     return major < OLDEST;
+  }
+
+  /** A warning if this version is newer than {@link #NEWEST}. */
+  public Optional<String> untested() {
+    return Optional.of(
+            "PostgreSQL %d is newer than %d, the last version that this Matriarch was tested with. A failover may fail or lose commits. Upgrade Matriarch."
+                .formatted(major, NEWEST))
+        .filter(_ -> major > NEWEST);
+  }
+
+  /** Whether logical slots also work with {@code wal_level = replica}. */
+  public boolean decodesOnDemand() {
+    return major >= 19;
   }
 
   /** Whether crash recovery can use syncfs(2), through {@code recovery_init_sync_method}. */

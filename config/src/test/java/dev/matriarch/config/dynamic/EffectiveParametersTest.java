@@ -189,4 +189,10 @@ class EffectiveParametersTest {
         .postgresql()
         .orElseThrow();
   }
+
+  @Test
+  void onlyAVersionAfterTheNewestTestedOneDrawsAWarning() {
+    assertThat(new ServerTraits(ServerTraits.NEWEST).untested()).isEmpty();
+    assertThat(new ServerTraits(99).untested().orElseThrow()).startsWith("PostgreSQL 99 is newer");
+  }
 }

@@ -49,6 +49,27 @@ class LogicalSlotsTest {
   }
 
   @Test
+  void fromPostgres19OnAFailoverSlotNeedsOnlyWalLevelReplica() {
+    var programs = PostgresPrograms.of(19);
+    try (var cluster = SlotCluster.of("slot-on-demand", programs)) {
+      SlotCluster.start(cluster);
+      try (var trial = Trial.on(cluster)) {
+        var subscriber = SlotCluster.subscriber(cluster, programs, "failover = true");
+        var leader = SlotCluster.awaitReady(cluster, SLOT);
+        leader.operate("edit-config", "--force", "-p", "wal_level=replica");
+        leader.operate("restart", "--rolling", "--force");
+        leader = SlotCluster.awaitReady(cluster, SLOT);
+        subscriber.awaitRowsOf(SlotCluster.failOver(cluster, leader));
+        leader.start();
+        assertThat(SlotCluster.awaitReady(cluster, SLOT).query("SHOW wal_level"))
+            .containsExactly("replica");
+        trial.verify();
+        subscriber.assertEquals(cluster.leader());
+      }
+    }
+  }
+
+  @Test
   void aFrozenPrimaryDoesNotKeepASynchronizingStandbyFromBeingPromoted() {
     var programs = PostgresPrograms.of(18);
     try (var cluster = SlotCluster.of("slot-of-frozen-primary", programs)) {

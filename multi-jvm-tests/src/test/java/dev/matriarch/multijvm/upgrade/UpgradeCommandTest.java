@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code matriarch upgrade} under writes, in strict synchronous mode. */
 @Tag("upgrade")
@@ -69,10 +69,9 @@ class UpgradeCommandTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"13", UpgradedCluster.UPGRADABLE_17})
-  void otherVersionsAreUpgradedAndReverted(String version) throws IOException {
+  @CsvSource({"13, 18", UpgradedCluster.UPGRADABLE_17 + ", 19"})
+  void otherVersionsAreUpgradedAndReverted(String version, int to) throws IOException {
     var from = UpgradedCluster.major(version);
-    var to = 18;
     try (var upgraded =
         new UpgradedCluster(
             TestCluster.onLoopback(
@@ -81,7 +80,7 @@ class UpgradeCommandTest {
                 UpgradedCluster.strict()
                     .with("postgresql.parameters.shared_preload_libraries", "pg_prewarm")),
             version,
-            "18")) {
+            "" + to)) {
       var cluster = upgraded.cluster;
       for (var node : cluster.nodes()) {
         node.edit(

@@ -98,7 +98,7 @@ final class RecordReader implements AutoCloseable {
       var at = stop;
       if (at == page) {
         var flags = chunk.getShort(offset(page) + WalFormat.FLAGS_AT);
-        read = (flags & WalFormat.OVERWRITES) != 0 ? 0 : read;
+        read = (flags & format.overwrites()) != 0 ? 0 : read;
         if (((flags & WalFormat.CONTINUES) != 0) != (read > 0)
             || (read > 0 && chunk.getInt(offset(page) + WalFormat.REMAINING_AT) != length - read)) {
           return false;

@@ -27,8 +27,8 @@ record WalFormat(short magic, long systemIdentifier, int segmentBytes, int pageB
   /** The page begins with the rest of a record. */
   static final int CONTINUES = 0x1;
 
-  /** A primary has crashed inside a record, and has written new records from this page on. */
-  static final int OVERWRITES = 0x8;
+  /** PostgreSQL 19 has removed the flag 0x4, and has given its value to the next one. */
+  private static final int MAGIC_OF_18 = 0xD118;
 
   private static final int PAGE_HEADER = 24;
   private static final int ADDRESS_AT = 8;
@@ -36,7 +36,6 @@ record WalFormat(short magic, long systemIdentifier, int segmentBytes, int pageB
   private static final int SEGMENT_BYTES_AT = 32;
   private static final int PAGE_BYTES_AT = 36;
   private static final short IS_LONG = 0x2;
-  private static final int ALL_FLAGS = 0xF;
   private static final int PAGE_BYTES_MIN = 1 << 10;
   static final int PAGE_BYTES_MAX = 1 << 16;
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
@@ -75,6 +74,14 @@ record WalFormat(short magic, long systemIdentifier, int segmentBytes, int pageB
         + HEX.toHexDigits((int) ((lsn & 0xFFFF_FFFFL) / segmentBytes));
   }
 
+  /**
+   * The highest flag: a primary has crashed inside a record, and has written new records from this
+   * page on.
+   */
+  int overwrites() {
+    return Short.toUnsignedInt(magic) > MAGIC_OF_18 ? 0x4 : 0x8;
+  }
+
   long segmentOf(long lsn) {
     return lsn & -segmentBytes;
   }
@@ -93,7 +100,7 @@ record WalFormat(short magic, long systemIdentifier, int segmentBytes, int pageB
     var isFirst = page == segmentOf(page);
     return bytes.getShort(at) == magic
         && bytes.getLong(at + ADDRESS_AT) == page
-        && (flags & ~ALL_FLAGS) == 0
+        && Short.toUnsignedInt(flags) < 2 * overwrites()
         && isFirst == ((flags & IS_LONG) != 0)
         && (!isFirst || bytes.getLong(at + SYSTEM_AT) == systemIdentifier);
   }

@@ -66,6 +66,7 @@ record MemberCheck(PostgresHost host, UpgradePlan plan, NodeView view) {
         ofPgBackRest(scratch).ifPresent(problems::add);
         problems.addAll(ofLibraries(scratch, directories));
         problems.addAll(ofPlugins(scratch, directories, plugins));
+        problems.addAll(new AuthenticationTrial(scratch).problems());
       }
     } catch (StepFailure e) {
       problems.add(StepFailure.reason(e));

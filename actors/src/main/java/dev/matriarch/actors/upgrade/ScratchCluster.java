@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
@@ -95,17 +96,7 @@ record ScratchCluster(Programs programs, ServerFacts facts, Path directory, Path
    * @return the errors
    */
   List<String> runScript(Path script) throws IOException {
-    var log = work.resolve(directory.getFileName() + ".log");
-    Files.deleteIfExists(log);
-    var timeout = "--timeout=" + PostgresHost.LOCAL_WORK.toSeconds();
-    try {
-      var _ =
-          programs.run(
-              work, "pg_ctl", List.of("start", timeout, "--pgdata=" + directory, "--log=" + log));
-    } catch (StepFailure e) {
-      var cause = errors(log, "FATAL").stream().findFirst().orElseGet(() -> StepFailure.reason(e));
-      throw new StepFailure("PostgreSQL %d does not start: %s".formatted(programs.major(), cause));
-    }
+    start();
     var _ =
         programs.run(
             work,
@@ -118,8 +109,42 @@ record ScratchCluster(Programs programs, ServerFacts facts, Path directory, Path
                 "--dbname=postgres",
                 "--output=/dev/null",
                 "--file=" + script));
-    var _ = programs.run(work, "pg_ctl", List.of("stop", timeout, "--pgdata=" + directory));
-    return errors(log, "ERROR");
+    control("stop");
+    return errors(log(), "ERROR");
+  }
+
+  /** Starts the server with these further settings, and stops it. */
+  void tryWith(SortedMap<String, String> settings) throws IOException {
+    write("postgresql.auto.conf", ParameterText.of(settings));
+    try {
+      start();
+      control("stop");
+    } finally {
+      write("postgresql.auto.conf", "");
+    }
+  }
+
+  /** Of the last start. */
+  Path log() {
+    return work.resolve(directory.getFileName() + ".log");
+  }
+
+  private void start() throws IOException {
+    Files.deleteIfExists(log());
+    try {
+      control("start");
+    } catch (StepFailure e) {
+      var cause =
+          errors(log(), "FATAL").stream().findFirst().orElseGet(() -> StepFailure.reason(e));
+      throw new StepFailure("PostgreSQL %d does not start: %s".formatted(programs.major(), cause));
+    }
+  }
+
+  private void control(String action) {
+    var timeout = "--timeout=" + PostgresHost.LOCAL_WORK.toSeconds();
+    var _ =
+        programs.run(
+            work, "pg_ctl", List.of(action, timeout, "--pgdata=" + directory, "--log=" + log()));
   }
 
   private static List<String> errors(Path log, String level) throws IOException {

@@ -50,14 +50,21 @@ record ServerFacts(
 
   static ServerFacts of(PostgresHost host) throws SQLException {
     try (var connection = open(host.local())) {
-      var settings = new TreeMap<String, String>();
-      Sql.rows(connection, SETTINGS, Sql::columns)
-          .forEach(it -> settings.put(it.getFirst(), it.getLast()));
       return new ServerFacts(
           Sql.value(connection, "SELECT rolname FROM pg_roles WHERE oid = 10").orElseThrow(),
           Sql.rows(connection, OPTIONS, row -> row.getString(1)),
           Sql.value(connection, "SHOW data_checksums").equals(Optional.of("on")),
-          settings);
+          settings(host, SETTINGS));
+    }
+  }
+
+  /** For a query of names and values. */
+  static SortedMap<String, String> settings(PostgresHost host, String sql) throws SQLException {
+    try (var connection = open(host.local())) {
+      var settings = new TreeMap<String, String>();
+      Sql.rows(connection, sql, Sql::columns)
+          .forEach(it -> settings.put(it.getFirst(), it.getLast()));
+      return settings;
     }
   }
 

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Sourced by trial: turns a Debian host into a stand-in for RHEL with PostgreSQL's own RPMs. It gets their paths, users and units, and an
 # RPM database that offers the symbols of glibc 2.28, from $glibc. All programs are still Debian's.
+# The source of these facts is rpm/redhat/main in pgdg-packaging/pgdg-rpms: the units, the spec files and postgresql-NN-conf.patch.
 # shellcheck disable=SC2154
 
 build_base_rpm() {
@@ -19,7 +20,11 @@ SPEC
 }
 
 # write_unit FILE USER LINE...
-write_unit() { printf '%s\n' '[Service]' "User=$2" "Group=$2" "${@:3}" '[Install]' WantedBy=multi-user.target >"$1"; }
+write_unit() {
+  # shellcheck disable=SC2016
+  printf '%s\n' '[Service]' "User=$2" "Group=$2" "${@:3}" 'ExecReload=/usr/bin/kill -HUP $MAINPID' KillSignal=SIGINT \
+    '[Install]' WantedBy=multi-user.target >"$1"
+}
 
 # lay_out_as_red_hat HOST: before its first boot. postgresql-NN.service is enabled, as after the instructions on postgresql.org.
 lay_out_as_red_hat() {
@@ -33,7 +38,10 @@ lay_out_as_red_hat() {
     "$top"/etc/systemd/system/*.wants/postgresql* "$top"/etc/init.d/{postgresql,pgbouncer} "$top"/usr/bin/{apt,apt-get} "$top"/usr/sbin/adduser
   ln -sf "/usr/pgsql-$major/bin/psql" "$top/usr/bin/psql"
   echo 'd /run/postgresql 0755 postgres postgres' >"$top/usr/lib/tmpfiles.d/postgresql-common.conf"
-  write_unit "$units/postgresql-$major.service" postgres Type=notify "Environment=PGDATA=$pgdata/" "ExecStart=/usr/pgsql-$major/bin/postgres"
+  write_unit "$units/postgresql-$major.service" postgres Type=notify "Environment=PGDATA=$pgdata/" \
+    "ExecStart=/usr/pgsql-$major/bin/postgres -D \${PGDATA}" KillMode=mixed Restart=on-failure
+  printf '%s\n' 'logging_collector = on' "log_filename = 'postgresql-%a.log'" 'log_truncate_on_rotation = on' 'log_rotation_size = 0' \
+    >>"$top/usr/share/postgresql/$major/postgresql.conf.sample"
   mv "$top/usr/sbin/pgbouncer" "$top/usr/bin"
   write_unit "$units/pgbouncer.service" pgbouncer Type=notify 'ExecStart=/usr/bin/pgbouncer /etc/pgbouncer/pgbouncer.ini'
   install -D -m 644 <(echo '%_dbpath /var/lib/rpm') "$top/etc/rpm/macros"

@@ -224,6 +224,21 @@ class LifecycleTest {
   }
 
   @Test
+  void theCauseOfAFailedStartIsFoundInTheFileOfTheLoggingCollector() throws Exception {
+    instance.configure("logging_collector", "on");
+    Files.writeString(
+        instance.home.dataDir().resolve("pg_logical/replorigin_checkpoint"), "damaged");
+
+    var guardian =
+        TestInstance.watching(instance.start().asPrimary(TestInstance.in(Duration.ofMinutes(1))));
+
+    assertThat(instance.start().awaitReady(guardian, TIMEOUT))
+        .isInstanceOfSatisfying(
+            PgStart.Readiness.Ended.class,
+            ended -> assertThat(ended.reason()).contains("checkpoint has wrong magic"));
+  }
+
+  @Test
   void aServerThatStillRecoversIsNotReadyYetAndTheWaitCanBeCancelled() {
     instance.configure("restore_command", "sleep 60; false");
     instance.configure(

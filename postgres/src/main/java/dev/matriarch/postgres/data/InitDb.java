@@ -84,6 +84,10 @@ public record InitDb(
     if (!given.has("encoding") && UNSET.contains(agentsLocale())) {
       argv.add("--encoding=UTF8");
     }
+    // The agent recognizes damaged data and other causes only in an English log.
+    if (!given.has("lc-messages")) {
+      argv.add("--lc-messages=C");
+    }
     if (superuser.password().isPresent()) {
       argv.add("--pwfile=" + passwordFile);
     }

@@ -42,6 +42,17 @@ public final class ServerLogTail {
     return text;
   }
 
+  /** The file that the server has last logged to. */
+  public Path current() {
+    return files().getLast();
+  }
+
+  /** The last lines of {@link #current}, without those of an earlier server. */
+  public String sinceStart() {
+    var text = read(current(), 0);
+    return text.substring(text.lastIndexOf('\n', text.lastIndexOf("starting PostgreSQL ")) + 1);
+  }
+
   private String read(Path log, long position) {
     try (var file = new RandomAccessFile(log.toFile(), "r")) {
       var end = file.length();

@@ -1,6 +1,7 @@
 package dev.matriarch.postgres.guardian;
 
 import dev.matriarch.postgres.file.LogOffset;
+import dev.matriarch.postgres.file.ServerLogTail;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.os.PosixCalls;
@@ -83,20 +84,33 @@ public final class Guardian implements AutoCloseable {
   /**
    * The clock offset and the ends of the logs when a guardian is started or found. Earlier output
    * is ignored.
+   *
+   * @param dataDir empty for a guardian that was found
    */
-  private record Baseline(GuardianClock clock, LogOffset log, LogOffset serverLog) {
-    static Baseline in(Path controlDir) {
+  private record Baseline(
+      GuardianClock clock, LogOffset log, LogOffset serverLog, Optional<Path> dataDir) {
+    static Baseline in(Path controlDir, Optional<Path> dataDir) {
       return new Baseline(
           GuardianClock.measure(),
           LogOffset.endOf(controlDir.resolve(GuardianHome.LOG)),
-          LogOffset.endOf(controlDir.resolve(GuardianHome.SERVER_LOG)));
+          LogOffset.endOf(controlDir.resolve(GuardianHome.SERVER_LOG)),
+          dataDir);
     }
 
     /** Failures are shown without a login, and a restore_command may print a secret. */
     Optional<String> serverFailure() {
       var output = serverLog.read();
       output.ifPresent(it -> LOG.warn("PostgreSQL's last output: {}", it));
-      return output.map(it -> ServerLog.cause(it, false).orElse("see " + serverLog.log()));
+      var collector =
+          output
+              .filter(it -> it.contains("redirecting log output to logging collector"))
+              .flatMap(_ -> dataDir)
+              .map(it -> new ServerLogTail(serverLog.log(), it));
+      var file = collector.map(ServerLogTail::current).orElse(serverLog.log());
+      return collector
+          .map(ServerLogTail::sinceStart)
+          .or(() -> output)
+          .map(it -> ServerLog.cause(it, false).orElse("see " + file));
     }
 
     /** The output of a guardian that exited during startup, and of its PostgreSQL. */
@@ -177,7 +191,8 @@ public final class Guardian implements AutoCloseable {
   /** Connects to a running guardian, such as one that an earlier agent started. */
   public static Optional<Guardian> find(Path controlDir) {
     return findRunning(controlDir)
-        .flatMap(processes -> connect(controlDir, processes, Baseline.in(controlDir)));
+        .flatMap(
+            processes -> connect(controlDir, processes, Baseline.in(controlDir, Optional.empty())));
   }
 
   /**
@@ -332,7 +347,7 @@ public final class Guardian implements AutoCloseable {
     if (problem.isPresent()) {
       return new Start.NotStarted(problem.get());
     }
-    var baseline = Baseline.in(home.controlDir());
+    var baseline = Baseline.in(home.controlDir(), Optional.of(home.dataDir()));
     if (deadline.isPresent() && baseline.clock instanceof GuardianClock.Unrelated(var reason)) {
       return new Start.NotStarted(reason);
     }

@@ -218,4 +218,17 @@ class InitDbTest {
         new InitDb(BIN, OS_USER, node.dataDir(), node.home(), nobody, List.of("auth=trust"))
             .run(PATIENCE));
   }
+
+  @Test
+  void messagesAreNotInTheLanguageOfTheLocale() throws Exception {
+    var node = fixture.node("locale");
+    PgFixture.assertDone(
+        new InitDb(BIN, OS_USER, node.dataDir(), node.home(), SUPERUSER, List.of("locale=C.UTF-8"))
+            .run(PATIENCE));
+
+    assertThat(node.dataDir().resolve("postgresql.conf"))
+        .content()
+        .contains("lc_time = 'C.UTF-8'")
+        .containsPattern("\nlc_messages = '?C'?\\s");
+  }
 }

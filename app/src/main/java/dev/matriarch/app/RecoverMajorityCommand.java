@@ -12,6 +12,7 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.persistence.file.FileDisk;
 import dev.matriarch.persistence.file.FileInUseException;
 import dev.matriarch.persistence.file.StateFile;
+import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
@@ -116,7 +117,7 @@ final class RecoverMajorityCommand extends ClusterCommand {
           "Aborting, nothing was changed: the cluster name is " + settings.scope());
     }
     var kept = path.resolveSibling(path.getFileName() + "." + Instant.now().getEpochSecond());
-    Files.copy(path, kept);
+    OwnedFile.sync(Files.copy(path, kept));
     store.save(
         store.stored().revision() + 1,
         MajorityRecovery.of(survivor, AddressBook.open(settings).known()));

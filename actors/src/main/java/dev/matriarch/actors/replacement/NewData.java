@@ -1,6 +1,7 @@
 package dev.matriarch.actors.replacement;
 
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.DataFlush;
 import dev.matriarch.postgres.data.DirectorySwap;
 import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.postgres.file.IncarnationFile;
@@ -167,10 +168,12 @@ public record NewData(PostgresHost host, Optional<DirectorySwap> swap) {
         e -> ended.accept(new Outcome.Failed(StepFailure.reason(e))));
   }
 
-  private void install(long id) throws IOException {
+  void install(long id) throws IOException {
+    var directory = swap.isPresent() ? swap.get().source().orElseThrow() : host.dataDir();
+    StepFailure.unless(new DataFlush(directory).run(PostgresHost.LOCAL_WORK));
     if (swap.isPresent()) {
       // An older copy must not pass for the synchronous copy that it once was.
-      IncarnationFile.remove(swap.get().source().orElseThrow());
+      IncarnationFile.remove(directory);
       swap.get().run();
       host.resources().mark().clear();
     }

@@ -3,12 +3,12 @@ package dev.matriarch.actors.upgrade;
 import dev.matriarch.actors.replacement.DataLayout;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.DataFlush;
 import dev.matriarch.postgres.data.DirectorySwap;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.file.GenerationFile;
-import dev.matriarch.postgres.os.PgCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -125,9 +125,7 @@ record UpgradeDirectories(Path data, String suffix) {
       }
     }
     new GenerationFile(next()).write(generation);
-    var argv = new ArrayList<>(List.of("sync", "--file-system", next().toString()));
-    MoveAside.linksIn(next()).values().forEach(it -> argv.add(it.toString()));
-    StepFailure.unless(PgCommand.of(Optional.empty(), argv).runToSuccess(PostgresHost.LOCAL_WORK));
+    StepFailure.unless(new DataFlush(next()).run(PostgresHost.LOCAL_WORK));
   }
 
   /**

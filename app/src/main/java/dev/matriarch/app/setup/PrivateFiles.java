@@ -2,8 +2,10 @@ package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.postgres.file.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -59,9 +61,11 @@ final class PrivateFiles {
         createDirectory(directory, created);
         var temporary = directory.resolve(".new" + UUID.randomUUID());
         created.push(temporary);
-        try (var open = parent(temporary)) {
-          create(open, temporary.getFileName(), entry.getValue());
+        try (var open = parent(temporary);
+            var file = create(open, temporary.getFileName())) {
+          Channels.newOutputStream(file).write(entry.getValue().getBytes(StandardCharsets.UTF_8));
           setAccess(open, temporary.getFileName(), entry.getKey(), readers);
+          file.force(true);
         }
         staged.put(temporary, entry.getKey());
       }
@@ -69,6 +73,10 @@ final class PrivateFiles {
         try (var open = parent(entry.getKey())) {
           open.move(entry.getKey().getFileName(), open, entry.getValue().getFileName());
         }
+      }
+      // Only after all renames, so that a key and its certificate reach the disk together.
+      for (var directory : created.stream().map(it -> it.resolveSibling(".")).distinct().toList()) {
+        DurableFiles.syncDirectory(directory);
       }
     } catch (IOException e) {
       created.forEach(PrivateFiles::delete);
@@ -80,14 +88,11 @@ final class PrivateFiles {
     return RootAccess.directory(file.resolve("..").normalize());
   }
 
-  private static void create(SecureDirectoryStream<Path> directory, Path name, String text)
+  private static FileChannel create(SecureDirectoryStream<Path> directory, Path name)
       throws IOException {
-    var options =
-        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+    var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     var mode = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-    try (var out = Channels.newOutputStream(directory.newByteChannel(name, options, mode))) {
-      out.write(text.getBytes(StandardCharsets.UTF_8));
-    }
+    return (FileChannel) directory.newByteChannel(name, options, mode);
   }
 
   private static void delete(Path path) {

@@ -110,6 +110,11 @@ public record ConfLocation(Path dataDir, Path directory, Optional<Path> custom) 
               StandardCopyOption.COPY_ATTRIBUTES,
               StandardCopyOption.REPLACE_EXISTING);
         }
+        if (Files.isRegularFile(copy, LinkOption.NOFOLLOW_LINKS)) {
+          OwnedFile.sync(copy);
+        } else {
+          OwnedFile.syncDirectoryOf(copy);
+        }
       }
     }
     if (!isManaged()) {
@@ -135,6 +140,7 @@ public record ConfLocation(Path dataDir, Path directory, Optional<Path> custom) 
                 .contains(ParameterText.quote(dataDir.toString()))) {
           Files.move(
               other, other.resolveSibling(MAIN + ".replaced"), StandardCopyOption.REPLACE_EXISTING);
+          OwnedFile.syncDirectoryOf(other);
         }
       }
     }
@@ -277,10 +283,12 @@ public record ConfLocation(Path dataDir, Path directory, Optional<Path> custom) 
           view.setOwner(like.owner());
           view.setGroup(like.group());
         }
+        OwnedFile.sync(path);
       }
     }
     if (directory.startsWith(DEBIAN) && Files.notExists(file(START))) {
       Files.writeString(file(START), "manual\n");
+      OwnedFile.sync(file(START));
     }
   }
 

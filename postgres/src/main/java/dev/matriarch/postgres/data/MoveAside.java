@@ -144,6 +144,7 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
       for (var target : links.values()) {
         rename(target, suffix, moved);
         recreate(target, beside(target, suffix));
+        DurableFiles.syncDirectory(DurableFiles.parentOf(target));
       }
       rename(real, suffix, moved);
       if (Files.isSymbolicLink(dataDir)) {
@@ -218,6 +219,7 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
       var link = place.resolve(real.relativize(entry.getKey()));
       Files.delete(link);
       Files.createSymbolicLink(link, beside(entry.getValue(), suffix));
+      DurableFiles.syncDirectory(DurableFiles.parentOf(link));
     }
   }
 

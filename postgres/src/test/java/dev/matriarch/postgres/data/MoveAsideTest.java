@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.testkit.Flushes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,5 +85,16 @@ class MoveAsideTest {
     Files.writeString(data.resolve("postmaster.pid"), "nonsense");
     assertThat(new MoveAside(data).run("diverged", NOW)).isInstanceOf(Outcome.Failed.class);
     assertThat(data.resolve("PG_VERSION")).exists();
+  }
+
+  @Test
+  void everyDirectoryWithAChangedNameOrLinkIsFlushed() throws IOException {
+    var tablespace = Files.createDirectories(root.resolve("disk/tablespace"));
+    Files.createSymbolicLink(
+        Files.createDirectory(data.resolve("pg_tblspc")).resolve("1"), tablespace);
+    var place = root.resolve("data" + SUFFIX);
+
+    assertThat(Flushes.during(() -> new MoveAside(data).run("diverged", NOW)))
+        .contains(root, root.resolve("disk"), place, place.resolve("pg_tblspc"));
   }
 }

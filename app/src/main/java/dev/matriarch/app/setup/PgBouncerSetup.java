@@ -146,9 +146,24 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
   private void runAsPostgres() {
     var dropIn = plan.etc("systemd/system/" + UNIT + ".d/matriarch.conf");
     plan.announce("%s will run as postgres, as set in %s.".formatted(UNIT, dropIn));
-    var shipped = Path.of(System.getProperty("matriarch.home", ""), "conf/pgbouncer-user.conf");
+    addToUnit("conf/pgbouncer-user.conf", dropIn);
+  }
+
+  /** The name sorts before the operator's {@code override.conf}, which therefore wins. */
+  private void restartAfterCrash() {
+    var dropIn = plan.etc("systemd/system/" + UNIT + ".d/matriarch-restart.conf");
+    var current = HostPlan.ask("systemctl", "show", "--value", "-p", "Restart", UNIT).orElse("no");
+    if (current.equals("no") && Files.notExists(dropIn)) {
+      plan.reportRepair("%s now restarts after a crash, as set in %s.".formatted(UNIT, dropIn));
+      addToUnit("conf/pgbouncer-restart.conf", dropIn);
+    }
+  }
+
+  private void addToUnit(String name, Path dropIn) {
+    var shipped = Path.of(System.getProperty("matriarch.home", ""), name).toAbsolutePath();
     plan.run("install", "-DT", "-m", "644", shipped.toString(), dropIn.toString());
-    plan.run("systemctl", "daemon-reload");
+    plan.run("sync", dropIn.toString());
+    plan.systemctl("daemon-reload");
   }
 
   /** PgBouncer does not start without a file that it includes. */
@@ -162,6 +177,7 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
   }
 
   private void start(String current, String wanted) {
+    restartAfterCrash();
     create(included());
     create(LoginFiles.of(settings).settings());
     if (!wanted.equals(current)) {

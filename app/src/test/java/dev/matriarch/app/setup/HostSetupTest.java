@@ -104,6 +104,9 @@ class HostSetupTest {
             "%include " + root + "/state/pgbouncer-logins.ini\n");
     assertThat(root.resolve(INI + ".~1~")).hasContent("; packaged");
     assertThat(root.resolve(INI + ".~3~")).doesNotExist();
+    assertThat(root.resolve("etc/systemd/system/pgbouncer.service.d/matriarch-restart.conf"))
+        .content()
+        .contains("Restart=on-failure");
     assertThat(root.resolve("state/pgbouncer.ini")).exists();
   }
 

@@ -8,12 +8,21 @@ logged() { journal "$1" -u matriarch "${@:3}" | grep -c -- "$2" >/dev/null; }
 is_shut_down() { [[ ! -e $(pid_file "$1") ]] && ! on "$1" pgrep --runstates D,R,S,T -x postgres; }
 nice_of() { on "$1" ps -o ni= -p "$2" | tr -d ' '; }
 
+# Red Hat's policy labels these directories bin_t, whose programs leave systemd's domain.
+units_start_unconfined_programs() {
+  local programs
+  programs=$(sed -n 's/^Exec[A-Za-z]*=[+-]*\([^ ]*\).*/\1/p' "$work"/node1/root/usr/lib/systemd/system/matriarch* | on node1 xargs realpath -e) &&
+    ! grep -vE '^/usr/libexec/|/s?bin/' <<<"$programs"
+}
+
 check_package() {
   expect 'the host has no Java' not on node1 bash -c 'command -v java'
   expect 'matriarch is on the PATH' on node1 matriarch --version
   [[ $format == deb ]] || expect 'the files are those of the RPM' on node1 rpm --verify matriarch
   expect 'nothing was started' not on node1 pgrep -x java
   expect 'the units are valid' on node1 systemd-analyze verify /usr/lib/systemd/system/matriarch{,@}.service
+  expect "SELinux would not confine the units' programs" units_start_unconfined_programs
+  expect 'their paths of 0.4.0 still work' on node1 test -x /usr/lib/matriarch/libexec/after-agent -a -x /usr/lib/matriarch/libexec/address-keeper
   expect 'the manual page can be read' grep -q switchover <(on node1 man matriarch)
   expect 'the completion can be loaded' on node1 bash -c '. /usr/share/bash-completion/completions/matriarch && complete -p matriarch'
   expect 'systemctl start fails without a configuration file' not on node1 systemctl start matriarch
@@ -103,7 +112,7 @@ check_journals() {
 }
 
 remove_package() {
-  local path paths=(/usr/bin/patronictl /usr/lib/matriarch /etc/systemd/system/multi-user.target.wants/matriarch.service)
+  local path paths=(/usr/bin/patronictl /usr/lib{,exec}/matriarch /etc/systemd/system/multi-user.target.wants/matriarch.service)
   on "$1" "${installer[@]}" remove matriarch | grep '^matriarch: ' | indent
   expect 'PostgreSQL is stopped' is_shut_down "$1"
   expect 'the configuration stays after remove' on "$1" test -e "$file"

@@ -10,8 +10,8 @@ make_archive() {
 
 # install_tree DIRECTORY: lays the files out as both packages install them. They are hard links, and must not be edited in place.
 install_tree() {
-  local tree=$1 doc=$1/usr/share/doc/matriarch unit
-  mkdir -p "$tree"/{etc/matriarch,usr/bin,usr/lib/systemd/system} "$doc/examples"
+  local tree=$1 doc=$1/usr/share/doc/matriarch unit program
+  mkdir -p "$tree"/{etc/matriarch,usr/bin,usr/libexec/matriarch,usr/lib/systemd/system} "$doc/examples"
   cp -al "$home" "$tree/usr/lib/matriarch"
   local home=$tree/usr/lib/matriarch
   ln -s ../lib/matriarch/bin/matriarch "$tree/usr/bin/matriarch"
@@ -21,8 +21,13 @@ install_tree() {
   cp "$home"/{conf/pgbouncer.ini,haproxy/pgbouncer.cfg,conf/backup.cron} "$doc/examples"
   sed -i 's|/opt/matriarch/bin|/usr/bin|' "$doc/examples/backup.cron"
   cp "$home"/{conf/matriarch.yml,haproxy/haproxy.cfg,monitoring/alerts.yml,monitoring/grafana.json} "$doc/examples"
+  # Under SELinux, a unit's program in /usr/lib would stay in systemd's confined domain.
+  for program in address-keeper after-agent; do
+    mv "$home/libexec/$program" "$tree/usr/libexec/matriarch"
+    ln -s "../../../libexec/matriarch/$program" "$home/libexec"
+  done
   for unit in "$home"/systemd/*; do
-    sed -e '/^# systemctl link/d' -e 's|/opt/matriarch/bin|/usr/bin|; s|/opt/matriarch|/usr/lib/matriarch|; s|^Documentation=.*|Documentation=man:matriarch(1)|' \
+    sed -e '/^# systemctl link/d' -e 's|/opt/matriarch/bin|/usr/bin|; s|/opt/matriarch/libexec|/usr/libexec/matriarch|; s|^Documentation=.*|Documentation=man:matriarch(1)|' \
       "$unit" >"$tree/usr/lib/systemd/system/${unit##*/}"
   done
   # One for each further agent of a host.

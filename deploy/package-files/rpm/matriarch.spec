@@ -60,6 +60,7 @@ disable_units
 /usr/bin/matriarch
 /usr/lib/matriarch
 /usr/lib/systemd/system/*
+/usr/libexec/matriarch
 /usr/share/bash-completion/completions/matriarch
 /usr/share/doc/matriarch
 /usr/share/man/man1/*

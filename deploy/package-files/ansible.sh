@@ -21,7 +21,9 @@ prepare_ssh() {
 
 # write_inventory PACKAGE HOST...
 write_inventory() {
-  local node server=postgresql
+  local node server='postgresql, pgbackrest, pgbouncer' options
+  options=$(printed getting-started/production.md 'matriarch init')
+  options=--${options#* --}
   [[ $format == deb ]] || server=postgresql$major-server
   cat >"$controller/inventory.yml" <<YAML
 matriarch:
@@ -33,10 +35,9 @@ $(for node in "${@:2}"; do echo "    $node: {ansible_host: ${address[$node]}}"; 
     matriarch_package: "$1"
     matriarch_postgresql_packages: [$server]
     matriarch_install_force: true
-    matriarch_init_options: [--secure]
+    matriarch_init_options: [${options// /, }]
     matriarch_timeout: 240
     matriarch_config:
-      pgbouncer: {socket: /var/run/postgresql/.s.PGSQL.6432}
       postgresql:
         parameters: {work_mem: 9MB}
 YAML
@@ -71,6 +72,8 @@ ansible_install() {
   expect 'the next run completes the installation' play --diff -v
   read_password "$controller/.matriarch/main"
   expect 'the output has no password' not grep -F "$password" "$controller/output"
+  expect 'the first backup is complete' grep 'Last good backup: .* ago' <(on node1 matriarch list)
+  expect 'the controller has its key' test -s "$controller/.matriarch/main/backup-key.conf"
 }
 
 ansible_upgrade() {
@@ -79,6 +82,10 @@ ansible_upgrade() {
   sql "CREATE USER app PASSWORD '$password'"
   expect 'clients can connect through PgBouncer' sql 'SELECT 1' -h "${address[node1]}" -p 6432 -U app -d postgres
   expect 'the superuser cannot' not sql 'SELECT 1' -h "${address[node1]}" -p 6432
+  on node1 systemctl kill --signal=KILL pgbouncer
+  await 60 sql 'SELECT 1' -h "${address[node1]}" -p 6432 -U app -d postgres >/dev/null
+  say '  ok: PgBouncer returns after a crash'
+  expect 'clients can connect to the virtual IP' sql 'SELECT 1' -h "$virtual_ip" -p 5432
   expect 'a second run changes nothing' play_changes_nothing
   expect_no_ca_on_hosts
   step "upgrading to ${1##*/} with Ansible"

@@ -37,6 +37,20 @@
   ansible.builtin.include_tasks: start.yml
   when: not matriarch_member.installed
 
+- name: Complete the first backup
+  when: inventory_hostname == matriarch_command_host
+  block:
+    - name: Look for a backup
+      ansible.builtin.command: matriarch list
+      register: matriarch_status
+      changed_when: false
+
+    # The leader starts it by itself. This follows it, and reports why it fails.
+    - name: Wait for the backup
+      ansible.builtin.command: matriarch backup
+      when: "matriarch_status.stdout is search('Last good backup: (none|unknown)')"
+      changed_when: true
+
 - name: Check the cluster
   ansible.builtin.command: matriarch doctor
   register: matriarch_doctor

@@ -4,8 +4,8 @@
 
 # block PAGE HEADING NUMBER: prints that code block below the heading.
 block() {
-  awk -v heading="## $2" -v wanted="$3" '$0 == heading { below = 1 } below && /^```/ { fences++; next }
-    fences == 2 * wanted - 1 { print; found = 1 } END { exit !found }' "$here/../../../docs/production/$1.md"
+  awk -v heading="$2" -v wanted="$3" '$0 ~ "^#+ " heading "$" { below = 1 } below && /^```/ { fences++; next }
+    fences == 2 * wanted - 1 { print; found = 1 } END { exit !found }' "$here"/../../../docs/*/"$1.md"
 }
 
 as_barman() { inside client setpriv --reuid barman --regid barman --clear-groups env HOME=/var/lib/barman "$@"; }
@@ -13,35 +13,32 @@ is_streaming_to_barman() {
   as_barman barman cron && prints t client_psql -c "SELECT active FROM pg_replication_slots WHERE slot_name = 'barman'"
 }
 
-# admit_barman FILE...
-admit_barman() { sed -i 's/^\( *- \)local all all peer$/&\n\1host replication barman samenet scram-sha-256/' "$@"; }
-
 start_barman() {
   step 'taking a backup with Barman'
   run client_psql -c "$(block barman Setup 1)"
   run inside "$(leader)" bash -ec "$(block barman Setup 2)"
   block barman Setup 3 | inside client tee /etc/barman.d/main.conf >/dev/null
-  as_barman sh -c 'umask 077 && echo "*:*:*:barman:change-me" >~/.pgpass'
+  run as_barman bash -ec "$(block barman Setup 4)"
   await is_streaming_to_barman
-  expect 'the backup succeeds' as_barman bash -ec "$(block barman Setup 4)"
+  expect 'the backup succeeds' as_barman bash -ec "$(block barman Setup 5)"
 }
 
-restore_with_barman() {
-  local count timeline
-  step 'restoring that backup, with the WAL of all later timelines'
+# Returns when Barman has all rows that were acknowledged before the call.
+await_barman() {
   await is_streaming_to_barman
-  count=$(acknowledged) timeline=$(rest "$(leader)" patroni | jq .timeline)
-  run client_psql -c "SELECT pg_create_restore_point('before_deploy')"
-  run as_barman barman switch-wal main
-  await has_archived "$(client_psql -c "SELECT pg_walfile_name(pg_current_wal_lsn() - (pg_walfile_name_offset(pg_current_wal_lsn())).file_offset - 1)")"
+  await prints t client_psql -c "SELECT write_lsn >= '$(client_psql -c 'SELECT pg_current_wal_flush_lsn()')' FROM pg_stat_replication WHERE usename = 'barman'"
   expect 'barman check passes' as_barman barman check main
-  run as_barman bash -ec "$(block barman Restoring 1 | sed "s/--target-tli [0-9]*/--target-tli $timeline/")"
-  await prints f restored_psql -c 'SELECT pg_is_in_recovery()'
-  expect "the restored server has all $count rows" has_rows "$count" restored_psql
 }
 
-has_archived() { as_barman barman archive-wal main && inside client grep "^$1\s" -r /var/lib/barman/main/wals --include '*xlog.db'; }
-restored_psql() { client_psql --command '\connect -reuse-previous=on "host=127.0.0.1 port=5433"' "$@"; }
+# restore_with_barman COUNT
+restore_with_barman() {
+  step 'restoring that backup, with the WAL of all later timelines and no member'
+  run as_barman bash -ec "$(block barman Restoring 1)"
+  await prints f restored_psql -c 'SELECT pg_is_in_recovery()'
+  expect "the restored server has all $1 rows" has_rows "$1" restored_psql
+}
+
+restored_psql() { inside client env PGPASSWORD="${password:?}" psql -XqAt 'host=127.0.0.1 port=5433 user=postgres' "$@"; }
 
 # plugin_exits STATUS SERVICE: runs the manual's line for that service.
 plugin_exits() {

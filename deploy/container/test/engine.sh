@@ -49,14 +49,14 @@ load_project() {
   done
 }
 
-# The image's volumes are anonymous, and new in each container.
+# The image's volumes are anonymous, and new in each container. The directories are named as by Docker and Podman.
 mount_volumes() {
   local target source mode
   while read -r target source mode; do
-    [[ $source == /* ]] || { source=$work/volumes/$source && mkdir -p "$source"; }
+    [[ $source == /* ]] || { source=$work/volumes/$source/_data && mkdir -p "$source"; }
     if [[ -d $source ]]; then mkdir -p "root$target"; else install -D /dev/null "root$target"; fi
     mount --bind -o "$mode" "$source" "root$target"
-  done < <(jq -r --arg new "${PWD##*/}" '[.volumes[]?, (.Volumes // {} | keys[] | {target: ., source: $new})] | unique_by(.target)[] |
+  done < <(jq -r --arg new "$(openssl rand -hex 32)" '[.volumes[]?, (.Volumes // {} | keys[] | {target: ., source: $new})] | unique_by(.target)[] |
     "\(.target) \(.source) \(if .read_only then "ro" else "rw" end)"' "$work/$1.json")
 }
 
@@ -165,4 +165,22 @@ init_project() {
     jq -Rn --arg out "$work/projects" '{image: "matriarch", user: "1000", command: [inputs], volumes: [{source: $out, target: "/out"}]}' | define init
   create init
   remove init 0
+}
+
+# Stands in for the forms that the manual uses, in the project's directory.
+docker() {
+  load_project compose.yaml
+  case $* in
+    'compose run --rm -v '*)
+      printf '%s\n' "${@:7}" | jq -Rn --slurpfile service "$work/$6.json" --arg source "${5%:*}" --arg target "${5##*:}" \
+        '$service[0] | .command = [inputs] | .volumes += [{$source, $target}]' | define one-off
+      create one-off && remove one-off 0
+      ;;
+    'compose up --detach --wait '*) create "$5" && await is_healthy "$5" ;;
+    'compose exec -T '*) inside "${@:4}" ;;
+    'compose restart '*) signal "$3" TERM && remove "$3" && create "$3" "${address[$3]}" ;;
+    'compose rm --stop --force '*) stop "$5" ;;
+    "volume rm ${PWD##*/}_"*) rm -r "${work:?}/volumes/${3#*_}" ;;
+    *) die "there is no stand-in for: docker $*" ;;
+  esac
 }

@@ -24,21 +24,25 @@ refuses() {
 }
 
 check_refusals() {
+  local before_18='.Volumes = {"/var/lib/postgresql/data": {}} | .environment.PG_MAJOR = "17"'
   step 'starting containers that must exit'
   refuses 'del(.environment)' 'set PATRONI_CLUSTER_MEMBERS'
   refuses 'del(.environment.POSTGRES_PASSWORD_FILE)' 'has no password'
   refuses 'del(.environment.PATRONI_RESTAPI_PASSWORD)' 'restapi.authentication'
   refuses '.environment.POSTGRES_PASSWORD = "x"' 'both POSTGRES_PASSWORD and POSTGRES_PASSWORD_FILE'
   refuses '.command = ["postgres", "-c", "work_mem=1GB"]' 'the agent starts PostgreSQL'
-  refuses '.volumes[0].target += "/data"' 'is not on a volume'
-  refuses '.environment.PGDATA = "/var/lib/postgresql/data"' 'is a mount point'
-  install -D /dev/null "$work/volumes/used/18/docker/PG_VERSION"
+  refuses '.volumes[0].target += "/data"' 'the volume at /var/lib/postgresql/data is not used'
+  refuses 'del(.volumes[0])' 'is not on a named volume'
+  refuses "$before_18"' | .volumes[0].target += "/data"' 'is not on a named volume'
+  refuses "$before_18"' | .environment.PGDATA = "/var/lib/postgresql/data" | .volumes += [{source: "data", target: .environment.PGDATA}]' \
+    'is a mount point'
+  install -D /dev/null "$work/volumes/used/_data/18/docker/PG_VERSION"
   refuses '.volumes[0].source = "used"' 'contains a database'
   chmod 700 "$work/local"
   refuses . 'chmod -R g+rX'
   chmod 755 "$work/local"
   expect 'nothing was written to the volume' prints '' find "$work/volumes/refused" -type f
-  refuses '.volumes[0].source = "unbound" | .environment.PATRONI_CLUSTER_LISTEN = "10.0.0.250:7400"' 'could not start the agent'
+  refuses "$before_18"' | .volumes[0].source = "unbound" | .environment.PATRONI_CLUSTER_LISTEN = "10.0.0.250:7400"' 'could not start the agent'
 }
 
 solo_sql() { inside client env PGPASSWORD="$odd_password" psql -XqAt -h solo -U owner -d "$odd_database" -c "$1"; }
@@ -61,6 +65,7 @@ check_scripts() {
   expect 'after the correction, each script has run once' prints '{1,2,3,4}' solo_sql 'SELECT array_agg(n) FROM t'
   expect 'POSTGRES_INITDB_ARGS applies' prints 4MB solo_sql 'SHOW wal_segment_size'
   expect "the image's locale applies" prints en_US.utf8 solo_sql 'SELECT DISTINCT datcollate FROM pg_database'
+  expect 'messages are not translated' prints C solo_sql 'SHOW lc_messages'
   expect 'local.yml applies' prints 7MB solo_sql 'SHOW work_mem'
 }
 

@@ -55,7 +55,6 @@ start_cluster() {
   step 'bootstrapping the cluster of compose.yaml'
   init_project main --secure "${members[@]}"
   echo 'CREATE TABLE rows (n bigint)' >"$project/initdb.d/rows.sql"
-  admit_barman "$project"/*/matriarch.yml
   password=$(cut -d : -f 5 "$project/superuser.pgpass")
   load_project "$project/compose.yaml"
   create haproxy
@@ -83,10 +82,13 @@ fail_over() {
 
 # Each member gets the address that another one had.
 recreate_all() {
-  local index before=()
+  local index count before=()
   step 'recreating all members from their volumes'
   for index in "${!members[@]}"; do before+=("${address[${members[index]}]}"); done
+  count=$(acknowledged)
+  await_barman
   stop "${members[@]}"
+  restore_with_barman "$count"
   for index in "${!members[@]}"; do create "${members[index]}" "${before[index - 1]}"; done
   await_cluster
   expect_no_lost_row
@@ -107,12 +109,34 @@ stop_while_paused() {
   expect_no_lost_row
 }
 
+# in_project NUMBER: runs that code block of the manual's section on members.
+in_project() {
+  local lines line
+  mapfile -t lines < <(block containers 'Adding and replacing members' "$1")
+  for line in "${lines[@]}"; do run eval "$line"; done
+}
+
+change_members() {
+  cd "$work/projects/main" || exit
+  step 'adding pg4'
+  in_project 1
+  members+=(pg4)
+  await_cluster
+  expect "the new files belong to the project's owner" prints '' find . ! -uid 1000 ! -name rows.sql
+  expect 'HAProxy knows the new member' grep 'server pg4 ' haproxy.cfg
+  expect 'HAProxy still follows changing addresses' grep '^resolvers' haproxy.cfg
+  step 'replacing pg4'
+  in_project 2
+  await_cluster
+  expect_no_lost_row
+}
+
 check_cluster() {
   start_cluster
   start_barman
   expect_no_alert
   fail_over
   recreate_all
-  restore_with_barman
   stop_while_paused
+  change_members
 }

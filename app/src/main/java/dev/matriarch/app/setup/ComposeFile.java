@@ -3,6 +3,8 @@ package dev.matriarch.app.setup;
 import dev.matriarch.app.container.ImageDefaults;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The text of {@code compose.yaml}. */
@@ -10,13 +12,13 @@ record ComposeFile(String scope, String image) {
   static final String NAME = "compose.yaml";
   static final String SCRIPTS = "initdb.d";
   static final String HAPROXY = "haproxy";
+  private static final int REST_PORT = 8008;
 
   /** All members and HAProxy, on a network of their own. */
   String forOneHost(List<Member> members) {
     var services = new StringBuilder();
     for (var member : members) {
-      var ports = "ports: [\"127.0.0.1:%d:8008\"]".formatted(8008 + members.indexOf(member));
-      services.append(service(member, "./" + member.name(), ports));
+      services.append(serviceOnOneHost(member, REST_PORT + members.indexOf(member)));
     }
     services.append(
         """
@@ -34,6 +36,48 @@ record ComposeFile(String scope, String image) {
   /** One member on its host's network; the file lies in the member's folder. */
   String forHostOf(Member member) {
     return file(service(member, ".", "network_mode: host"), List.of(member));
+  }
+
+  /**
+   * Adds a member to a file from {@link #forOneHost}; empty if it was edited beyond recognition.
+   */
+  static Optional<String> with(String text, Member member) {
+    if (serviceKey(member.name()).matcher(text).find()) {
+      return Optional.of(text);
+    }
+    var port = REST_PORT;
+    while (text.contains(port + ":" + REST_PORT)) {
+      port++;
+    }
+    return insert(text, "services", serviceOnOneHost(member, port))
+        .flatMap(it -> insert(it, "volumes", member.name() + "-data:"))
+        .filter(it -> it.contains("&member"));
+  }
+
+  /**
+   * Turns the file of {@code owner} from {@link #forHostOf} into another member's, with its edits.
+   */
+  static String renamed(String text, String owner, Member member) {
+    return serviceKey(owner)
+        .matcher(text)
+        .replaceAll("  \"%s\":".formatted(member.name()))
+        .replace(" " + owner + "-data:", " " + member.name() + "-data:");
+  }
+
+  private static Pattern serviceKey(String name) {
+    return Pattern.compile("(?m)^  ['\"]?%s['\"]?:".formatted(Pattern.quote(name)));
+  }
+
+  private static Optional<String> insert(String text, String section, String entry) {
+    return Pattern.compile("(?m)^%s: *\\R(?=  \\S)".formatted(section))
+        .matcher(text)
+        .results()
+        .findFirst()
+        .map(it -> text.substring(0, it.end()) + entry.indent(2) + text.substring(it.end()));
+  }
+
+  private static String serviceOnOneHost(Member member, int port) {
+    return service(member, "./" + member.name(), "ports: [\"127.0.0.1:%d:8008\"]".formatted(port));
   }
 
   private static String service(Member member, String folder, String network) {

@@ -76,7 +76,7 @@ record ComposeProject(ComposeFile file, List<Member> members) {
     }
   }
 
-  private static boolean isService(Member member) {
+  static boolean isService(Member member) {
     return member.name().equals(member.host());
   }
 
@@ -93,7 +93,7 @@ record ComposeProject(ComposeFile file, List<Member> members) {
         new PrivateFiles()
             .put(configuration, inContainer(PrivateFiles.read(configuration), member))
             .write();
-        shareWithGroup(folder.path());
+        folder.shareWithContainer();
         if (!isOnOneHost()) {
           writeProject(folder.path(), file.forHostOf(member));
         }
@@ -126,16 +126,6 @@ record ComposeProject(ComposeFile file, List<Member> members) {
         .replaceFirst("(?ms)(^cluster:.*?^  data_dir: )\\S+", "$1" + ImageDefaults.AGENT_DIR)
         .replaceFirst("(?ms)(^postgresql:.*?^  data_dir: )\\S+", "$1" + ImageDefaults.DATA_DIR)
         .replaceFirst("(?m)^bootstrap:\n", member.isWitness() ? "$0" : "$0" + method);
-  }
-
-  /** The container's user does not exist on the host. The entry point adds it to this group. */
-  private static void shareWithGroup(Path folder) throws IOException {
-    try (var files = Files.list(folder)) {
-      for (var each : files.toList()) {
-        setMode(each, "rw-r-----");
-      }
-    }
-    setMode(folder, "rwxr-x---");
   }
 
   private static void writeProject(Path directory, String text) throws IOException {

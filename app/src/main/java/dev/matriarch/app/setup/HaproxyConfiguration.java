@@ -1,6 +1,7 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.container.ImageDefaults;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
@@ -70,6 +71,11 @@ record HaproxyConfiguration(List<Server> servers) {
             .map(it -> it.postgres().host().toLowerCase(Locale.ROOT))
             .filter(it -> ListenAddress.literal(it).isEmpty())
             .toList();
+    // The services of a Compose project, whose addresses change.
+    if (Files.exists(Path.of(ImageDefaults.BOOTSTRAP_COMMAND))
+        && names.equals(servers.stream().map(Server::name).toList())) {
+      return true;
+    }
     if (names.isEmpty() || !names.stream().allMatch(it -> it.contains("."))) {
       return false;
     }
@@ -83,6 +89,9 @@ record HaproxyConfiguration(List<Server> servers) {
 
   /** Makes HAProxy start although a name is unknown, and notice new addresses. */
   static String followingDns(String configuration) {
+    if (configuration.contains("\nresolvers dns\n")) {
+      return configuration;
+    }
     return configuration.replaceFirst(
         "(?m)^defaults\n",
         """

@@ -3,7 +3,9 @@ package dev.matriarch.app.setup;
 import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.tls.Certificates;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.ClusterSettings;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -19,6 +21,7 @@ public final class JoiningFolder {
   private final MemberFolder folder;
   private final PrivateFiles files = new PrivateFiles();
   private Optional<X509Certificate> certificate = Optional.empty();
+  private boolean isForContainer;
 
   /**
    * @param directory the one that {@code init} has written
@@ -90,8 +93,63 @@ public final class JoiningFolder {
     }
   }
 
+  /**
+   * Adds the member to the Compose project, if this member belongs to one.
+   *
+   * @param owner the member with this configuration file
+   * @return the next steps for the user
+   */
+  public Optional<String> addCompose(String owner, Path configuration) {
+    var own = configuration.resolveSibling(ComposeFile.NAME);
+    var shared = directory.path().resolve(ComposeFile.NAME);
+    isForContainer = Files.exists(own) || Files.exists(shared);
+    if (Files.exists(own)) {
+      files.put(
+          folder.file(ComposeFile.NAME),
+          ComposeFile.renamed(PrivateFiles.read(own), owner, member));
+      return Optional.of(
+          """
+          1. The host needs the image of the other members, and no volume of an earlier %s.
+          2. Copy the folder to it:
+               %s
+          3. There, in the folder:
+               docker compose up --detach
+          """
+              .formatted(member.name(), copyCommand()));
+    }
+    return Optional.of(shared).filter(_ -> isForContainer).map(this::addService);
+  }
+
+  private String addService(Path file) {
+    if (!ComposeProject.isService(member) || member.name().equals(ComposeFile.HAPROXY)) {
+      throw new CliFailure(
+          "the members are services of %s. Specify a plain, unused name such as pg4; nothing was changed."
+              .formatted(file));
+    }
+    var text = ComposeFile.with(PrivateFiles.read(file), member);
+    text.ifPresent(it -> files.put(file, it));
+    return """
+    1. %s the service %s in %s.
+    2. Remove any container and volume of an earlier %2$s.
+    3. Start it:
+         docker compose up --detach --wait %2$s
+    """
+        .formatted(text.isPresent() ? "Review" : "Define", member.name(), ComposeFile.NAME);
+  }
+
   public void write() {
     files.write();
+    try {
+      if (Files.exists(folder.file(ComposeFile.NAME))) {
+        RootAccess.createDirectory(folder.file(ComposeFile.SCRIPTS), "rwx------");
+      }
+      if (isForContainer) {
+        folder.shareWithContainer();
+      }
+    } catch (IOException e) {
+      throw new CliFailure(
+          "could not make %s readable for the container (%s)".formatted(path(), e));
+    }
   }
 
   /** The command that copies the folder to its host. */

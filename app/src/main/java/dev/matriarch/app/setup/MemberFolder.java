@@ -2,12 +2,20 @@ package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.tls.Certificates;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.pem.PemFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The files of one member, as {@code init} writes them and as they are installed. */
 record MemberFolder(Path path) {
@@ -27,6 +35,31 @@ record MemberFolder(Path path) {
         .put(file(CA), authorities)
         .put(file(KEY), own.key())
         .put(file(CERTIFICATE), own.certificate());
+  }
+
+  /**
+   * Gives the folder to the owner of its parent, and lets the group read it. The container's user
+   * does not exist on the host; the entry point adds it to that group.
+   */
+  void shareWithContainer() throws IOException {
+    var parent = Files.readAttributes(path.resolve(".."), PosixFileAttributes.class);
+    try (var open = RootAccess.directory(path)) {
+      for (var name : Stream.concat(HostPlan.names(path), Stream.of(".")).toList()) {
+        var view =
+            open.getFileAttributeView(
+                Path.of(name), PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+        var found = view.readAttributes();
+        if (found.isSymbolicLink()) {
+          continue;
+        }
+        if (RootAccess.isRoot() && !found.owner().equals(parent.owner())) {
+          view.setOwner(parent.owner());
+          view.setGroup(parent.group());
+        }
+        view.setPermissions(
+            PosixFilePermissions.fromString(found.isDirectory() ? "rwxr-x---" : "rw-r-----"));
+      }
+    }
   }
 
   X509Certificate certificate() {

@@ -72,18 +72,18 @@ abstract class JoinCommand extends HostCommand {
     var folder = folder(member, agents, own);
     folder.addConfiguration(file.text());
     source().path().ifPresent(folder::addBackupKeys);
+    var steps =
+        source()
+            .path()
+            .flatMap(it -> folder.addCompose(own.name().value(), it))
+            .orElseGet(() -> stepsOnHost(member, folder, needs, !installed.isEmpty()));
     apply(change, folder, own);
     out()
         .print(
             """
             The cluster now expects %s at %s. Wrote %s from the configuration of %s.
 
-            1. The host needs:
-            %s2. Copy the folder to it:
-                 %s
-            3. There, as root:
-                 %s
-            4. Watch the member join with "matriarch list".
+            %s4. Watch the member join with "matriarch list".
 
             %s
             """
@@ -92,13 +92,7 @@ abstract class JoinCommand extends HostCommand {
                     members.get(member.name()),
                     folder.path(),
                     own.name(),
-                    String.join("\n", needs).indent(5),
-                    folder.copyCommand(),
-                    (installed.isEmpty()
-                            ? "install -g postgres -m 640 %s/* /etc/matriarch/ && matriarch install"
-                                + " --start"
-                            : "matriarch install %s --start")
-                        .formatted(member.name()),
+                    steps,
                     UPDATE_CLIENTS));
     out().flush();
     if (own.cluster().written().size() == 1) {
@@ -110,5 +104,24 @@ abstract class JoinCommand extends HostCommand {
                   .formatted(own.name()));
     }
     return new Written(folder, file);
+  }
+
+  private static String stepsOnHost(
+      Member member, JoiningFolder folder, List<String> needs, boolean hasCertificate) {
+    var install =
+        hasCertificate
+            ? "matriarch install %s --start"
+            : "install -g postgres -m 640 %s/* /etc/matriarch/ && matriarch install --start";
+    return """
+    1. The host needs:
+    %s2. Copy the folder to it:
+         %s
+    3. There, as root:
+         %s
+    """
+        .formatted(
+            String.join("\n", needs).indent(5),
+            folder.copyCommand(),
+            install.formatted(member.name()));
   }
 }

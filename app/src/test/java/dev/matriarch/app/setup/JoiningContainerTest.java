@@ -1,0 +1,63 @@
+package dev.matriarch.app.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.yaml.snakeyaml.Yaml;
+
+class JoiningContainerTest {
+  private static final ComposeFile FILE = new ComposeFile("main", "example/db:1");
+
+  @TempDir private Path directory = Path.of("");
+
+  private static Member member(String text) {
+    return Member.parse(text, 0, false);
+  }
+
+  private String join(String member) {
+    var folder = new JoiningFolder(directory, member(member));
+    folder.addConfiguration("");
+    var steps = folder.addCompose("pg1", directory.resolve("pg1/matriarch.yml")).orElseThrow();
+    folder.write();
+    return steps;
+  }
+
+  @Test
+  void onOneHostTheServiceIsAddedOnceAndEditsAreKept() throws IOException {
+    var file = directory.resolve("compose.yaml");
+    Files.writeString(
+        file, FILE.forOneHost(List.of(member("pg1"))).replace("\n", "\r\n") + "# edited");
+
+    join("pg2");
+    join("pg2");
+
+    assertThat(file).content().containsOnlyOnce("\"pg2\":").endsWith("# edited");
+    assertThat(new Yaml().<Object>load(Files.readString(file)))
+        .isEqualTo(new Yaml().load(FILE.forOneHost(List.of(member("pg1"), member("pg2")))));
+    assertThat(Files.getAttribute(directory.resolve("pg2/matriarch.yml"), "unix:mode"))
+        .isEqualTo(0100640);
+    assertThatThrownBy(() -> join("pg3=192.0.2.3")).hasMessageContaining("plain, unused name");
+
+    Files.writeString(file, "services: {}");
+    assertThat(join("pg3")).contains("Define the service pg3");
+    assertThat(file).hasContent("services: {}");
+  }
+
+  @Test
+  void anotherHostGetsThisMembersFile() {
+    new PrivateFiles()
+        .put(directory.resolve("pg1/compose.yaml"), FILE.forHostOf(member("pg1")) + "# edited")
+        .write();
+
+    assertThat(join("pg2=192.0.2.2")).contains("scp -rp", "docker compose up");
+    assertThat(directory.resolve("pg2/compose.yaml"))
+        .hasContent(FILE.forHostOf(member("pg2")) + "# edited");
+    assertThat(directory.resolve("pg2/initdb.d")).isEmptyDirectory();
+  }
+}

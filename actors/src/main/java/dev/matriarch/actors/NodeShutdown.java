@@ -51,7 +51,7 @@ record NodeShutdown(
       case Node.LeadershipChanged(var view) -> onLeadership.apply(view);
       case Node.MembersChanged(var heard) -> onMembers.apply(heard);
       case Node.PostgresLeft(var runsOn) when runsOn ->
-          exit("the cluster is paused: PostgreSQL keeps running without the agent");
+          exit("PostgreSQL keeps running: the cluster is paused, or has not adopted it yet");
       case Node.PostgresLeft _ -> {
         context.getLog().info("PostgreSQL is stopped");
         yield anotherLeads.getAsBoolean() ? Behaviors.stopped() : awaitNewLeader();

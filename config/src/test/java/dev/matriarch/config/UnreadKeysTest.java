@@ -138,7 +138,7 @@ class UnreadKeysTest {
   private static List<Object> typed(AgentSettings settings) {
     var it = settings.bootstrap();
     return List.of(
-        settings.with(new BootstrapSettings(Map.of(), it.initdb(), it.pgHba(), it.method())),
+        settings.with(new BootstrapSettings(Map.of(), it.initdb(), it.pgHba(), it.method(), it.systemIdentifier())),
         DynamicSettingsReader.read(it.dcs()).settings());
   }
 

@@ -87,7 +87,8 @@ public final class BootstrapSection {
                     dataDir.filter(dir -> Files.exists(dir.resolve("PG_VERSION"))).isPresent(),
                     hasArchive(root),
                     findings)
-                .read());
+                .read(),
+            systemIdentifier(section));
     roles(section, findings);
     // ScriptKeys reads these.
     List.of("post_bootstrap", "post_init").forEach(section::mentions);
@@ -113,6 +114,16 @@ public final class BootstrapSection {
 
   public DynamicSettings dynamic() {
     return dynamic;
+  }
+
+  private static Optional<String> systemIdentifier(Section section) {
+    var written = section.text("system_identifier");
+    if (written.filter(it -> !it.matches("[1-9]\\d{0,19}")).isPresent()) {
+      section.problem(
+          "system_identifier",
+          "Specify the database system identifier that pg_controldata prints.");
+    }
+    return written;
   }
 
   private static List<String> initdb(Section section, Findings findings) {

@@ -2,6 +2,7 @@ package dev.matriarch.config.settings;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * How a new cluster is made.
@@ -9,6 +10,11 @@ import java.util.Map;
  * @param dcs the first dynamic configuration, in JSON's types
  * @param initdb options of initdb without the leading dashes, {@code "encoding=UTF8"} or a flag
  * @param pgHba lines of {@code pg_hba.conf}, used when {@code postgresql.pg_hba} has none
+ * @param systemIdentifier of the only data that may found the cluster
  */
 public record BootstrapSettings(
-    Map<String, Object> dcs, List<String> initdb, List<String> pgHba, BootstrapMethod method) {}
+    Map<String, Object> dcs,
+    List<String> initdb,
+    List<String> pgHba,
+    BootstrapMethod method,
+    Optional<String> systemIdentifier) {}

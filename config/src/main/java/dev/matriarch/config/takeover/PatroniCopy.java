@@ -66,7 +66,11 @@ record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
     return new Takeover.Begin(
         settings.with(
             new BootstrapSettings(
-                inForce, bootstrap.initdb(), bootstrap.pgHba(), bootstrap.method())),
+                inForce,
+                bootstrap.initdb(),
+                bootstrap.pgHba(),
+                bootstrap.method(),
+                bootstrap.systemIdentifier())),
         notes);
   }
 

@@ -3,9 +3,11 @@ package dev.matriarch.protocol.lifecycle;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.PinnedData;
 import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
 import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
@@ -70,7 +72,12 @@ final class AgentStopRules {
             instanceof HoldRules.Verdict.Proceed;
   }
 
-  /** The best candidate to take over from this member. */
+  /** Until its adoption a primary is its owner's, and no other data can become the leader's. */
+static boolean isUnadopted(NodeState node, HaView view) {
+return new PinnedData(node).awaited().isPresent() && node.leader().isEmpty() && view.busy().isEmpty() && view.instance().runsAsPrimary() && !(view.guardianDeadline() instanceof HaView.GuardianDeadline.In);
+}
+
+/** The best candidate to take over from this member. */
   static Optional<NodeId> successor(NodeState node) {
     return SuccessorRules.atShutdown(
         node.self(), node.members().all().values(), node.stop().streamed(), node.syncSet());

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.PinnedData;
 import dev.matriarch.protocol.lifecycle.state.server.KnownData;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.WalFenceRules;
@@ -29,7 +30,7 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
 
   /** Why this node must not lead, whatever its data. */
   static Optional<String> obstacle(NodeState node, Duration now) {
-    return node.readings().guardian().obstacle().or(() -> node.eligibility().refusal(now));
+    return node.readings().guardian().obstacle().or(() -> node.eligibility().refusal(now)).or(new PinnedData(node)::obstacle);
   }
 
   private LocalPostgres local() {

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.formation.FormationView;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.PinnedData;
 import dev.matriarch.protocol.lifecycle.state.Reported;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.model.Endpoint;
@@ -111,6 +112,7 @@ public final class MemberReport {
                 Stream.of(
                         agent.problems().stream(),
                         FeedRules.problem(node).stream(),
+ new PinnedData(node).problem().stream(),
                         WriteRules.diskProblem(node).stream(),
                         DutyRules.problems(node),
                         SlotRules.problem(node).stream())

@@ -144,9 +144,9 @@ public record NodeMachine(
 
     PromotionRules.advance(turn);
     var view = PolicyView.of(turn);
-    // In a pause the agent exits here, before the policy could stop PostgreSQL.
+    // In a pause or before an adoption, the agent exits before the policy could stop PostgreSQL.
     if (turn.stop.asked()
-        && MaintenanceRules.leavesRunning(view)
+        && (MaintenanceRules.leavesRunning(view) || AgentStopRules.isUnadopted(turn.node(), view))
         && !ProcedureRules.isSwapping(turn)) {
       turn.emit(new NodeEffect.Stopped(true));
       return;

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import java.time.Duration;
@@ -48,13 +49,18 @@ final class BootstrapChecks {
 
   void checkEmptyBootstrap(ElectionHost host, ClusterRecord record) {
     var isFirst = record.systemIdentifier().isEmpty() && record.history().size() == 1;
-    var reported = dataReports.getOrDefault(host.id, new DataReports(Duration.ZERO, Set.of())).by();
+    Violation.require(!isFirst || mayFound(host), () -> host.id + " bootstraps without the pinned data");
+var reported = dataReports.getOrDefault(host.id, new DataReports(Duration.ZERO, Set.of())).by();
     Violation.require(
         !isFirst || host.postgres.wal.isPresent() || reported.isEmpty(),
         () -> "%s bootstraps an empty cluster although %s has data".formatted(host.id, reported));
   }
 
-  /** A bootstrap from a server that neither writes nor receives WAL discards no voter's WAL. */
+  private boolean mayFound(ElectionHost host) {
+return world.pinnedData.isEmpty() || host.postgres.generation != Generation.NONE || host.postgres.wal.map(Wal::systemIdentifier).equals(world.pinnedData);
+}
+
+/** A bootstrap from a server that neither writes nor receives WAL discards no voter's WAL. */
   void checkAdoptedData(
       ElectionHost winner,
       ElectionRole.Accepting accepting,
@@ -70,7 +76,7 @@ final class BootstrapChecks {
     for (var voter : world.hosts()) {
       var isAhead =
           promises.stream()
-              .filter(it -> it.from().equals(voter.id) && voter != winner)
+              .filter(it -> it.from().equals(voter.id) && voter != winner && mayFound(voter))
               .flatMap(it -> it.position().or(() -> voter.postgres.wal.map(Wal::position)).stream())
               .anyMatch(it -> it.compareTo(local.position().orElseThrow()) > 0);
       Violation.require(

@@ -45,6 +45,8 @@ public final class Postgres {
   /** Its WAL comes from a manual promotion. */
   public boolean foreign;
 
+private long standaloneRun = -1;
+
   /** The agent has found that out, and marked the data directory. */
   public boolean disowned;
 
@@ -293,7 +295,12 @@ public final class Postgres {
     }
   }
 
-  private void becomePrimary() {
+  /** A primary that runs before any agent, and so without a guardian. */
+public void startStandalone() { promoteByHand(); standaloneRun = run; }
+
+boolean isUnadopted() { return foreign && run == standaloneRun; }
+
+private void becomePrimary() {
     tail.becamePrimary();
     phase = Phase.PRIMARY;
     primaryOnDisk = Optional.of(timeline());

@@ -83,7 +83,12 @@ public final class Supervisor {
     node =
         world.machine.started(
             new LocalMember(
-                host.id, host.witness, members, world.bootstrapConfig(), address.isPresent()));
+                host.id,
+                host.witness,
+                members,
+                world.bootstrapConfig(),
+                address.isPresent(),
+                world.pinnedData));
     guardian = new GuardianLink(host, node.dynamic().ttl());
     probe = new Probe(host, this);
     status = new StatusReport(host, probe);

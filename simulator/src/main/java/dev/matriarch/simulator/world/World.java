@@ -34,6 +34,9 @@ public abstract class World<H extends Host> {
   public final Slots slots = new Slots(this);
   public final Clients clients = new Clients(this);
 
+  /** The members' {@code bootstrap.system_identifier}. */
+  public Optional<String> pinnedData = Optional.empty();
+
   /** False once the faults have ended. */
   public boolean injectsFaults = true;
 

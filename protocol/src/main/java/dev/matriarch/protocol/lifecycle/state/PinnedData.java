@@ -1,0 +1,38 @@
+package dev.matriarch.protocol.lifecycle.state;
+
+import dev.matriarch.protocol.lifecycle.state.server.KnownData;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.Generation;
+import java.util.Optional;
+
+/**
+ * Lets only the data that {@code bootstrap.system_identifier} names found the cluster. Once the
+ * record has a system identifier, that one alone applies.
+ */
+public record PinnedData(NodeState node) {
+  /** Data with a generation ID has replaced the pinned data, in an upgrade or a restore. */
+  public Optional<String> awaited() {
+    return node.member().bootstrapData()
+        .filter(_ -> node.record().flatMap(ClusterRecord::systemIdentifier).isEmpty())
+        .filter(_ -> node.postgres().generation() == Generation.NONE);
+  }
+
+  /** Why this member must not be the first leader. */
+  public Optional<String> obstacle() {
+    return awaited().filter(it -> !own().equals(Optional.of(it)))
+        .map("waiting for the member that has the adopted data (bootstrap.system_identifier is %s)"::formatted);
+  }
+
+  /** Why the local data neither counts in an election, nor is started or stopped. */
+  Optional<String> mismatch() {
+    return awaited().flatMap(pinned -> own().filter(it -> !it.equals(pinned)).map(it ->
+        "the data directory has system identifier %s, but bootstrap.system_identifier is %s. It is left untouched. Check postgresql.data_dir.".formatted(it, pinned)));
+  }
+
+  /** For {@code matriarch list}. */
+public Optional<String> problem() { return mismatch().or(() -> obstacle().filter(_ -> node.postgres().data() instanceof KnownData.Empty)); }
+
+private Optional<String> own() {
+    return node.postgres().data().systemIdentifier();
+  }
+}

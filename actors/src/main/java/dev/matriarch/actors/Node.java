@@ -193,7 +193,8 @@ public final class Node {
                 settings.postgresql().isEmpty(),
                 members.keySet(),
                 settings.bootstrap().dcs(),
-                !settings.virtualIps().isEmpty(), settings.bootstrap().systemIdentifier()));
+                !settings.virtualIps().isEmpty(),
+                settings.bootstrap().systemIdentifier()));
     host =
         settings
             .postgresql()

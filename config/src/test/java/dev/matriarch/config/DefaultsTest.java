@@ -84,7 +84,8 @@ class DefaultsTest {
                     Optional.empty(),
                     new TreeMap<>(),
                     Duration.ofSeconds(60))),
-            new BootstrapSettings(Map.of(), List.of(), List.of(), new BootstrapMethod.InitDb(), Optional.empty()),
+            new BootstrapSettings(
+                Map.of(), List.of(), List.of(), new BootstrapMethod.InitDb(), Optional.empty()),
             ScriptSettings.NONE,
             Tags.NONE,
             new WatchdogSettings(

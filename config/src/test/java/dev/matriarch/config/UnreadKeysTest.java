@@ -138,7 +138,9 @@ class UnreadKeysTest {
   private static List<Object> typed(AgentSettings settings) {
     var it = settings.bootstrap();
     return List.of(
-        settings.with(new BootstrapSettings(Map.of(), it.initdb(), it.pgHba(), it.method(), it.systemIdentifier())),
+        settings.with(
+            new BootstrapSettings(
+                Map.of(), it.initdb(), it.pgHba(), it.method(), it.systemIdentifier())),
         DynamicSettingsReader.read(it.dcs()).settings());
   }
 

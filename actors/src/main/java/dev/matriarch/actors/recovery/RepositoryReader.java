@@ -151,7 +151,7 @@ public record RepositoryReader(
   }
 
   /** The entries of a directory, with the time of each file. This needs no backup key. */
-  NavigableMap<String, Instant> list(String directory) {
+  public NavigableMap<String, Instant> list(String directory) {
     var entries = new TreeMap<String, Instant>();
     run(it -> JSON.readTree(it.toFile()), "repo-ls", "--output=json", directory)
         .properties()

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 /**
  * Connection parameters as in libpq: a connection string, with defaults from environment variables.
  */
-record Dsn(Map<String, String> words) {
+public record Dsn(Map<String, String> words) {
   private static final Pattern PAIR =
       Pattern.compile(
           "\\s*(\\w+)\\s*=\\s*(?:'((?:[^'\\\\]|\\\\.)*)'|((?:[^\\s'\\\\]|\\\\.)*))(?=\\s|$)");
@@ -31,7 +31,7 @@ record Dsn(Map<String, String> words) {
    *
    * @throws CliFailure if it is neither; the message omits the text, which may contain a password
    */
-  static Dsn of(String text, Map<String, String> environment) {
+  public static Dsn of(String text, Map<String, String> environment) {
     var words = new HashMap<String, String>();
     VARIABLES.forEach((word, variable) -> {
       var value = environment.getOrDefault(variable, "");
@@ -94,7 +94,7 @@ record Dsn(Map<String, String> words) {
             + " port=5432 user=postgres'.");
   }
 
-  Optional<String> word(String name) {
+  public Optional<String> word(String name) {
     return Optional.ofNullable(words.get(name));
   }
 }

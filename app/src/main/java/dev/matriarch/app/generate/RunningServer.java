@@ -25,31 +25,53 @@ import org.postgresql.PGProperty;
  * @param parameters those set in configuration files, on the command line or in the environment
  * @param hba the lines of {@code pg_hba.conf}
  */
-record RunningServer(
+public record RunningServer(
     String superuser,
     Optional<String> password,
     String listenAddresses,
     int port,
     String clusterName,
     Path dataDir,
+    Path configFile,
     Path binDir,
     SortedMap<String, String> parameters,
     List<String> hba,
     List<String> ident) {
 
-  private static final List<Path> SOCKETS =
-      List.of(Path.of("/var/run/postgresql"), Path.of("/tmp"));
+  public static final List<Path> SOCKETS = List.of(Path.of("/var/run/postgresql"), Path.of("/tmp"));
 
   /** File locations, which are omitted from the generated configuration. */
-  private static final Set<String> PLACES = Set.of("hba_file", "ident_file", "external_pid_file");
+  private static final Set<String> PLACES =
+      Set.of("hba_file", "ident_file", "external_pid_file", "stats_temp_directory");
 
-  /** An archive_command is shown as disabled while there is no archive_mode. */
+  /** Commands may differ between hosts, and often contain secrets. */
+  public static final Set<String> COMMANDS =
+      Set.of(
+          "archive_command",
+          "restore_command",
+          "archive_cleanup_command",
+          "recovery_end_command",
+          "ssl_passphrase_command");
+
+  /**
+   * The file counts where this session hides the server's value, as the driver does with TimeZone,
+   * and for custom parameters. SHOW has the units, but misreports archive_command and the TCP
+   * parameters.
+   */
   private static final String PARAMETERS =
       """
-      SELECT name, coalesce(nullif(current_setting(name), '(disabled)'), (SELECT setting
-        FROM pg_file_settings AS file WHERE file.name = s.name ORDER BY seqno DESC LIMIT 1))
-      FROM pg_settings AS s
-      WHERE source IN ('configuration file', 'command line', 'environment variable')
+      SELECT DISTINCT ON (name) name, value FROM (
+        SELECT lower(name) AS name, 0 AS rank, CASE WHEN vartype = 'string' OR name ~ '^tcp_'
+            THEN reset_val ELSE current_setting(name) END AS value
+          FROM pg_settings
+          WHERE source IN ('configuration file', 'command line')
+            OR source = 'environment variable' AND name <> 'max_stack_depth'
+        UNION ALL
+        SELECT lower(name), 1, setting FROM pg_file_settings
+          WHERE applied
+            AND lower(name) NOT IN (SELECT lower(name) FROM pg_settings WHERE source = 'default'
+                                      AND context <> 'postmaster')) found
+      ORDER BY name, rank
       """;
 
   private static final String INVALID_PASSWORD = "28P01";
@@ -84,24 +106,36 @@ record RunningServer(
   private static RunningServer ask(Dsn dsn, String user, Optional<String> password)
       throws SQLException {
     try (var connection = connect(dsn, user, password)) {
-      var parameters = new TreeMap<String, String>();
-      for (var row : Sql.rows(connection, PARAMETERS, Sql::columns)) {
-        if (!PLACES.contains(row.getFirst()) && !row.getLast().isEmpty()) {
-          parameters.put(row.getFirst(), row.getLast());
-        }
-      }
-      return new RunningServer(
+      return read(
+          query -> {
+            try {
+              return Sql.value(connection, query).orElse("");
+            } catch (SQLException e) {
+              throw new CliFailure("could not query PostgreSQL: " + e.getMessage());
+            }
+          },
           user,
-          password,
-          one(connection, "SHOW listen_addresses"),
-          Integer.parseInt(one(connection, "SHOW port")),
-          one(connection, "SHOW cluster_name"),
-          Path.of(one(connection, "SHOW data_directory")),
-          Path.of(one(connection, "SELECT setting FROM pg_config() WHERE name = 'BINDIR'")),
-          ManagedParameters.kept("", parameters, _ -> {}),
-          rules(connection, "hba_file"),
-          rules(connection, "ident_file"));
+          password);
     }
+  }
+
+  public static RunningServer read(ServerQueries server, String user, Optional<String> password) {
+    var parameters = new TreeMap<String, String>();
+    server.rows(PARAMETERS).forEach(it -> parameters.put(it.getFirst(), it.getLast()));
+    parameters.keySet().removeAll(PLACES);
+    var rules = new RuleFiles(server, server.major());
+    return new RunningServer(
+        user,
+        password,
+        server.setting("listen_addresses"),
+        Integer.parseInt(server.setting("port")),
+        server.setting("cluster_name"),
+        Path.of(server.setting("data_directory")),
+        Path.of(server.setting("config_file")),
+        Path.of(server.value("SELECT setting FROM pg_config() WHERE name = 'BINDIR'")),
+        ManagedParameters.kept("", parameters, _ -> {}),
+        rules.lines("hba_file"),
+        rules.lines("ident_file"));
   }
 
   private static Connection connect(Dsn dsn, String user, Optional<String> password)
@@ -133,18 +167,5 @@ record RunningServer(
         .filter(it -> Files.exists(it.resolve(".s.PGSQL." + port)))
         .map(Path::toString)
         .findFirst();
-  }
-
-  /** The rules in {@code pg_hba.conf} or {@code pg_ident.conf}, without comment lines. */
-  private static List<String> rules(Connection connection, String file) throws SQLException {
-    return one(connection, "SELECT pg_read_file(current_setting('%s'))".formatted(file))
-        .lines()
-        .map(it -> it.replaceAll("\\s+", " ").strip())
-        .filter(it -> !it.isEmpty() && !it.startsWith("#"))
-        .toList();
-  }
-
-  private static String one(Connection connection, String query) throws SQLException {
-    return Sql.value(connection, query).orElse("");
   }
 }

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -18,18 +17,6 @@ import org.yaml.snakeyaml.Yaml;
 public final class ServerConfiguration {
   private static final int AGENT_PORT = 7400;
   private static final int REST_PORT = 8008;
-
-  /**
-   * Parameters that go into the local configuration, because commands and paths may differ between
-   * hosts.
-   */
-  private static final Set<String> OF_MEMBER =
-      Set.of(
-          "archive_command",
-          "restore_command",
-          "archive_cleanup_command",
-          "recovery_end_command",
-          "ssl_passphrase_command");
 
   private ServerConfiguration() {}
 
@@ -61,7 +48,7 @@ public final class ServerConfiguration {
   private static Map<String, Object> configuration(ThisHost host, RunningServer server) {
     var shared = new TreeMap<>(server.parameters());
     var own = new TreeMap<String, String>();
-    OF_MEMBER.forEach(name -> {
+    RunningServer.COMMANDS.forEach(name -> {
       var value = shared.remove(name);
       if (value != null) {
         own.put(name, value);
@@ -96,6 +83,10 @@ public final class ServerConfiguration {
     section.put("listen", listen(host, server));
     section.put("connect_address", host.at(server.port()));
     section.put("data_dir", server.dataDir().toString());
+    var configDir = server.configFile().resolveSibling("");
+    if (!configDir.equals(server.dataDir())) {
+      section.put("config_dir", configDir.toString());
+    }
     section.put("bin_dir", server.binDir().toString());
     section.put("authentication", roles);
     if (!own.isEmpty()) {

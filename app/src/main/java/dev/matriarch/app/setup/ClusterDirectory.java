@@ -49,11 +49,10 @@ record ClusterDirectory(Path path) {
     var keys = options.s3Keys();
     var backupKey = options.backupKey().map(BackupKey::text);
     var ca = Openssl.newCa();
-    var files =
-        new PrivateFiles()
-            .put(caKey(), ca.key())
-            .put(bundle(), ca.certificate())
-            .put(pgpass(), cluster.pgpass());
+    var files = new PrivateFiles().put(caKey(), ca.key()).put(bundle(), ca.certificate());
+    if (!cluster.origin().keepsSuperuserPassword()) {
+      files.put(pgpass(), cluster.pgpass());
+    }
     backupKey.ifPresent(it -> files.put(path.resolve(BackupKey.FILE), it));
     for (var member : members) {
       var folder = folder(member);

@@ -30,6 +30,15 @@ interface DataOrigin {
     return "postgres";
   }
 
+  /** Whether the generated password of the superuser is not used. */
+  default boolean keepsSuperuserPassword() {
+    return false;
+  }
+
+  default int port() {
+    return 5432;
+  }
+
   /** The texts of further files in the member's folder, by name. */
   default Map<String, String> files(Member member) {
     return Map.of();

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -156,23 +157,28 @@ final class FromBackupOptions {
 
   private static RecoveryPlan read(
       BackupSettings backup, RecoveryRequest request, ClusterOptions options) {
-    if (ProgramRun.of(List.of("pgbackrest", "version"), Path.of("/")).isEmpty()) {
-      throw new CliFailure(
-          "--from-backup reads the repository with pgBackRest. Install the package pgbackrest on"
-              + " this host.");
-    }
-
     var secrets = options.s3Keys().orElse("") + options.backupKey().map(BackupKey::text).orElse("");
     var reader =
-        new RepositoryReader(
+        reader(
             backup.stanza(),
-            RepositoryReader.environment(backup.repository().orElseThrow(), secrets),
-            Optional.of("postgres").filter(_ -> RootAccess.isRoot()),
-            Path.of(System.getProperty("java.io.tmpdir")));
+            RepositoryReader.environment(backup.repository().orElseThrow(), secrets));
     return reading(() -> RecoveryPlan.read(reader, request));
   }
 
-  private static <T> T reading(Supplier<T> work) {
+  static RepositoryReader reader(String stanza, Map<String, String> environment) {
+    if (ProgramRun.of(List.of("pgbackrest", "version"), Path.of("/")).isEmpty()) {
+      throw new CliFailure(
+          "init reads the repository with pgBackRest. Install the package pgbackrest on this"
+              + " host.");
+    }
+    return new RepositoryReader(
+        stanza,
+        environment,
+        Optional.of("postgres").filter(_ -> RootAccess.isRoot()),
+        Path.of(System.getProperty("java.io.tmpdir")));
+  }
+
+  static <T> T reading(Supplier<T> work) {
     try {
       return work.get();
     } catch (RepositoryReader.Failure e) {

@@ -39,7 +39,7 @@ public enum HostLayout {
     return this == RED_HAT ? "postgresql%d-server".formatted(major) : "postgresql-" + major;
   }
 
-  String dataDirectory() {
+  public String dataDirectory() {
     return home + "/matriarch";
   }
 

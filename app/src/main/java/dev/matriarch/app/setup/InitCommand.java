@@ -8,7 +8,6 @@ import dev.matriarch.config.yaml.ListenAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -21,7 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code init}: writes all files of a new cluster, and contacts no host. */
+/** {@code init}: writes all files of a new cluster, and changes no host. */
 @Command(
     name = "init",
     description = "Write the configuration, passwords and certificates of a new cluster.",
@@ -60,6 +59,7 @@ public final class InitCommand implements Callable<Integer> {
   private List<String> clients = new ArrayList<>();
 
   @Mixin private final ClusterOptions options = new ClusterOptions();
+  @Mixin private final Adoption.Options adoption = new Adoption.Options();
 
   @Mixin private final FromBackupOptions fromBackup = new FromBackupOptions();
 
@@ -85,10 +85,15 @@ public final class InitCommand implements Callable<Integer> {
     var members = Member.parseAll(written, witnesses);
     var project = compose.project(scope, members, spec.commandLine().getParseResult());
     var origin =
-        fromBackup.origin(scope, members, clients, options).orElseGet(DataOrigin.Empty::new);
-    var cluster = new NewCluster(scope, members, admitted(members), options, origin, Map.of());
+        adoption
+            .origin(members, options, spec.commandLine().getParseResult())
+            .or(() -> fromBackup.origin(scope, members, clients, options))
+            .orElseGet(DataOrigin.Empty::new);
+    var cluster = new NewCluster(scope, members, admitted(members), options, origin);
     if (origin instanceof DataOrigin.Empty) {
       FromBackupOptions.requireNoBackups(cluster.settings());
+    } else if (origin instanceof Adoption it) {
+      it.requireUnusedStanza(cluster.settings());
     }
     var target = new ClusterDirectory(directory.orElse(Path.of(scope)));
     target.create(cluster, members, options);
@@ -113,7 +118,7 @@ public final class InitCommand implements Callable<Integer> {
    */
   private List<String> admitted(List<Member> members) {
     return Stream.concat(
-            clients.isEmpty() ? Stream.of(SAME_NETWORK) : clients.stream(),
+            clients.isEmpty() && !adoption.isGiven() ? Stream.of(SAME_NETWORK) : clients.stream(),
             members.stream()
                 .filter(it -> options.withPgBouncer() && !it.isWitness())
                 .map(it -> it.address().isEmpty() ? SAME_NETWORK : NewCluster.hbaAddress(it)))
@@ -158,9 +163,9 @@ public final class InitCommand implements Callable<Integer> {
     2. On each host, as root (FOLDER is the copy; remove it afterwards):
          %s
     3. Watch the cluster start with "matriarch list" on any member, then connect:
-         PGPASSFILE=%s psql 'host=%s user=%s target_session_attrs=read-write'
+         %s
 
-    The members must reach each other on the ports 5432, 7400 and 8008.
+    The members must reach each other on the ports %d, 7400 and 8008.
     Clients may log in to PostgreSQL from %s.
     %sEach folder has a haproxy.cfg, and the REST login in its matriarch.yml.
     Keep %s private, and back it up: it is required to add members and to renew
@@ -176,15 +181,32 @@ public final class InitCommand implements Callable<Integer> {
                             it.isIpv6() ? "'[" + it.host() + "]'" : it.host()))
                 .collect(Collectors.joining("\n")),
             hostSteps(),
-            word(target.pgpass()),
-            cluster.withPostgres().map(Member::host).collect(Collectors.joining(",")),
-            cluster.origin().superuser(),
-            clients.isEmpty()
-                ? "the members' subnets (see pg_hba in `matriarch show-config`)"
-                : String.join(", ", clients),
+            psql(target, cluster),
+            cluster.origin().port(),
+            clientNetworks(),
             notes(target),
             target.caKey(),
             Openssl.MEMBER_DAYS);
+  }
+
+  private static String psql(ClusterDirectory target, NewCluster cluster) {
+    var hosts = cluster.withPostgres().map(Member::host).collect(Collectors.joining(","));
+    var origin = cluster.origin();
+    return origin.keepsSuperuserPassword()
+        ? "psql 'host=%s port=%d user=ROLE target_session_attrs=read-write'"
+            .formatted(hosts, origin.port())
+        : "PGPASSFILE=%s psql 'host=%s user=%s target_session_attrs=read-write'"
+            .formatted(word(target.pgpass()), hosts, origin.superuser());
+  }
+
+  private String clientNetworks() {
+    if (adoption.isGiven()) {
+      return Stream.concat(Stream.of("the same hosts as before"), clients.stream())
+          .collect(Collectors.joining(", "));
+    }
+    return clients.isEmpty()
+        ? "the members' subnets (see pg_hba in `matriarch show-config`)"
+        : String.join(", ", clients);
   }
 
   private String hostSteps() {

@@ -228,22 +228,30 @@ public final class InstallCommand implements Callable<Integer> {
           "this is the folder of %s at %s, which is not an address of this host."
               .formatted(settings.name(), host));
     }
-    List<PackagedService> packaged =
-        to.isEmpty() && settings.postgresql().isPresent() ? PackagedService.inUse() : List.of();
-    for (var service : packaged) {
-      warnings.add(
-          ("%s will be stopped and disabled, because the agent runs its own PostgreSQL. The"
-                  + " service's data is kept, and does not become part of the cluster.")
-              .formatted(service.unit()));
-    }
+    var adoption = AdoptionFile.in(source, settings);
+    var isFirst = Files.notExists(target.file(CONFIGURATION));
+    var handover = adoption.filter(_ -> isFirst).flatMap(it -> it.prepare(plan, settings));
+    var retirement =
+        settings
+            .postgresql()
+            .filter(_ -> to.isEmpty() && (isFirst || adoption.isEmpty()))
+            .map(it -> new PackagedService(plan, it))
+            .map(it -> handover.isPresent() ? it.detaching() : it.stopping())
+            .orElse(List.of());
     planHost(settings, source, target, files);
+    if (handover.isPresent()) {
+      AdoptableServer.require(plan.obstacles().isEmpty(), String.join(" ", plan.obstacles()));
+    }
     confirm();
+    // The configuration file comes last, so that an interrupted command repeats these steps.
+    handover.ifPresent(ServerHandover::moveConfiguration);
+    retirement.forEach(Runnable::run);
     write(files, target);
     say(
         "Installed %s of cluster %s in %s."
             .formatted(settings.name(), settings.scope(), target.path()));
-    packaged.forEach(PackagedService::disable);
     changeHost();
+    handover.ifPresent(it -> say(it.nextSteps(start && it.awaitAdoption())));
     // The certificate commands find the members by their folders beside the CA.
     if (Files.notExists(new ClusterDirectory(source.path().resolve("..")).caKey())) {
       say("Remove %s, which contains passwords.".formatted(source.path()));
@@ -363,7 +371,7 @@ public final class InstallCommand implements Callable<Integer> {
     return text;
   }
 
-  private static boolean isThisHost(String host) {
+  static boolean isThisHost(String host) {
     try {
       for (var address : InetAddress.getAllByName(host)) {
         // Debian resolves a host's own name to 127.0.1.1, which no interface lists.

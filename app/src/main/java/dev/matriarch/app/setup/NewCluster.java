@@ -45,15 +45,13 @@ final class NewCluster {
 
   /**
    * @param clients addresses as {@code pg_hba.conf} has them
-   * @param sized parameters that fit the hosts, which yield to all others
    */
   NewCluster(
       String name,
       List<Member> members,
       List<String> clients,
       ClusterOptions options,
-      DataOrigin origin,
-      Map<String, String> sized) {
+      DataOrigin origin) {
     this.name = name;
     this.members = members;
     this.clients = clients;
@@ -83,7 +81,6 @@ final class NewCluster {
     for (var layer :
         List.<Map<String, ?>>of(
             Map.of("postgresql", Map.of("pg_hba", defaultHba())),
-            sized.isEmpty() ? Map.of() : Map.of("postgresql", Map.of("parameters", sized)),
             origin.dynamic(defaultHba()),
             options.isStrict() ? Map.of("synchronous_mode_strict", true) : Map.of(),
             options.dynamic(name, members))) {
@@ -244,7 +241,7 @@ final class NewCluster {
             .map(it ->
                 new HaproxyConfiguration.Server(
                     it.name(),
-                    new Endpoint(it.host(), 5432),
+                    new Endpoint(it.host(), origin.port()),
                     new Endpoint(it.host(), 8008),
                     false));
     return new HaproxyConfiguration(servers.toList())

@@ -73,6 +73,7 @@ class GeneratedConfigurationTest {
             5433,
             "",
             Path.of("/srv/pg"),
+            Path.of("/etc/pg/postgresql.conf"),
             Path.of("/usr/lib/postgresql/15/bin"),
             parameters,
             List.of("local all all peer"),
@@ -86,6 +87,7 @@ class GeneratedConfigurationTest {
         .contains("max_connections=500", "work_mem=8MB")
         .doesNotContain("archive_command");
     assertThat(postgres.parameters()).containsExactly(Map.entry("archive_command", "push '%p'"));
+    assertThat(postgres.configDir()).isEqualTo(Path.of("/etc/pg"));
     assertThat(postgres.port()).isEqualTo(5433);
     assertThat(postgres.superuser().password()).contains("010");
     assertThat(postgres.pgHba()).containsExactly("local all all peer");
@@ -101,6 +103,7 @@ class GeneratedConfigurationTest {
             5433,
             "",
             Path.of("/srv/pg"),
+            Path.of("/etc/pg/postgresql.conf"),
             Path.of("/usr/lib/postgresql/15/bin"),
             new TreeMap<>(),
             List.of(),

@@ -45,7 +45,7 @@ public record ConfLocation(Path dataDir, Path directory, Optional<Path> custom) 
   /** Debian starts a cluster at boot, unless this file says {@code manual}. */
   private static final String START = "start.conf";
 
-  private static final Path DEBIAN = Path.of("/etc/postgresql");
+  static final Path DEBIAN = Path.of("/etc/postgresql");
 
   private static final Pattern VERSIONED = Pattern.compile("(.*/etc/postgresql)/\\d+/([^/]+)");
 

@@ -130,6 +130,7 @@ public record PgConf(ConfLocation place, PgVersion version) {
               HEADER + place.include() + ParameterText.of(settings(parameters, role)));
       place.settle();
       keepBase();
+      new AdoptedConf(place.dataDir()).retireStub(ConfLocation.DEBIAN);
       // standby.signal is created first and removed last, so that a crash in between cannot leave a
       // directory that wrongly starts as primary.
       var standby = !(role instanceof ServerRole.Primary);

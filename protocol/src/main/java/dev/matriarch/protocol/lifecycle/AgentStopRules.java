@@ -73,11 +73,15 @@ final class AgentStopRules {
   }
 
   /** Until its adoption a primary is its owner's, and no other data can become the leader's. */
-static boolean isUnadopted(NodeState node, HaView view) {
-return new PinnedData(node).awaited().isPresent() && node.leader().isEmpty() && view.busy().isEmpty() && view.instance().runsAsPrimary() && !(view.guardianDeadline() instanceof HaView.GuardianDeadline.In);
-}
+  static boolean isUnadopted(NodeState node, HaView view) {
+    return new PinnedData(node).awaited().isPresent()
+        && node.leader().isEmpty()
+        && view.busy().isEmpty()
+        && view.instance().runsAsPrimary()
+        && !(view.guardianDeadline() instanceof HaView.GuardianDeadline.In);
+  }
 
-/** The best candidate to take over from this member. */
+  /** The best candidate to take over from this member. */
   static Optional<NodeId> successor(NodeState node) {
     return SuccessorRules.atShutdown(
         node.self(), node.members().all().values(), node.stop().streamed(), node.syncSet());

@@ -30,7 +30,11 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
 
   /** Why this node must not lead, whatever its data. */
   static Optional<String> obstacle(NodeState node, Duration now) {
-    return node.readings().guardian().obstacle().or(() -> node.eligibility().refusal(now)).or(new PinnedData(node)::obstacle);
+    return node.readings()
+        .guardian()
+        .obstacle()
+        .or(() -> node.eligibility().refusal(now))
+        .or(new PinnedData(node)::obstacle);
   }
 
   private LocalPostgres local() {

@@ -112,7 +112,7 @@ public final class MemberReport {
                 Stream.of(
                         agent.problems().stream(),
                         FeedRules.problem(node).stream(),
- new PinnedData(node).problem().stream(),
+                        new PinnedData(node).problem().stream(),
                         WriteRules.diskProblem(node).stream(),
                         DutyRules.problems(node),
                         SlotRules.problem(node).stream())

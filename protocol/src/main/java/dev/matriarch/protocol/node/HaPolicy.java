@@ -349,7 +349,10 @@ public final class HaPolicy {
           known.isPresent()
               ? new Stay("the data directory is empty, and the cluster has no leader")
               : new Stay(
-                  view.obstacle().orElse("the data directory is empty; unless a member has data, a new cluster is" + " bootstrapped when all members are reachable, or after ttl"));
+                  view.obstacle()
+                      .orElse(
+                          "the data directory is empty; unless a member has data, a new cluster is"
+                              + " bootstrapped when all members are reachable, or after ttl"));
       case Unusable(var reason) -> new Stay(reason);
       case Stopped _ -> stoppedWithoutLeader(view, known);
       case Killed _ -> new Stay(KILLED);

@@ -49,18 +49,21 @@ final class BootstrapChecks {
 
   void checkEmptyBootstrap(ElectionHost host, ClusterRecord record) {
     var isFirst = record.systemIdentifier().isEmpty() && record.history().size() == 1;
-    Violation.require(!isFirst || mayFound(host), () -> host.id + " bootstraps without the pinned data");
-var reported = dataReports.getOrDefault(host.id, new DataReports(Duration.ZERO, Set.of())).by();
+    Violation.require(
+        !isFirst || mayFound(host), () -> host.id + " bootstraps without the pinned data");
+    var reported = dataReports.getOrDefault(host.id, new DataReports(Duration.ZERO, Set.of())).by();
     Violation.require(
         !isFirst || host.postgres.wal.isPresent() || reported.isEmpty(),
         () -> "%s bootstraps an empty cluster although %s has data".formatted(host.id, reported));
   }
 
   private boolean mayFound(ElectionHost host) {
-return world.pinnedData.isEmpty() || host.postgres.generation != Generation.NONE || host.postgres.wal.map(Wal::systemIdentifier).equals(world.pinnedData);
-}
+    return world.pinnedData.isEmpty()
+        || host.postgres.generation != Generation.NONE
+        || host.postgres.wal.map(Wal::systemIdentifier).equals(world.pinnedData);
+  }
 
-/** A bootstrap from a server that neither writes nor receives WAL discards no voter's WAL. */
+  /** A bootstrap from a server that neither writes nor receives WAL discards no voter's WAL. */
   void checkAdoptedData(
       ElectionHost winner,
       ElectionRole.Accepting accepting,

@@ -23,7 +23,9 @@ final class GuardianLink {
   GuardianLink(Host host, Duration ttl) {
     this.host = host;
     world = host.world;
-    deadline = Optional.of(host.now().plus(ttl)).filter(_ -> host.postgres.runs() && !host.postgres.isUnadopted());
+    deadline =
+        Optional.of(host.now().plus(ttl))
+            .filter(_ -> host.postgres.runs() && !host.postgres.isUnadopted());
   }
 
   /** A new guardian starts a primary unless it is too late; returns whether it does. */

@@ -45,7 +45,7 @@ public final class Postgres {
   /** Its WAL comes from a manual promotion. */
   public boolean foreign;
 
-private long standaloneRun = -1;
+  private long standaloneRun = -1;
 
   /** The agent has found that out, and marked the data directory. */
   public boolean disowned;
@@ -296,11 +296,16 @@ private long standaloneRun = -1;
   }
 
   /** A primary that runs before any agent, and so without a guardian. */
-public void startStandalone() { promoteByHand(); standaloneRun = run; }
+  public void startStandalone() {
+    promoteByHand();
+    standaloneRun = run;
+  }
 
-boolean isUnadopted() { return foreign && run == standaloneRun; }
+  boolean isUnadopted() {
+    return foreign && run == standaloneRun;
+  }
 
-private void becomePrimary() {
+  private void becomePrimary() {
     tail.becamePrimary();
     phase = Phase.PRIMARY;
     primaryOnDisk = Optional.of(timeline());

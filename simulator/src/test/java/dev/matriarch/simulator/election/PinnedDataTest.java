@@ -33,8 +33,10 @@ class PinnedDataTest {
   void onlyThePinnedDataLeadsInAnyOrderOfStarts(int arrangement) {
     var owner = hosts.get(arrangement % 3);
     owner.postgres.has(Wal.initial(PINNED));
-    if (arrangement % 2 == 0) { owner.postgres.startStandalone(); }
-var others = cluster.others(owner);
+    if (arrangement % 2 == 0) {
+      owner.postgres.startStandalone();
+    }
+    var others = cluster.others(owner);
     fill(others.getFirst(), arrangement / 3 % 3);
     fill(others.getLast(), arrangement / 9);
     var strangers = others.stream().filter(it -> it.postgres.wal.isPresent()).toList();

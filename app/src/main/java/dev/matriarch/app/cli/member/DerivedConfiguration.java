@@ -2,6 +2,7 @@ package dev.matriarch.app.cli.member;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.setup.HostLayout;
 import dev.matriarch.app.setup.Member;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
@@ -77,7 +78,19 @@ final class DerivedConfiguration {
       List.of("postgresql", "pgbouncer", "virtual_ip", "watchdog").forEach(it -> set(it, ABSENT));
     } else {
       setPostgres(own.postgresql().orElseThrow(), member.host());
+      // On a new host, the packages create a cluster of their own where an adopted server has its
+      // data.
+      if (own.bootstrap().systemIdentifier().isPresent()
+          && own.postgresql()
+              .orElseThrow()
+              .dataDir()
+              .toString()
+              .matches("/var/lib/(postgresql/\\d+/main|pgsql/(\\d+/)?data)")) {
+        set("postgresql.data_dir", scalar(HostLayout.ofThisHost().dataDirectory()));
+      }
     }
+    set("bootstrap.system_identifier", ABSENT);
+    set("bootstrap.from_backup", ABSENT);
   }
 
   private void setPostgres(PostgresSettings own, String host) {

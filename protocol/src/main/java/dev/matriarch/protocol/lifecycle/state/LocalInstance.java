@@ -20,7 +20,11 @@ record LocalInstance(NodeState node, Duration now) {
     if (node.work().is(Operation.PROMOTE)) {
       return promoting();
     }
-    return new PinnedData(node).mismatch().<Instance>map(Instance.Unusable::new).or(() -> node.postgres().seen().map(this::instance)).orElseGet(Instance.Unobserved::new);
+    return new PinnedData(node)
+        .mismatch()
+        .<Instance>map(Instance.Unusable::new)
+        .or(() -> node.postgres().seen().map(this::instance))
+        .orElseGet(Instance.Unobserved::new);
   }
 
   private Instance instance(Observation.Seen seen) {

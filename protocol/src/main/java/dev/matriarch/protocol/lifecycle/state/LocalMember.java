@@ -19,11 +19,19 @@ public record LocalMember(
     boolean witness,
     Set<NodeId> configured,
     Map<String, Object> bootstrapConfig,
-    boolean hasVirtualIp, Optional<String> bootstrapData) {
+    boolean hasVirtualIp,
+    Optional<String> bootstrapData) {
   public LocalMember {
-    configured = OrderedCopy.set(configured);}
+    configured = OrderedCopy.set(configured);
+  }
 
-/** Any data may found the cluster. */
-public LocalMember(NodeId id, boolean witness, Set<NodeId> configured, Map<String, Object> bootstrapConfig, boolean hasVirtualIp) {
-this(id, witness, configured, bootstrapConfig, hasVirtualIp, Optional.empty());}
+  /** Any data may found the cluster. */
+  public LocalMember(
+      NodeId id,
+      boolean witness,
+      Set<NodeId> configured,
+      Map<String, Object> bootstrapConfig,
+      boolean hasVirtualIp) {
+    this(id, witness, configured, bootstrapConfig, hasVirtualIp, Optional.empty());
+  }
 }

@@ -257,8 +257,11 @@ public record NodeState(
 
   public KnownData data() {
     if (member.witness()) {
-      return new KnownData.Empty(); }
-if (new PinnedData(this).mismatch().isPresent()) { return new KnownData.Disowned(); }
+      return new KnownData.Empty();
+    }
+    if (new PinnedData(this).mismatch().isPresent()) {
+      return new KnownData.Disowned();
+    }
     return hasSupersededData() && postgres.seen().orElseThrow() instanceof Observation.Seen.Down
         ? new KnownData.Disowned()
         : postgres.data();

@@ -12,27 +12,39 @@ import java.util.Optional;
 public record PinnedData(NodeState node) {
   /** Data with a generation ID has replaced the pinned data, in an upgrade or a restore. */
   public Optional<String> awaited() {
-    return node.member().bootstrapData()
+    return node.member()
+        .bootstrapData()
         .filter(_ -> node.record().flatMap(ClusterRecord::systemIdentifier).isEmpty())
         .filter(_ -> node.postgres().generation() == Generation.NONE);
   }
 
   /** Why this member must not be the first leader. */
   public Optional<String> obstacle() {
-    return awaited().filter(it -> !own().equals(Optional.of(it)))
-        .map("waiting for the member that has the adopted data (bootstrap.system_identifier is %s)"::formatted);
+    return awaited()
+        .filter(it -> !own().equals(Optional.of(it)))
+        .map(
+            "waiting for the member that has the adopted data (bootstrap.system_identifier is %s)"
+                ::formatted);
   }
 
   /** Why the local data neither counts in an election, nor is started or stopped. */
   Optional<String> mismatch() {
-    return awaited().flatMap(pinned -> own().filter(it -> !it.equals(pinned)).map(it ->
-        "the data directory has system identifier %s, but bootstrap.system_identifier is %s. It is left untouched. Check postgresql.data_dir.".formatted(it, pinned)));
+    return awaited()
+        .flatMap(pinned ->
+            own()
+                .filter(it -> !it.equals(pinned))
+                .map(it ->
+                    "the data directory has system identifier %s, but bootstrap.system_identifier is %s. It is left untouched. Check postgresql.data_dir."
+                        .formatted(it, pinned)));
   }
 
   /** For {@code matriarch list}. */
-public Optional<String> problem() { return mismatch().or(() -> obstacle().filter(_ -> node.postgres().data() instanceof KnownData.Empty)); }
+  public Optional<String> problem() {
+    return mismatch()
+        .or(() -> obstacle().filter(_ -> node.postgres().data() instanceof KnownData.Empty));
+  }
 
-private Optional<String> own() {
+  private Optional<String> own() {
     return node.postgres().data().systemIdentifier();
   }
 }

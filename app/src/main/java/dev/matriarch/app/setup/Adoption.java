@@ -1,0 +1,399 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.actors.recovery.RepositoryReader;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.generate.Dsn;
+import dev.matriarch.app.generate.RunningServer;
+import dev.matriarch.config.dynamic.SettingsReview;
+import dev.matriarch.config.dynamic.SettingsRisks;
+import dev.matriarch.postgres.conf.PlainHbaLines;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.slot.SlotNames;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+
+/** {@code init --adopt}: the configuration with which a cluster continues a running server. */
+final class Adoption implements DataOrigin {
+  /** The options of {@code init}. */
+  static final class Options {
+    @Option(
+        names = "--adopt",
+        description =
+            "Build the cluster from the PostgreSQL server that is running on this host, with its"
+                + " data and settings.")
+    private boolean adopt;
+
+    @Option(
+        names = "--dsn",
+        paramLabel = "DSN",
+        description =
+            "With --adopt: a superuser's connection string (default: postgres, on the only server's"
+                + " socket).")
+    private Optional<String> dsn = Optional.empty();
+
+    boolean isGiven() {
+      return adopt;
+    }
+
+    Optional<DataOrigin> origin(
+        List<Member> members, ClusterOptions options, CommandLine.ParseResult typed) {
+      if (!adopt) {
+        if (dsn.isPresent()) {
+          throw new CliFailure("--dsn requires --adopt.");
+        }
+        return Optional.empty();
+      }
+      for (var other : List.of("--compose", "--from-backup")) {
+        if (typed.hasMatchedOption(other)) {
+          throw new CliFailure("--adopt cannot be combined with %s.".formatted(other));
+        }
+      }
+      var here =
+          members.stream()
+              .filter(it -> !it.isWitness() && InstallCommand.isThisHost(it.host()))
+              .toList();
+      AdoptableServer.require(
+          here.size() == 1,
+          "exactly one member with PostgreSQL must have an address of this host. Run this on the"
+              + " server's host, and list it as a member.");
+      var login = ServerLogin.of(Dsn.of(dsn.orElse(""), System.getenv()), Optional.empty());
+      return Optional.of(
+          new Adoption(AdoptableServer.of(login), here.getFirst(), members, options));
+    }
+  }
+
+  private static final Map<String, String> ROLES =
+      Map.of("replication", "replicator", "rewind", "rewinder", "pgbouncer", "pgbouncer_lookup");
+
+  private final AdoptableServer server;
+  private final Member source;
+  private final ClusterOptions options;
+  private final List<String> notes = new ArrayList<>();
+  private final Map<String, String> renamedRoles = new TreeMap<>();
+  private final Map<String, String> parameters;
+  private final List<String> md5Roles;
+  private final DataNeeds needs;
+
+  Adoption(AdoptableServer server, Member source, List<Member> members, ClusterOptions options) {
+    this.server = server;
+    this.source = source;
+    this.options = options;
+    requireNoConflict(members);
+    parameters = new TreeMap<>(server.running().parameters());
+    adaptParameters(members.size());
+    renameRoles();
+    md5Roles =
+        server
+            .login()
+            .column("SELECT rolname FROM pg_authid WHERE rolcanlogin AND rolpassword ~ '^md5'");
+    needs = DataNeeds.of(server.login(), parameters, notes::add);
+    noteWhatIsLeft();
+  }
+
+  private void requireNoConflict(List<Member> members) {
+    var login = server.login();
+    AdoptableServer.require(
+        !Pattern.compile("\\A# (Do not edit(: Matriarch| this file manually!)|Matriarch has moved)")
+            .matcher(
+                login.value(
+                    "SELECT encode(pg_read_binary_file(current_setting('config_file'), 0, 80),"
+                        + " 'escape')"))
+            .find(),
+        "Matriarch or Patroni already manages its configuration. See \"Backing out\" in"
+            + " migration/from-postgresql.md in the manual, or migration/from-patroni.md.");
+    var slots = login.column("SELECT slot_name FROM pg_replication_slots");
+    members.forEach(it ->
+        AdoptableServer.require(
+            !slots.contains(SlotNames.of(new NodeId(it.name()))),
+            "it has a replication slot with the name of member %s. Drop the slot, or choose another name with NAME=HOST."
+                .formatted(it.name())));
+    var plain =
+        login.column(
+            """
+            SELECT DISTINCT concat(usename, ' from ', host(client_addr))
+            FROM pg_stat_activity JOIN pg_stat_ssl USING (pid)
+            WHERE NOT ssl AND NOT client_addr <<= '127.0.0.0/8' AND client_addr <> '::1'
+            """);
+    // Where the server offers no TLS, most clients will use it once it does.
+    AdoptableServer.require(
+        !options.withTls() || plain.isEmpty() || login.setting("ssl").equals("off"),
+        "--tls and --secure would lock out clients that decline TLS: %s. Change their sslmode, or omit the option."
+            .formatted(String.join(", ", plain)));
+  }
+
+  /** A repository that does not work would fill the live server's disk with WAL. */
+  void requireUnusedStanza(DynamicSettings settings) {
+    settings
+        .backup()
+        .ifPresent(backup -> {
+          var environment =
+              new HashMap<>(
+                  RepositoryReader.environment(
+                      backup.repository().orElseThrow(), options.s3Keys().orElse("")));
+          environment.put("PGBACKREST_REPO1_CIPHER_TYPE", "none");
+          var reader = FromBackupOptions.reader(backup.stanza(), environment);
+          AdoptableServer.require(
+              FromBackupOptions.reading(() -> reader.list("backup/" + backup.stanza())).isEmpty(),
+              "the repository already has a stanza %s, whose backups the cluster could expire. Use another path in --backup."
+                  .formatted(backup.stanza()));
+        });
+  }
+
+  private void adaptParameters(int members) {
+    drop(
+        "synchronous_standby_names|synchronized_standby_slots|recovery_min_apply_delay",
+        "the agents manage replication");
+    if (options.withBackups()) {
+      drop(
+          "archive_(mode|command|library|cleanup_command)|restore_command",
+          "--backup replaces the current WAL archive, which will receive no more WAL");
+    }
+    if (options.withTls()) {
+      parameters.remove("ssl");
+      drop(
+          "ssl_(cert_file|key_file|passphrase_command)",
+          "each member has a certificate from the new CA");
+      notes.add("Clients on other hosts will need TLS: their host lines become hostssl.");
+    }
+    // Defaults that are spelled out would override what the cluster turns on.
+    List.of("wal_log_hints", "archive_mode", "ssl").forEach(it -> parameters.remove(it, "off"));
+    // A clone takes two of each.
+    Map.of(
+            "max_wal_senders",
+            "pg_stat_replication",
+            "max_replication_slots",
+            "pg_replication_slots")
+        .forEach((name, view) -> {
+          var needed =
+              Integer.parseInt(server.login().value("SELECT count(*) FROM " + view)) + 2 * members;
+          if (Integer.parseInt(server.login().setting(name)) < needed) {
+            parameters.put(name, Integer.toString(Math.max(10, needed)));
+          }
+        });
+    new TreeMap<>(parameters)
+        .forEach((name, value) ->
+            SettingsReview.mistakes(
+                    Map.of(), Map.of("postgresql", Map.of("parameters", Map.of(name, value))))
+                .forEach(it ->
+                    drop(Pattern.quote(name), it.replace(" in the dynamic configuration", ""))));
+  }
+
+  private void drop(String names, String reason) {
+    var dropped = parameters.keySet().stream().filter(it -> it.matches(names)).toList();
+    dropped.forEach(parameters::remove);
+    if (!dropped.isEmpty()) {
+      notes.add("Not carried over: %s, because %s.".formatted(String.join(", ", dropped), reason));
+    }
+  }
+
+  /**
+   * The agents set the passwords of their roles, which would lock out the users of existing ones.
+   */
+  private void renameRoles() {
+    var taken = server.login().column("SELECT rolname FROM pg_roles");
+    ROLES.values().stream()
+        .sorted()
+        .filter(taken::contains)
+        .forEach(role -> {
+          var free =
+              Stream.iterate(1, it -> it + 1)
+                  .map(it -> "matriarch%s_%s".formatted(it == 1 ? "" : it, role))
+                  .filter(it -> !taken.contains(it))
+                  .findFirst()
+                  .orElseThrow();
+          renamedRoles.put(role, free);
+          notes.add(
+              "Role %s exists and stays as it is. The agents will use %s.".formatted(role, free));
+        });
+  }
+
+  private void noteWhatIsLeft() {
+    var login = server.login();
+    note(
+        "Changes that await a restart are not carried over: %s.",
+        login.column(
+            "SELECT DISTINCT name FROM pg_file_settings WHERE error IS NOT NULL AND name IS NOT"
+                + " NULL"));
+    note(
+        "These replication clients do not become members, and do not follow a failover: %s.",
+        login.column(
+            "SELECT concat_ws(' at ', application_name, host(client_addr)) FROM"
+                + " pg_stat_replication"));
+    note(
+        "These replication slots stay on this server only: %s. Drop those that fall out of use, and"
+            + " add the others to the setting slots.",
+        login.column("SELECT slot_name FROM pg_replication_slots WHERE NOT temporary"));
+    note(
+        "These commands must work on every member: %s.",
+        parameters.keySet().stream().filter(RunningServer.COMMANDS::contains).toList());
+    if (options.withPgBouncer()) {
+      note(
+          "PgBouncer refuses roles with MD5 passwords: %s. Set them again with password_encryption"
+              + " = scram-sha-256.",
+          md5Roles);
+    }
+    notes.addAll(SettingsRisks.trust("pg_hba.conf", server.running().hba()));
+    if (!server.running().listenAddresses().equals("*")) {
+      notes.add(
+          "After its restart, the server will listen on all addresses instead of \"%s\"."
+              .formatted(server.running().listenAddresses()));
+    }
+    if (options.isStrict()) {
+      notes.add(
+          "--strict is not applied yet, because commits would hang during the first clone. Once a"
+              + " standby is streaming, run: matriarch edit-config -s"
+              + " synchronous_mode_strict=true");
+    }
+  }
+
+  private void note(String form, List<String> names) {
+    if (!names.isEmpty()) {
+      notes.add(form.replace("%s", String.join(", ", names)));
+    }
+  }
+
+  @Override
+  public Map<String, ?> dynamic(List<String> hba) {
+    return Map.of("postgresql", Map.of("parameters", parameters(false), "pg_hba", merged(hba)));
+  }
+
+  /** Paths and commands stay out of the dynamic configuration, which outlives these hosts. */
+  private Map<String, String> parameters(boolean ofHost) {
+    var chosen = new TreeMap<>(parameters);
+    chosen
+        .entrySet()
+        .removeIf(it ->
+            ofHost
+                != (RunningServer.COMMANDS.contains(it.getKey())
+                    || it.getKey()
+                        .matches("ssl|ssl_(cert|key)_file|archive_mode|unix_socket_directories")
+                    || needs.files().contains(it.getValue())));
+    return chosen;
+  }
+
+  /**
+   * The agents' roles come first. The lines for {@code --clients} and PgBouncer override none of
+   * the server's, except for the final ones that reject everybody.
+   */
+  private List<String> merged(List<String> defaults) {
+    var own = server.running().hba();
+    var lines = new ArrayList<>(options.withTls() ? PlainHbaLines.requiringTls(own) : own);
+    var end = lines.size();
+    while (end > 0 && lines.get(end - 1).matches("\\w+ all all (all |\\S+/0 )?reject")) {
+      end--;
+    }
+    lines.addAll(
+        end,
+        defaults.stream()
+            .filter(it -> it.matches("host\\w* all all (?!127\\.0\\.0\\.1/|::1/).*"))
+            .map(it -> md5Roles.isEmpty() ? it : it.replace("scram-sha-256", "md5"))
+            .toList());
+    lines.addAll(
+        0,
+        defaults.stream()
+            .filter(it -> !it.contains(" all all "))
+            .map(line ->
+                Stream.of(line.split(" "))
+                    .map(it -> renamedRoles.getOrDefault(it, it))
+                    .collect(Collectors.joining(" ")))
+            .toList());
+    return lines;
+  }
+
+  @Override
+  public Map<String, ?> local(Member member) {
+    var bootstrap =
+        Map.of(
+            "system_identifier",
+            server.systemIdentifier(),
+            "dcs",
+            Map.of("synchronous_mode_strict", false));
+    if (member.isWitness()) {
+      return Map.of("bootstrap", bootstrap);
+    }
+    var running = server.running();
+    var roles = new TreeMap<String, Object>();
+    roles.put(
+        "superuser",
+        Collections.<String, @Nullable String>singletonMap(
+            "password", running.password().orElse(null)));
+    ROLES.forEach(
+        (key, role) -> roles.put(key, Map.of("username", renamedRoles.getOrDefault(role, role))));
+    var section =
+        new TreeMap<String, Object>(
+            Map.of(
+                "listen",
+                "*:" + port(),
+                "connect_address",
+                member.at(port()),
+                "authentication",
+                roles,
+                "parameters",
+                parameters(true)));
+    if (member.equals(source)) {
+      section.put("data_dir", running.dataDir().toString());
+    }
+    if (!running.binDir().toString().matches("/usr(/lib/postgresql/\\d+|/pgsql-\\d+)?/bin")) {
+      section.put("bin_dir", running.binDir().toString());
+    }
+    return Map.of("bootstrap", bootstrap, "postgresql", section);
+  }
+
+  @Override
+  public String superuser() {
+    return server.login().user();
+  }
+
+  @Override
+  public boolean keepsSuperuserPassword() {
+    return true;
+  }
+
+  @Override
+  public int port() {
+    return server.running().port();
+  }
+
+  @Override
+  public Map<String, String> files(Member member) {
+    return Map.of(
+        AdoptionFile.NAME,
+        new AdoptionFile(
+                source.name(), source.host(), server.login().host(), server.checksum(), needs)
+            .text());
+  }
+
+  @Override
+  public String summary() {
+    var running = server.running();
+    return """
+    The server in %s (system identifier %s) will be %s, the first leader.
+    Carried over: %d parameters, %d lines of pg_hba.conf and %d of pg_ident.conf.
+    %sThe other hosts need:
+    %sThe server has not been changed. Install %s last: that shows the plan, and whether a restart is needed.
+
+    """
+        .formatted(
+            running.dataDir(),
+            server.systemIdentifier(),
+            source.name(),
+            parameters.size(),
+            running.hba().size(),
+            running.ident().size(),
+            notes.stream().map(it -> "- " + it + "\n").collect(Collectors.joining()),
+            needs.text().indent(2),
+            source.name());
+  }
+}

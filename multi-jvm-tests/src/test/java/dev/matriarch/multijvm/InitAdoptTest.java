@@ -1,0 +1,125 @@
+package dev.matriarch.multijvm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.multijvm.cluster.Initialized;
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Network;
+import dev.matriarch.multijvm.cluster.PostgresPrograms;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.UncheckedFiles;
+import dev.matriarch.multijvm.trial.ForeignData;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** {@code init --adopt} and {@code install} on a server that listens only on localhost. */
+@Tag("operations")
+class InitAdoptTest {
+  private static final String SETTINGS =
+      "SELECT concat_ws(' ', current_setting('TimeZone'), current_setting('work_mem'), n) FROM"
+          + " kept";
+
+  private final TestCluster cluster = TestCluster.asShipped("init-adopt", Network.Family.IPV4);
+  private final JvmNode first = cluster.node(3);
+
+  @AfterEach
+  void end() {
+    cluster.close();
+  }
+
+  @Test
+  void aServerSurvivesBackingOutAndKeepsItsSettingsThroughASwitchover() {
+    startServer();
+    var started = local(first, "SELECT pg_postmaster_start_time()");
+    install();
+
+    first.start();
+    cluster.await(
+        "the agent to find the server",
+        TestCluster.TIMEOUT,
+        () -> first.log().stream().anyMatch(it -> it.contains("waiting to be elected")));
+    assertThat(first.stop(TestCluster.TIMEOUT)).isZero();
+
+    cluster.startAll();
+    cluster.await(
+        "the adoption",
+        TestCluster.TIMEOUT,
+        () ->
+            local(first, "SELECT count(*) FROM pg_roles WHERE rolname = 'replicator'").equals("1"));
+    local(first, "CREATE TABLE kept AS SELECT 1 AS n");
+    assertThat(local(first, "SELECT pg_postmaster_start_time()")).isEqualTo(started);
+
+    first.operate("restart", "--force", "trial", first.name());
+    assertThat(cluster.awaitHealthy()).isEqualTo(first);
+    cluster.awaitQuorum(first, 2);
+    first.operate("switchover", "--force");
+
+    assertThat(cluster.awaitHealthy()).isNotEqualTo(first);
+    assertThat(cluster.nodes())
+        .extracting(it -> local(it, SETTINGS))
+        .containsOnly("Asia/Tokyo 7MB 1");
+  }
+
+  private void startServer() {
+    ForeignData.make(first);
+    asPostgres(
+        first,
+        """
+        set -e; mkdir -p conf/conf.d; mv data/pg_*.conf data/postgresql.conf conf
+        echo "data_directory = '$PWD/data'
+          unix_socket_directories = '$PWD'
+          include_dir 'conf.d'" >>conf/postgresql.conf
+        echo "timezone = 'Asia/Tokyo'" >conf/conf.d/zone.conf
+        echo "work_mem = '7MB'" >>data/postgresql.auto.conf
+        echo 'local all all peer
+          host all postgres all scram-sha-256' >conf/pg_hba.conf
+        pg_ctl start -D conf -l by-hand.log
+        """);
+  }
+
+  private void install() {
+    var directory = Initialized.directory(cluster);
+    var init =
+        new ArrayList<>(
+            List.of(
+                "init", "trial", "--adopt", "--dir=" + directory, "--dsn=host=" + first.folder()));
+    cluster.nodes().forEach(it -> init.add(it.place().host()));
+    first.launch(init).require();
+    for (var node : cluster.nodes()) {
+      var etc = node.folder().resolve("etc");
+      node.launch(List.of("install", "--force", "--to=" + etc, "" + directory.resolve(node.name())))
+          .require();
+      node.edit(_ ->
+          UncheckedFiles.read(etc.resolve("matriarch.yml"))
+              .replace(first.folder().toString(), node.folder().toString())
+              .replace("/var/lib/matriarch", node.stateDir().toString())
+              .replace("/var/lib/postgresql/matriarch", node.dataDir().toString())
+              .replace(
+                  "\npostgresql:\n",
+                  "\npostgresql:\n  pgpass: %s/pgpass\n".formatted(node.folder())));
+    }
+  }
+
+  private static String local(JvmNode node, String sql) {
+    return asPostgres(node, "psql -h $PWD -XAtc \"%s\"".formatted(sql));
+  }
+
+  private static String asPostgres(JvmNode node, String script) {
+    var inFolder =
+        "cd %s; PATH=%s:$PATH\n".formatted(node.folder(), PostgresPrograms.usual().folder());
+    return node.onHost(
+            List.of(
+                "setpriv",
+                "--reuid=postgres",
+                "--regid=postgres",
+                "--init-groups",
+                "sh",
+                "-c",
+                inFolder + script))
+        .require()
+        .strip();
+  }
+}

@@ -29,10 +29,10 @@ final class ConsoleWork implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConsoleWork.class);
 
   /**
-   * Like PAUSE, RELOAD fails the logins to the server that it interrupts, so it waits up to this
-   * many checks for a quiet moment.
+   * Like PAUSE, RELOAD fails the logins to the server that it interrupts, so it waits this long for
+   * a quiet moment.
    */
-  private static final int POSTPONED_MAX = 5;
+  private static final Duration POSTPONED_MAX = Duration.ofSeconds(5);
 
   private static final String PAUSED_ALREADY = "already suspended/paused";
 
@@ -53,7 +53,7 @@ final class ConsoleWork implements AutoCloseable {
 
   private boolean isNewLogin;
   private boolean includesLogins;
-  private int postponed;
+  private Optional<Duration> reloadBy = Optional.empty();
   private Optional<Endpoint> routedTo = Optional.empty();
 
   /** Also in the hold file, but the script may have removed that before a late PAUSE. */
@@ -130,13 +130,14 @@ final class ConsoleWork implements AutoCloseable {
     var open = console();
     var isKnown = loaded.equals(Optional.of(text));
     if (!isKnown || (isNewLogin && primary.isPresent() && !target(open).equals(primary))) {
+      var deadline = reloadBy.orElse(HostClock.now().plus(POSTPONED_MAX));
       if (canWait
-          && postponed < POSTPONED_MAX
+          && HostClock.now().compareTo(deadline) < 0
           && Console.await(PoolerRules.QUIET, () -> countLogins() > 0)) {
-        postponed++;
+        reloadBy = Optional.of(deadline);
         return;
       }
-      postponed = 0;
+      reloadBy = Optional.empty();
       open.ask("RELOAD").error().ifPresent(it -> LOG.warn("PgBouncer could not reload: {}", it));
       loaded = Optional.of(text);
     }

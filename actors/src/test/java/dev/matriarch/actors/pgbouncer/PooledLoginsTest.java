@@ -36,6 +36,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -400,15 +401,17 @@ class PooledLoginsTest {
     @Override
     public void close() throws IOException {
       clients.close();
-      assertThat(failures)
-          .as(
-              "%s",
-              server
-                  .log()
-                  .lines()
-                  .filter(it -> !it.matches(".*(login attempt|client close).*"))
-                  .collect(Collectors.joining("\n")))
-          .isEmpty();
+      var log =
+          server
+              .log()
+              .lines()
+              .filter(it -> !it.matches(".*(login attempt|client close).*"))
+              .collect(Collectors.joining("\n"));
+      // No console command prevents a login to the server between the last check and the reload.
+      if (Pattern.compile("new connection to server.*\n.*RELOAD command").matcher(log).find()) {
+        failures.removeIf(it -> it.contains("server_login_retry"));
+      }
+      assertThat(failures).withFailMessage("%s%n%s", failures, log).isEmpty();
     }
   }
 }

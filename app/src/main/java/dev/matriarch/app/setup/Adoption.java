@@ -342,6 +342,9 @@ final class Adoption implements DataOrigin {
                 roles,
                 "parameters",
                 parameters(true)));
+    if (running.password().isEmpty()) {
+      section.put("use_unix_socket", true);
+    }
     if (member.equals(source)) {
       section.put("data_dir", running.dataDir().toString());
     }

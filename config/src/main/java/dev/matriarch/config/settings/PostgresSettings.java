@@ -93,9 +93,9 @@ public record PostgresSettings(
         .toList();
   }
 
-  /** The warnings for a superuser without a password. */
+  /** The warnings for a superuser without a password, unless the file is written for that. */
   public List<String> withoutPassword() {
-    if (superuser.password().isPresent()) {
+    if (superuser.password().isPresent() || (useUnixSocket && rewind.isPresent())) {
       return List.of();
     }
     var name = superuser.username();

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.PinnedData;
 import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
 import dev.matriarch.protocol.node.GuardianRules;
@@ -49,7 +50,10 @@ final class GuardianWatchRules {
         watch.adopting() || (watch.due() && !readings.guardian().present() && adopt(turn, node));
 
     // Such a primary would outlive its lease if the agent died.
-    var unguarded = !readings.guardian().protects() && isLeadersPrimary(node, turn.now);
+    var unguarded =
+        !readings.guardian().protects()
+            && isLeadersPrimary(node, turn.now)
+            && !delaysAdoption(node);
     var since = Optional.of(watch.unguardedSince().orElse(turn.now)).filter(_ -> unguarded);
     var stopping = since.filter(it -> turn.hasCome(it.plus(UNGUARDED_AT_MOST))).isPresent();
     if (stopping && !watch.stopping()) {
@@ -60,6 +64,16 @@ final class GuardianWatchRules {
       turn.emit(new NodeEffect.StopNow(true));
     }
     turn.guardian = new GuardianWatch(false, adopting, since, stopping);
+  }
+
+  /**
+   * A guardian may start slowly on a busy server. No member copies the pinned data before the
+   * record has its identifier, so that step waits, and the server keeps running.
+   */
+  static boolean delaysAdoption(NodeState node) {
+    return new PinnedData(node).awaited().isPresent()
+        && !node.followsSource()
+        && !node.readings().guardian().protects();
   }
 
   private static boolean isLeadersPrimary(NodeState node, Duration now) {

@@ -118,7 +118,8 @@ final class LeadershipRules {
   }
 
   static void identify(NodeTurn turn, Decision.Identify decision) {
-    if (turn.hasCome(turn.requests.identifyAfter())) {
+    if (turn.hasCome(turn.requests.identifyAfter())
+        && !GuardianWatchRules.delaysAdoption(turn.node())) {
       turn.requests = turn.requests.identified(turn.after(ASK_AGAIN));
       turn.emit(new NodeEffect.Identify(decision.change()));
     }

@@ -4,17 +4,55 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.node.state.HaView;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.VoterSet;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class GuardianWatchRulesTest {
   private final DrivenNode node = new DrivenNode();
+
+  @Test
+  void anAdoptionWaitsForASlowGuardianInsteadOfStoppingTheServer() {
+    var self = DrivenNode.A;
+    var adopting =
+        new DrivenNode(
+            new NodeMachine(DrivenNode::settings, 1),
+            new LocalMember(self, false, Set.of(self), Map.of(), false, Optional.of(Samples.ID)),
+            true);
+    adopting.guardian =
+        new Readings.Guardian(false, false, new HaView.GuardianDeadline.None(), Optional.empty());
+    adopting.see(Samples.primary());
+    adopting.leads(
+        new ClusterRecord(
+            1,
+            Optional.of(self),
+            Optional.of(self),
+            Samples.TIMELINE,
+            VoterSet.withUnknownStores(Set.of(self)),
+            Optional.empty(),
+            Optional.empty(),
+            List.of(),
+            5_000,
+            Optional.empty(),
+            Map.of()));
+    adopting.pass(Duration.ofSeconds(5));
+    assertThat(adopting.drain(NodeEffect.StopNow.class)).isEmpty();
+    assertThat(adopting.drain(NodeEffect.Identify.class)).isEmpty();
+
+    adopting.guardian = node.guardian;
+    adopting.decide();
+    assertThat(adopting.drain(NodeEffect.Identify.class)).hasSize(1);
+  }
 
   @Test
   void anUnprotectedPrimaryIsStoppedOnceAfterTwoSeconds() {

@@ -15,6 +15,7 @@ import dev.matriarch.app.doctor.RepositoryChecks;
 import dev.matriarch.app.doctor.RestApiChecks;
 import dev.matriarch.app.doctor.RevocationChecks;
 import dev.matriarch.app.doctor.ServerTlsChecks;
+import dev.matriarch.app.doctor.SizingChecks;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.Expiry;
 import dev.matriarch.config.settings.ReloadedSettings;
@@ -25,6 +26,7 @@ import dev.matriarch.http.status.Overview;
 import dev.matriarch.postgres.HostResources;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StartCheck;
+import dev.matriarch.postgres.conf.HostSizing;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -118,6 +120,13 @@ final class AgentDoctor {
                 .orElse(List.of()))
         .and(own.stream().map(it -> it.about(file.get().name().value())).toList())
         .and(RestApiChecks.of(file.get(), dynamic.get()))
+        .and(
+            file
+                .get()
+                .postgresql()
+                .flatMap(_ -> SizingChecks.of(new HostSizing(file.get(), dynamic.get())))
+                .stream()
+                .toList())
         .and(overview.map(it -> ClusterChecks.concerns(it.path("wellbeing"))).orElse(List.of()));
   }
 

@@ -134,7 +134,8 @@ class DefaultsTest {
                 Optional.empty(),
                 Optional.empty(),
                 RoutingSettings.NONE,
-                Security.OFF));
+                Security.OFF,
+                0));
   }
 
   @Test

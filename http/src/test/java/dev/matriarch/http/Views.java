@@ -324,7 +324,8 @@ public final class Views {
         Optional.of(new BackupSettings("main", Duration.ofHours(36))).filter(_ -> backsUp),
         Optional.empty(),
         RoutingSettings.NONE,
-        Security.OFF);
+        Security.OFF,
+        0);
   }
 
   public Views pendingRestart() {

@@ -9,6 +9,7 @@ import dev.matriarch.postgres.conf.AgentAccess;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.CrashSyncMethod;
 import dev.matriarch.postgres.conf.HbaDefaults;
+import dev.matriarch.postgres.conf.HostSizing;
 import dev.matriarch.postgres.conf.MemberAddresses;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.RestoreCommand;
@@ -73,6 +74,7 @@ public record ServerFiles(
 
   /** Writes them all; they take effect with the next start or reload. */
   Outcome write(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role, boolean isNew) {
+    new HostSizing(agent, dynamic).refresh();
     return write(tools, dynamic, parameters(tools, dynamic, role), role, isNew);
   }
 
@@ -127,6 +129,7 @@ public record ServerFiles(
       return failed;
     }
     var conf = new PgConf(ConfLocation.of(settings), tools.binaries().version());
+    new HostSizing(agent, dynamic).refresh();
     var role =
         conf.isStandby()
             ? new PgConf.ServerRole.StandbyOf(Optional.empty(), Optional.empty(), limit)
@@ -214,6 +217,7 @@ public record ServerFiles(
     syncSetting
         .forConfiguration()
         .ifPresent(it -> parameters.put(SyncSettingFile.PARAMETER, it.format()));
+    parameters.putAll(new HostSizing(agent, dynamic).parameters());
     if (holdsConsumers(dynamic, conf)) {
       parameters.putIfAbsent(SynchronizedSlots.PARAMETER, SynchronizedSlots.DERIVED);
     }

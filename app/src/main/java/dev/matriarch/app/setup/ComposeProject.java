@@ -80,6 +80,11 @@ record ComposeProject(ComposeFile file, List<Member> members) {
     return member.name().equals(member.host());
   }
 
+  /** Those with PostgreSQL. */
+  int membersPerHost() {
+    return isOnOneHost() ? (int) members.stream().filter(it -> !it.isWitness()).count() : 1;
+  }
+
   private boolean isOnOneHost() {
     return isService(members.getFirst());
   }

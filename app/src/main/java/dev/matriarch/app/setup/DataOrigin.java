@@ -8,8 +8,27 @@ import java.util.Map;
  * are merge patches, in which {@code null} removes a key.
  */
 interface DataOrigin {
-  /** The first leader runs initdb. */
-  record Empty() implements DataOrigin {}
+  /** The first leader runs initdb. Only such a cluster is sized: other data keeps its settings. */
+  record Empty(int membersPerHost) implements DataOrigin {
+    @Override
+    public Map<String, ?> dynamic(List<String> hba) {
+      return Map.of("postgresql", Map.of("host_percent", percent()));
+    }
+
+    @Override
+    public String summary() {
+      return """
+      Each member sizes PostgreSQL's memory and WAL for %d%% of its host (postgresql.host_percent).
+      "matriarch doctor --verbose" shows the values; parameters that you set override them.
+
+      """
+          .formatted(percent());
+    }
+
+    private int percent() {
+      return Math.max(1, 100 / membersPerHost);
+    }
+  }
 
   /**
    * For {@code bootstrap.dcs}. It overrides the defaults, and yields to the options of {@code

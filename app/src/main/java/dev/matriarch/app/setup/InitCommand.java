@@ -88,7 +88,8 @@ public final class InitCommand implements Callable<Integer> {
         adoption
             .origin(members, options, spec.commandLine().getParseResult())
             .or(() -> fromBackup.origin(scope, members, clients, options))
-            .orElseGet(DataOrigin.Empty::new);
+            .orElseGet(
+                () -> new DataOrigin.Empty(project.map(ComposeProject::membersPerHost).orElse(1)));
     var cluster = new NewCluster(scope, members, admitted(members), options, origin);
     if (origin instanceof DataOrigin.Empty) {
       FromBackupOptions.requireNoBackups(cluster.settings());

@@ -139,6 +139,15 @@ class SetupCommandsTest {
   }
 
   @Test
+  void membersThatShareAHostAreSizedForTheirPartOfIt() {
+    assertThat(succeeds("init main 192.0.2.1 192.0.2.2 192.0.2.3 --dir ./c"))
+        .contains("100% of its host");
+    assertThat(dynamic(written("node1")).hostPercent()).isEqualTo(100);
+    succeeds("init trial pg1 pg2 --witness pg3 --compose --dir ./trial");
+    assertThat(text("trial/pg1/matriarch.yml")).contains("host_percent: 50");
+  }
+
+  @Test
   void eachMemberGetsItsOwnAddressesAndAllGetTheSamePasswords() throws IOException {
     var printed = init();
 

@@ -2,6 +2,7 @@ package dev.matriarch.config.dynamic;
 
 import dev.matriarch.config.yaml.IgnoredKeys;
 import dev.matriarch.config.yaml.NearestKey;
+import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.callback.Hook;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
@@ -143,7 +144,8 @@ public final class DynamicSettingsReader {
             backup,
             StandbyClusterKeys.read(root, warnings, unused),
             RoutingKeys.read(root, warnings, unused),
-            security(root, unused));
+            security(root, unused),
+            hostPercent(postgresql));
     postgresql.finish(unusedOfPostgres(), unused);
     root.finish(UNUSED, unused);
     return new Reading(settings, warnings, unused);
@@ -165,6 +167,17 @@ public final class DynamicSettingsReader {
         key.startsWith("postgresql.")
             || NearestKey.of(key, ours, Math.max(1, key.length() / 4)).isPresent());
     return foreign;
+  }
+
+  private static int hostPercent(DynamicValues postgresql) {
+    return postgresql
+        .read(
+            "host_percent",
+            "0",
+            "a whole number from 0 to 100",
+            json -> Quantity.integer(json).filter(it -> it >= 0 && it <= 100))
+        .orElse(0L)
+        .intValue();
   }
 
   private static Security security(DynamicValues root, Map<String, String> unused) {
@@ -294,7 +307,7 @@ public final class DynamicSettingsReader {
 
   private static Map<String, String> unusedOfPostgres() {
     var keys = new HashMap<>(IgnoredKeys.POSTGRESQL);
-    keys.keySet().removeAll(Set.of("use_slots"));
+    keys.keySet().removeAll(Set.of("use_slots", "host_percent"));
     for (var key :
         Set.of(
             "pg_ident",

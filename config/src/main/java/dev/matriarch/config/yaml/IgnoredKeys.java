@@ -1,6 +1,7 @@
 package dev.matriarch.config.yaml;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -92,8 +93,9 @@ public final class IgnoredKeys {
     // An unusable data directory is moved aside regardless of these keys.
     keys.put("remove_data_directory_on_rewind_failure", NEEDLESS);
     keys.put("remove_data_directory_on_diverged_timelines", NEEDLESS);
-    keys.put(
-        "use_slots", "it belongs in the dynamic configuration, under bootstrap.dcs.postgresql");
+    for (var key : List.of("use_slots", "host_percent")) {
+      keys.put(key, "it belongs in the dynamic configuration, under bootstrap.dcs.postgresql");
+    }
     keys.put("database", "the agent always connects to the database postgres");
     keys.put("config_base_name", "the configuration file is always postgresql.conf");
     keys.put("krbsrvname", NOT_YET);

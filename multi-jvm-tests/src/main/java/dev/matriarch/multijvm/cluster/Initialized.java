@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /**
  * Gives the nodes of a cluster the files of {@code matriarch init} and {@code matriarch install}.
- * Only the data directories and the superuser's password are changed.
+ * Only the data directories, the share of the host, and the superuser's password are changed.
  */
 public final class Initialized {
   private Initialized() {}
@@ -29,6 +29,7 @@ public final class Initialized {
           UncheckedFiles.read(etc.resolve("matriarch.yml"))
               .replace("/var/lib/matriarch", node.stateDir().toString())
               .replace("/var/lib/postgresql/matriarch", NodeFile.paths(node.folder()))
+              .replace("host_percent: 100", "host_percent: 5")
               // With --tls, the file already has parameters.
               .replaceFirst(
                   "(?s)(\n  parameters:\n)(.*?\n)  parameters:\n((?:    [^\n]*\n)+)", "$1$3$2")

@@ -35,7 +35,7 @@ public record ConfLocation(Path dataDir, Path directory, Optional<Path> custom) 
   static final String HBA = "pg_hba.conf";
   static final String IDENT = "pg_ident.conf";
 
-  private static final String COPY = ".backup";
+  static final String COPY = ".backup";
   private static final String POINTER =
       """
       # Do not edit: Matriarch writes this file.

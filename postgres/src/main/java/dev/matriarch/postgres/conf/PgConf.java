@@ -219,7 +219,7 @@ public record PgConf(ConfLocation place, PgVersion version) {
     return Files.exists(file) && sets(file, name);
   }
 
-  private static boolean sets(Path file, String name) {
+  static boolean sets(Path file, String name) {
     try {
       return Pattern.compile("(?im)^[ \\t]*" + name + "[ \\t=]")
           .matcher(Files.readString(file, ISO_8859_1))

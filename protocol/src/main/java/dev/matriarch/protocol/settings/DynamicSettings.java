@@ -34,6 +34,7 @@ import java.util.SortedMap;
  *     overrides them
  * @param backup present if the leader watches a pgBackRest stanza
  * @param standbyCluster present if this cluster replicates another one
+ * @param hostPercent the share of its host for which each member sizes PostgreSQL; zero: none does
  */
 public record DynamicSettings(
     Duration ttl,
@@ -59,7 +60,8 @@ public record DynamicSettings(
     Optional<BackupSettings> backup,
     Optional<StandbyCluster> standbyCluster,
     RoutingSettings routing,
-    Security security) {
+    Security security,
+    int hostPercent) {
 
   /** Rises with keys that every member must understand. Each agent reports it. */
   public static final int VERSION = 2;
@@ -89,6 +91,7 @@ public record DynamicSettings(
         backup,
         standbyCluster,
         routing,
-        security);
+        security,
+        hostPercent);
   }
 }

@@ -70,7 +70,8 @@ public final class Members {
         Optional.empty(),
         Optional.empty(),
         RoutingSettings.NONE,
-        Security.OFF);
+        Security.OFF,
+        0);
   }
 
   public static final NodeId A = new NodeId("a");

@@ -128,7 +128,8 @@ public final class DrivenNode {
             Stream.ofNullable(config.get("virtual_ip")).map(String::valueOf).toList(),
             List.of(),
             new TreeMap<>()),
-        Security.OFF);
+        Security.OFF,
+        0);
   }
 
   /** Every step is taken twice, which shows that it has not changed the state that it was given. */

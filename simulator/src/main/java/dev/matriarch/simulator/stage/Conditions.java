@@ -81,6 +81,7 @@ public record Conditions(
         Optional.empty(),
         Optional.of(SOURCE).filter(_ -> StandbyCluster.isIn(config)),
         RoutingSettings.NONE,
-        Security.OFF);
+        Security.OFF,
+        0);
   }
 }

@@ -183,6 +183,17 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
         path().resolve("pg_tblspc"), PosixFilePermissions.fromString("r-x------"));
   }
 
+  /** Ends {@link #forbidNewTablespaces}, which has also kept the links of dropped tablespaces. */
+  void unlinkDroppedTablespaces() throws IOException {
+    Files.setPosixFilePermissions(path().resolve("pg_tblspc"), mode());
+    for (var oid : plan.tablespaces().keySet()) {
+      var link = path().resolve("pg_tblspc").resolve(oid);
+      if (DurableFiles.isEmptyOrAbsent(link.toRealPath())) {
+        Files.delete(link);
+      }
+    }
+  }
+
   /** PostgreSQL must not be running in it. */
   void delete() throws IOException {
     if (Files.isDirectory(path().resolve("pg_tblspc"), LinkOption.NOFOLLOW_LINKS)) {

@@ -101,6 +101,7 @@ record TestCopy(PostgresHost host, RestorePlan plan) {
       checkDatabases(directory.path(), !control.dataChecksums(), progress);
       server.stop();
       if (control.dataChecksums()) {
+        directory.unlinkDroppedTablespaces();
         checkPages(server.tools(), directory.path(), progress);
       }
     });

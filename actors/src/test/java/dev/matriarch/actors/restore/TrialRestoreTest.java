@@ -209,11 +209,13 @@ class TrialRestoreTest {
       host.execute("CREATE TABLESPACE s LOCATION '%s/space/a'".formatted(folder));
       host.execute("CREATE DATABASE \"odd /?'name\"");
       fill("t", "s", 1);
+      host.execute("CREATE TABLESPACE dropped LOCATION '%s/space/b'".formatted(folder));
       var settings =
           "data_directory = '%s'\nexternal_pid_file = '%s/pid'\nhba_file = '/none'\n"
               .formatted(host.dataDir(), folder);
       Files.writeString(host.dataDir().resolve("postgresql.auto.conf"), settings);
       var backup = backUp();
+      host.execute("DROP TABLESPACE dropped");
       var segment = archive();
       assertThat(
               BackupListing.lastCommitIn(

@@ -3,7 +3,6 @@ package dev.matriarch.protocol.restore;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.ArchiveBacklog;
-import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.RestoreTestReport;
@@ -22,12 +21,6 @@ public final class RestoreTestRules {
       return Optional.of("the cluster has no leader. Run `matriarch explain` for the reason.");
     }
     return RestoreRules.unconfigured(view)
-        .or(() ->
-            leader(view)
-                .flatMap(MemberStatus::backup)
-                .flatMap(BackupReport::repository)
-                .filter(it -> it.last().isEmpty() && it.error().isEmpty())
-                .map(_ -> "there is no good backup. Run `matriarch backup` first."))
         .or(() ->
             view.members().values().stream()
                 .filter(

@@ -31,6 +31,12 @@ record RestoreTestClient(AgentClient agents, PrintWriter out) {
   void run(Optional<String> named) throws InterruptedException {
     var cluster = agents.cluster();
     var member = named.map(it -> named(cluster, it)).orElseGet(() -> choose(cluster));
+    // Only the leader itself knows at once of the first backup.
+    var known =
+        cluster.leader().flatMap(it -> agents.status(it.agent())).map(it -> it.path("backup"));
+    if (known.filter(it -> it.has("text") && !it.has("last") && !it.has("error")).isPresent()) {
+      throw new CliFailure("there is no good backup to test. Run `matriarch backup` first.");
+    }
     var reply = agents.post(Optional.of(member.agent()), "/test-backup", Map.of());
     if (reply.status() != 202) {
       throw refusal("start a restore test", member, reply);

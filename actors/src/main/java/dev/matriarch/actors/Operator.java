@@ -17,7 +17,6 @@ import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
@@ -161,7 +160,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
         new ServerRequests(
             with.host(),
             (timeout, replyTo) -> with.supervisor().tell(new Supervisor.Restart(timeout, replyTo)),
-            () -> with.supervisor().tell(new Supervisor.Task(NodeTask.REBUILD)));
+            it -> with.supervisor().tell(new Supervisor.Task(it)));
     data =
         new DataRequests(
             with.host(),

@@ -2,6 +2,7 @@ package dev.matriarch.postgres;
 
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.conf.MemberAddresses;
+import dev.matriarch.postgres.conf.RepositoryFeed;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.file.SlotFiles;
@@ -25,6 +26,7 @@ import java.util.function.Supplier;
  * @param numbers reserves timeline IDs for a promotion
  * @param syncSetting writes {@code synchronous_standby_names}
  * @param generation the data generation in the newest local cluster record
+ * @param feed present while the standby needs the backup repository
  * @param reloadRequested an operator has requested a reload that PostgreSQL has not received yet
  * @param restoreTests what the member publishes about them
  */
@@ -37,6 +39,7 @@ public record HostResources(
     MemberAddresses members,
     SlotFiles slotFiles,
     Latest<Optional<Generation>> generation,
+    Latest<Optional<RepositoryFeed>> feed,
     AtomicBoolean reloadRequested,
     AtomicReference<RestoreTestReport> restoreTests) {
   /**
@@ -58,6 +61,7 @@ public record HostResources(
         new MemberAddresses(source.get().otherHosts().values()),
         new SlotFiles(settings.dataDir()),
         generation,
+        new Latest<>(Optional.empty()),
         new AtomicBoolean(),
         new AtomicReference<>(RestoreTestReport.NONE));
   }

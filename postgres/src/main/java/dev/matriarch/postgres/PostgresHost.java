@@ -78,7 +78,11 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   ServerFiles files() {
     var agent = agent(); // read once, because a reload may replace it
     return new ServerFiles(
-        agent, agent.postgresql().orElseThrow(), resources.syncSetting(), resources.members());
+        agent,
+        agent.postgresql().orElseThrow(),
+        resources.syncSetting(),
+        resources.members(),
+        resources.feed().get());
   }
 
   public Path dataDir() {

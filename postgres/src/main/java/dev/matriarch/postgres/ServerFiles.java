@@ -12,6 +12,7 @@ import dev.matriarch.postgres.conf.HbaDefaults;
 import dev.matriarch.postgres.conf.HostSizing;
 import dev.matriarch.postgres.conf.MemberAddresses;
 import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.conf.RepositoryFeed;
 import dev.matriarch.postgres.conf.RestoreCommand;
 import dev.matriarch.postgres.conf.RuntimeDirectories;
 import dev.matriarch.postgres.conf.SettingLookup;
@@ -50,7 +51,8 @@ public record ServerFiles(
     AgentSettings agent,
     PostgresSettings settings,
     SyncSettingWriter syncSetting,
-    MemberAddresses members) {
+    MemberAddresses members,
+    Optional<RepositoryFeed> feed) {
   /** Turned off while a standby creates the first WAL segment of a new timeline, to save time. */
   public static final String WAL_INIT_ZERO = "wal_init_zero";
 
@@ -235,7 +237,10 @@ public record ServerFiles(
             parameters.put(PgConf.RESTORE_COMMAND, command);
           }
         }
-        yield cancelable(standby(tools, parameters, limit));
+        var limited = standby(tools, parameters, limit);
+        feed.filter(it -> it.range().timeline() == limit.timeline())
+            .ifPresent(it -> limited.put(PgConf.RESTORE_COMMAND, it.command()));
+        yield cancelable(limited);
       }
     };
   }

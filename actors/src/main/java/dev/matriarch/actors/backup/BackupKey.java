@@ -12,6 +12,7 @@ import java.util.HexFormat;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -58,6 +59,15 @@ public record BackupKey(String passphrase) {
     return Stream.ofNullable(includePath().toFile().list())
         .flatMap(Stream::of)
         .anyMatch(it -> isOperators(it, included(it)));
+  }
+
+  /** The text of all files that pgBackRest includes. */
+  static String allIncluded() {
+    return Stream.ofNullable(includePath().toFile().list())
+        .flatMap(Stream::of)
+        .filter(it -> it.endsWith(".conf"))
+        .map(BackupKey::included)
+        .collect(Collectors.joining("\n"));
   }
 
   public static Path includePath() {

@@ -148,20 +148,8 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
       Map<String, Path> tablespaces,
       IntConsumer progress)
       throws IOException {
-    var options =
-        new ArrayList<>(
-            List.of(
-                "--repo=" + repository,
-                "--set=" + label,
-                "--pg1-path=" + target,
-                // From 2.55 on, the type none requires the backup to lead to the latest timeline.
-                "--type=default",
-                "--target-timeline=current",
-                "--no-delta",
-                "--reset-db-include",
-                "--reset-link-all",
-                "--reset-link-map",
-                "--reset-recovery-option"));
+    var options = restoreOptions(repository, label, target);
+    options.addAll(List.of("--no-delta", "--reset-link-map"));
     tablespaces.forEach((oid, it) -> options.add("--tablespace-map=%s=%s".formatted(oid, it)));
     write("restore", options, progress);
     var file = target.resolve("postgresql.auto.conf");
@@ -172,6 +160,42 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
           OwnedFile.replace(
               file, settings.substring(0, generated).getBytes(StandardCharsets.ISO_8859_1), target);
     }
+  }
+
+  /**
+   * Makes the stopped member's data directory equal to a backup, and deletes all else in it.
+   *
+   * @param links where the member has {@code pg_wal} and its tablespaces, by the name of the link
+   */
+  public void overwrite(Stanza.Backup backup, Map<String, Path> links, IntConsumer progress)
+      throws IOException {
+    var options =
+        restoreOptions(backup.database().repository(), backup.summary().label(), host.dataDir());
+    options.add("--delta");
+    links.forEach((name, it) ->
+        options.add(
+            "--%s-map=%s=%s".formatted(name.equals("pg_wal") ? "link" : "tablespace", name, it)));
+    if (!links.containsKey("pg_wal")) {
+      options.add("--reset-link-map");
+    }
+    try (var name = SecretFile.of(host.agentDir(), "", OsUser.of(host.dataDir()).switchTo())) {
+      var _ =
+          run(shell("\"$@\"", name), "restore", options, "detail", IDLE_TIMEOUT, new Log(progress));
+    }
+  }
+
+  private static List<String> restoreOptions(int repository, String label, Path target) {
+    return new ArrayList<>(
+        List.of(
+            "--repo=" + repository,
+            "--set=" + label,
+            "--pg1-path=" + target,
+            // From 2.55 on, the type none requires the backup to lead to the latest timeline.
+            "--type=default",
+            "--target-timeline=current",
+            "--reset-db-include",
+            "--reset-link-all",
+            "--reset-recovery-option"));
   }
 
   private String read(List<String> prefix, String command, String... options) {

@@ -26,7 +26,9 @@ import java.util.stream.Stream;
  * {@code matriarch install} makes it pgBackRest's configuration.
  */
 public final class PgBackRestFile {
-  private static final Duration RETRY = Duration.ofSeconds(5);
+  /** For a failed write, and for changes of the operator's options. */
+  private static final Duration EVERY = Duration.ofSeconds(5);
+
   private static final String SUBJECT = "pgbackrest.conf";
 
   private record Source(DynamicSettings dynamic, PostgresSettings own, boolean isOfRecord) {}
@@ -35,7 +37,8 @@ public final class PgBackRestFile {
   private final Problems problems;
   private final Latest<Optional<Source>> written = new Latest<>(Optional.empty());
   private Optional<Thread> running = Optional.empty();
-  private volatile Duration retryAt = Duration.ZERO;
+  private Optional<Source> tried = Optional.empty();
+  private Duration dueAt = Duration.ZERO;
 
   PgBackRestFile(PostgresHost host, Problems problems) {
     this.host = host;
@@ -54,10 +57,10 @@ public final class PgBackRestFile {
     }
     var source = new Source(node.dynamic(), host.settings(), node.record().isPresent());
     if (running.filter(Thread::isAlive).isEmpty()
-        && now.compareTo(retryAt) >= 0
-        && !written.get().equals(Optional.of(source))) {
-      running =
-          Optional.of(Thread.ofPlatform().daemon().name(SUBJECT).start(() -> write(source, now)));
+        && (now.compareTo(dueAt) >= 0 || !tried.equals(Optional.of(source)))) {
+      tried = Optional.of(source);
+      dueAt = now.plus(EVERY);
+      running = Optional.of(Thread.ofPlatform().daemon().name(SUBJECT).start(() -> write(source)));
     }
   }
 
@@ -66,10 +69,15 @@ public final class PgBackRestFile {
     return written.get().flatMap(it -> it.dynamic().backup()).flatMap(BackupSettings::repository);
   }
 
-  private void write(Source source, Duration now) {
+  private void write(Source source) {
     var path = path(host.agent());
     try {
-      var text = text(source.dynamic(), source.own());
+      var text =
+          text(source.dynamic(), source.own())
+              + Tuning.sections(
+                  source.dynamic().backup().orElseThrow().stanza(),
+                  BackupKey.allIncluded(),
+                  Runtime.getRuntime().availableProcessors());
       // Until the record is read, the values are those of bootstrap.dcs, which may be outdated.
       if (Files.notExists(path) || (source.isOfRecord() && !Files.readString(path).equals(text))) {
         try (var next =
@@ -80,7 +88,6 @@ public final class PgBackRestFile {
       written.set(Optional.of(source));
       problems.report(SUBJECT, Optional.empty());
     } catch (IOException | IllegalStateException e) {
-      retryAt = now.plus(RETRY);
       problems.report(SUBJECT, Optional.of("could not write %s: %s".formatted(path, e)));
     }
   }

@@ -79,6 +79,8 @@ public final class Operations {
   private final RefusedRewinds refusedRewinds = new RefusedRewinds();
   private final FirstWalFile firstWalFile;
   private final RestoreWatch restores;
+  private final RepositoryCatchUp catchUp;
+  private final InPlaceRebuild inPlace;
   private Duration fencePreparedAt = Duration.ZERO;
   private long operations;
   private final AtomicLong preparedSince = new AtomicLong(-1);
@@ -107,6 +109,8 @@ public final class Operations {
     fence = new FenceWork(host, watching);
     firstWalFile = new FirstWalFile(host);
     restores = new RestoreWatch(host);
+    catchUp = new RepositoryCatchUp(host, inbox);
+    inPlace = new InPlaceRebuild(rebuild(), leader::get, mayFollow, watching);
   }
 
   /**
@@ -215,7 +219,8 @@ public final class Operations {
               .orElseGet(
                   () -> plain(Operation.JUDGE, () -> OperationResult.addressUnknown(leader)));
       case Decision.Rewind(var leader, _) -> rewind(node, leader, dynamic);
-      case Decision.Clone(var behind, var ofLeader, _) -> {
+      case Decision.Clone wanted -> {
+        var behind = wanted.leader();
         var rebuild = rebuild();
         var nearby =
             node.work()
@@ -239,7 +244,12 @@ public final class Operations {
         // A reinitialization was checked when requested, and replaced data says nothing about the
         // size.
         var against = new OperationResult.Against(behind, node.term());
-        yield ofLeader ? clone : () -> rebuild.refusal(against).orElseGet(clone);
+        var fits = wanted.ofLeader() && !wanted.inPlace();
+        yield () ->
+            inPlace
+                .attempt(wanted, node)
+                .or(() -> fits ? Optional.empty() : rebuild.refusal(against))
+                .orElseGet(clone);
       }
       case Decision.CloneFromBackup _ -> {
         var limit = RestoreLimit.behind(node.record());
@@ -293,6 +303,8 @@ public final class Operations {
   public void turn(NodeState node, Duration now) {
     firstWalFile.look(node, now);
     restores.look(node, now);
+    catchUp.look(node);
+    inPlace.look(node);
     keepReadyToFence(node, now);
     tryParameters(node.dynamic());
     admitMembers(node, now);

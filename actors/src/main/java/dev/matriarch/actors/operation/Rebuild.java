@@ -84,7 +84,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                 host.agentDir(),
                 host.resources().mark(),
                 Optional.empty(),
-                host.openArchive(tools, dynamic),
+                archive(tools, dynamic),
                 recovery(tools));
         var role = new LibpqLogin(host).unlocked(leader.logins(host.agent(), dynamic).rewind());
         var source =
@@ -101,8 +101,17 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
     };
   }
 
+  private Rewind.Archive archive(Tools tools, DynamicSettings dynamic) {
+    if (host.openArchive(tools, dynamic)) {
+      return Rewind.Archive.FOR_BOTH;
+    }
+    return dynamic.backup().isPresent() && dynamic.standbyCluster().isEmpty()
+        ? Rewind.Archive.FOR_SERVER
+        : Rewind.Archive.NONE;
+  }
+
   /** Cancels work whose source is no longer of use; see {@link SourceRules}. */
-  private SourceWatch watch(
+  SourceWatch watch(
       String work,
       Upstream source,
       Upstream leader,
@@ -255,7 +264,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
    * fail too. Rewound data needs the leader's WAL to become consistent, so the wait ends if the
    * leader is lost.
    */
-  private Outcome rebuilt(
+  Outcome rebuilt(
       Tools tools,
       DynamicSettings dynamic,
       Upstream leader,

@@ -26,6 +26,9 @@ final class RestoreWatch {
   /** The leader has the WAL that the standby needs, as a rule. */
   private static final Duration FOLLOW_TIMEOUT = Duration.ofSeconds(1);
 
+  /** The backup repository is asked only for WAL that the leader does not have. */
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
+
   /** In synchronous mode the standby has every acknowledged commit in {@code pg_wal}. */
   private static final Duration SYNCHRONOUS_TIMEOUT = Duration.ofMillis(500);
 
@@ -73,10 +76,12 @@ final class RestoreWatch {
     var timeout = FOLLOW_TIMEOUT;
     var skipUntil = System.nanoTime();
     while (pause() && System.nanoTime() < followUntil) {
+      var patience =
+          host.resources().feed().get().isPresent() ? timeout.plus(CATCH_UP_TIMEOUT) : timeout;
       if (System.nanoTime() < skipUntil) {
         standby.cancelRestore(Duration.ZERO);
-      } else if (standby.cancelRestore(timeout)) {
-        warn(timeout, "trying to stream from the leader");
+      } else if (standby.cancelRestore(patience)) {
+        warn(patience, "trying to stream from the leader");
         timeout = timeout.multipliedBy(2);
         skipUntil = System.nanoTime() + timeout.toNanos();
       }

@@ -37,7 +37,6 @@ record WalComparison(PostgresHost host) {
     var dynamic = node.dynamic();
     var against = new OperationResult.Against(upstream.node(), node.term());
     var measured = node.data().measured();
-    var isNewCopy = node.rejoining().isNewCopy();
     var isInexact =
         measured.isEmpty() && (node.readings().tags().isPassive() || node.followsSource());
     var running =
@@ -75,21 +74,32 @@ record WalComparison(PostgresHost host) {
           yield Optional.of(upstream)
               .filter(_ -> follows)
               .flatMap(it -> gap(it, node))
-              .map(it ->
-                  removed(upstream, node).hasArchive()
-                      ? new OperationResult(
-                          Operation.JUDGE,
-                          new Outcome.Done(
-                              "the leader has removed WAL that the standby needs; waiting for the"
-                                  + " archive"),
-                          new Learned.NeedsArchive(it, against))
-                      : result(
-                          new RejoinRules.Verdict.Unfit(it.rejoin(isNewCopy), it.text(isNewCopy)),
-                          against))
+              .map(it -> bridged(it, upstream, node, against))
               .orElse(result);
         }
       };
     };
+  }
+
+  private OperationResult bridged(
+      WalGap gap, Upstream leader, NodeState node, OperationResult.Against against) {
+    try {
+      var isImplied = RepositoryCatchUp.open(host, node, leader, gap);
+      if (isImplied || removed(leader, node).hasArchive()) {
+        return new OperationResult(
+            Operation.JUDGE,
+            new Outcome.Done(
+                "the leader has removed WAL that the standby needs; waiting for the archive"),
+            new Learned.NeedsArchive(gap, against, isImplied));
+      }
+    } catch (SQLException e) {
+      return result(
+          new RejoinRules.Verdict.Unknown("could not query the leader: " + e.getMessage()),
+          against);
+    }
+    var isNewCopy = node.rejoining().isNewCopy();
+    return result(
+        new RejoinRules.Verdict.Unfit(gap.rejoin(isNewCopy), gap.text(isNewCopy)), against);
   }
 
   /** Without a WAL receiver, the status shows a new timeline only after the next restartpoint. */

@@ -4,11 +4,15 @@ import dev.matriarch.postgres.CopySpace;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StartCheck;
 import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.protocol.backup.DeltaRules;
+import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.RestartPolicy;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
 import dev.matriarch.protocol.operator.request.RestartRequest;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,7 +27,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 public record ServerRequests(
     Optional<PostgresHost> host,
     BiConsumer<Duration, ActorRef<OperatorAnswer>> beginRestart,
-    Runnable beginRebuild) {
+    Consumer<NodeTask> beginRebuild) {
   private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(5);
 
   public void restart(RestartRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
@@ -59,6 +63,10 @@ public record ServerRequests(
       replyTo.tell(failed(obstacle.get()));
       return;
     }
+    if (request.delta()) {
+      replyTo.tell(overwrite(request, leader.flatMap(MemberStatus::backup)));
+      return;
+    }
     // A canceled copy is removed, not kept.
     var isCopying = self.rebuilding().filter(it -> !it.rewinds()).isPresent();
     check(
@@ -67,12 +75,23 @@ public record ServerRequests(
         space -> replyTo.tell(rebuild(request, space)));
   }
 
+  private OperatorAnswer overwrite(RebuildRequest request, Optional<BackupReport> backups) {
+    var obstacle = DeltaRules.obstacle(backups);
+    if (obstacle.isPresent()) {
+      return failed("a delta restore is not possible: " + obstacle.get());
+    }
+    beginRebuild.accept(NodeTask.REBUILD_IN_PLACE);
+    var details = "\nthe data directory is overwritten with the last good backup";
+    return new OperatorAnswer(
+        OperatorAnswer.Result.DONE, "reinitialize started" + (request.details() ? details : ""));
+  }
+
   private OperatorAnswer rebuild(RebuildRequest request, Optional<CopySpace> space) {
     var shortage = space.flatMap(CopySpace::shortage);
     if (shortage.isPresent()) {
       return failed(shortage.get());
     }
-    beginRebuild.run();
+    beginRebuild.accept(NodeTask.REBUILD);
     var details = space.filter(_ -> request.details()).map(it -> "\n" + it.kept());
     return new OperatorAnswer(
         OperatorAnswer.Result.DONE, "reinitialize started" + details.orElse(""));

@@ -6,6 +6,7 @@ import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.DirectorySwap;
+import dev.matriarch.postgres.data.KeptConfiguration;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.FileOwner;
@@ -45,17 +46,6 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
 
   /** They could name the paths of the running server, so the private server must not read them. */
   private static final List<String> SETTINGS = List.of("postgresql.conf", "postgresql.auto.conf");
-
-  /** A restore turns back the data, but not the settings, the access rules or a certificate. */
-  private static final List<String> CARRIED_OVER =
-      List.of(
-          "postgresql.conf",
-          "postgresql.auto.conf",
-          "postgresql.base.conf",
-          "pg_hba.conf",
-          "pg_ident.conf",
-          "server.crt",
-          "server.key");
 
   Path path() throws IOException {
     return beside(DirectorySwap.place(host.dataDir()));
@@ -160,18 +150,7 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
     for (var name : SETTINGS) {
       rename(name + KEPT, name);
     }
-    for (var name : CARRIED_OVER) {
-      var current = host.dataDir().resolve(name);
-      if (Files.isSymbolicLink(current)) {
-        Files.copy(
-            current,
-            path().resolve(name),
-            LinkOption.NOFOLLOW_LINKS,
-            StandardCopyOption.REPLACE_EXISTING);
-      } else if (Files.exists(current)) {
-        OwnedFile.replacePrivate(path().resolve(name), Files.readAllBytes(current), path());
-      }
-    }
+    KeptConfiguration.copy(host.dataDir(), path());
   }
 
   /**

@@ -233,7 +233,9 @@ public final class Probe {
   /** Removes the marker of a rebuild that ended before the standby had become consistent. */
   private void consistent() {
     var mark = host.resources().mark();
-    if (mark.isOf(RebuildMark.Work.CLONE) || mark.isOf(RebuildMark.Work.REWIND)) {
+    if (mark.isOf(RebuildMark.Work.CLONE)
+        || mark.isOf(RebuildMark.Work.DELTA)
+        || mark.isOf(RebuildMark.Work.REWIND)) {
       try {
         mark.clear();
       } catch (IOException e) {

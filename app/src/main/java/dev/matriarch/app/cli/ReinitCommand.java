@@ -47,6 +47,13 @@ public final class ReinitCommand extends ChangeCommand {
               + " leader.")
   void fromLeader(boolean given) {}
 
+  @Option(
+      names = "--delta",
+      description =
+          "Overwrite the data directory with the last good backup instead. Only files that differ"
+              + " are copied, and the old data is not kept.")
+  private boolean delta;
+
   @Option(names = "--wait", description = "Wait until the members are streaming again.")
   private boolean waits;
 
@@ -64,7 +71,7 @@ public final class ReinitCommand extends ChangeCommand {
     try (var agents = agents()) {
       var cluster = agents.cluster();
       var chosen = dialect().isPatroni() ? chosenAsPatroni(cluster) : chosen(cluster);
-      new Consent(force).requireFor(ACTION, chosen, out());
+      new Consent(force).requireFor(delta ? "overwrite the data of" : ACTION, chosen, out());
       var before = new ArrayList<ServerStart>();
       var done =
           EachMember.request(
@@ -134,8 +141,11 @@ public final class ReinitCommand extends ChangeCommand {
     return reply;
   }
 
-  private static Reply post(AgentClient agents, Member member, boolean force) {
+  private Reply post(AgentClient agents, Member member, boolean force) {
     var body = new TreeMap<>(Map.of("details", true));
+    if (delta) {
+      body.put("delta", true);
+    }
     if (force) {
       body.put("force", true);
     }

@@ -40,12 +40,13 @@ final class BackupKeys {
     var stanza = text(section, "stanza", "none", "a valid stanza name", STANZA);
     var repository = repository(section, warnings);
     var maxAge = section.duration("max_age", MAX_AGE, Duration.ofMinutes(1));
+    var delta = section.flag("delta_reinit", false);
     section.finish(Map.of(), unused);
     if (section.value("stanza").isEmpty()
-        && (section.value("max_age").isPresent() || repository.isPresent())) {
+        && (section.value("max_age").isPresent() || repository.isPresent() || delta)) {
       warnings.add("backup is ignored: it needs stanza");
     }
-    return stanza.map(it -> new BackupSettings(it, maxAge, repository));
+    return stanza.map(it -> new BackupSettings(it, maxAge, repository, delta));
   }
 
   private static Optional<BackupSettings.Repository> repository(
@@ -91,7 +92,8 @@ final class BackupKeys {
     all.putIfAbsent("archive_timeout", "60s");
     all.putIfAbsent(
         "archive_command",
-        "pgbackrest --stanza=%s archive-push %%p".formatted(backup.orElseThrow().stanza()));
+        "pgbackrest --stanza=%s %s archive-push %%p"
+            .formatted(backup.orElseThrow().stanza(), Spool.PUSH.options()));
     return all;
   }
 

@@ -71,7 +71,7 @@ class SharedKeysTest {
                 "archive_timeout",
                 "5",
                 "archive_command",
-                "pgbackrest --stanza=a archive-push %p"));
+                "pgbackrest --stanza=a " + Spool.PUSH.options() + " archive-push %p"));
   }
 
   @ParameterizedTest

@@ -164,7 +164,10 @@ public record ControlApi(AgentAccess sources) {
           };
       case REINITIALIZE ->
           ask(
-              new RebuildRequest(json.path("force").asBoolean(), json.path("details").asBoolean()),
+              new RebuildRequest(
+                  json.path("force").asBoolean(),
+                  json.path("details").asBoolean(),
+                  json.path("delta").booleanValue()),
               ControlApi::doneOr503);
       case LEAVE_STORE ->
           ask(

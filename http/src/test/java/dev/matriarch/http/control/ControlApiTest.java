@@ -233,7 +233,7 @@ class ControlApiTest {
     outcome = new OperatorAnswer(Result.FAILED, "I am the leader, can not reinitialize");
     assertThat(post("/reinitialize", "{\"force\": true}"))
         .isEqualTo(Answer.text(503, outcome.text()));
-    assertThat(asked).containsExactly(new RebuildRequest(true, false));
+    assertThat(asked).containsExactly(new RebuildRequest(true, false, false));
   }
 
   @Test

@@ -5,6 +5,7 @@ import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.life.LifeRun;
 import dev.matriarch.multijvm.life.LifeStep;
 import dev.matriarch.multijvm.os.Choice;
+import dev.matriarch.multijvm.sweep.RepositoryState;
 import dev.matriarch.multijvm.sweep.Sweep;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -44,7 +46,15 @@ final class Chaos extends ClusterProgram {
       Set.of("--life", "--minutes", "--seed", "--rounds", "--print", "--steps");
 
   private static final Set<String> SWEEP_OPTIONS =
-      Set.of("--sweep", "--minutes", "--seed", "--part", "--case", "--list", "--again");
+      Set.of(
+          "--sweep",
+          "--minutes",
+          "--seed",
+          "--part",
+          "--case",
+          "--list",
+          "--again",
+          "--repository");
 
   private static final class Steps implements Iterable<String> {
     @Override
@@ -128,7 +138,7 @@ final class Chaos extends ClusterProgram {
           "cut the power of each role at each step of a failover, a switchover, a rejoin"
               + " and a clone, and leave the host dead. Takes about 80 minutes, and resumes from"
               + " the results in multi-jvm-tests/target/sweep; goes with --seed (default: 1),"
-              + " --minutes (default: no limit), --part, --case, --list and --again")
+              + " --minutes (default: no limit), --part, --case, --repository, --list and --again")
   private boolean sweep;
 
   @Option(
@@ -155,6 +165,12 @@ final class Chaos extends ClusterProgram {
   @Option(names = "--again", description = "with --sweep: also run the cases that have passed")
   private boolean again;
 
+  @Option(
+      names = "--repository",
+      paramLabel = "STATE",
+      description = "with --sweep: the pgBackRest repository: none (default), working or hanging")
+  private String repository = "none";
+
   @Spec private CommandSpec command = CommandSpec.create();
 
   private Chaos() {}
@@ -169,7 +185,7 @@ final class Chaos extends ClusterProgram {
     if (sweep) {
       return sweep();
     }
-    for (var option : List.of("--part", "--case", "--list", "--again")) {
+    for (var option : List.of("--part", "--case", "--list", "--again", "--repository")) {
       if (isGiven(option)) {
         throw wrong(option + " requires --sweep");
       }
@@ -226,8 +242,13 @@ final class Chaos extends ClusterProgram {
   private Sweep selection() {
     parts.forEach(it -> require("--part", it, 1, Sweep.PARTS));
     var folder = Path.of(System.getProperty("basedir", ""), "target/sweep");
+    var state =
+        Stream.of(RepositoryState.values())
+            .filter(it -> it.option().equals(repository))
+            .findFirst()
+            .orElseThrow(() -> wrong("--repository must be none, working or hanging"));
     try {
-      return new Sweep(isGiven("--seed") ? seed : 1, parts, cases, folder);
+      return new Sweep(isGiven("--seed") ? seed : 1, state, parts, cases, folder);
     } catch (IllegalArgumentException e) {
       throw wrong("--case: %s. Use --sweep --list to see the cases.".formatted(e.getMessage()));
     }

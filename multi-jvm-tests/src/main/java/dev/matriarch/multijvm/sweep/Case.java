@@ -23,6 +23,11 @@ record Case(
     conditions = Set.copyOf(conditions);
   }
 
+  Case without(Condition condition) {
+    var others = conditions.stream().filter(it -> it != condition).collect(Collectors.toSet());
+    return new Case(name, procedure, step, victim, mode, load, fillMb, others);
+  }
+
   boolean has(Condition condition) {
     return conditions.contains(condition);
   }

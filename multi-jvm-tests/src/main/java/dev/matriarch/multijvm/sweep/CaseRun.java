@@ -83,6 +83,7 @@ final class CaseRun {
   private Result.Status perform() {
     cluster.startAll();
     await("the cluster is not whole before the case", Bounds.RECOVERY, swept::missing);
+    swept.prepareRepository();
     swept.setMode(plan.mode());
     await("the mode has not changed", Bounds.RECOVERY, swept::missing);
     var timeline = cluster.timeline();
@@ -102,6 +103,9 @@ final class CaseRun {
       dead().stream().filter(it -> !staysDead.contains(it)).forEach(this::powerOn);
       clients.afterStrike();
       var hasPrimary = checkSurvivors(clients.rows(), cut);
+      if (hasPrimary) {
+        dead().forEach(swept::outrun);
+      }
       checkReturn(clients);
       log.panic()
           .ifPresent(it -> {

@@ -8,7 +8,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /** The cases of a sweep. All seeds have the same names and parts, under other circumstances. */
-record Plan(long seed) {
+record Plan(long seed, RepositoryState repository) {
   /** Odd, so that each part gets all four roles. */
   static final int PARTS = 9;
 
@@ -55,6 +55,10 @@ record Plan(long seed) {
               1,
               Set.of()));
 
+  Plan(long seed) {
+    this(seed, RepositoryState.NONE);
+  }
+
   List<Case> all() {
     return IntStream.rangeClosed(1, PARTS).mapToObj(this::part).flatMap(List::stream).toList();
   }
@@ -98,7 +102,7 @@ record Plan(long seed) {
               random.nextInt(1, 15),
               Condition.draw(random));
       if (fitsProcedure(drawn) && reachesStep(drawn)) {
-        return drawn;
+        return repository == RepositoryState.NONE ? drawn : drawn.without(Condition.ARCHIVE);
       }
     }
   }

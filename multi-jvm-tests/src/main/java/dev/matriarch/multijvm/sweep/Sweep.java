@@ -34,8 +34,9 @@ public final class Sweep {
    * @param parent holds a directory for each seed
    * @throws IllegalArgumentException if a name does not exist, or nothing is selected
    */
-  public Sweep(long seed, List<Integer> parts, List<String> names, Path parent) {
-    plan = new Plan(seed);
+  public Sweep(
+      long seed, RepositoryState repository, List<Integer> parts, List<String> names, Path parent) {
+    plan = new Plan(seed, repository);
     var inParts =
         parts.isEmpty()
             ? plan.all()
@@ -50,8 +51,12 @@ public final class Sweep {
     if (selected.isEmpty()) {
       throw new IllegalArgumentException("none of these cases is in the selected parts");
     }
-    folder = parent.resolve("seed-" + seed);
+    folder = parent.resolve("seed-" + seed + repository("-"));
     results = new Results(folder.resolve("results.tsv"));
+  }
+
+  private String repository(String prefix) {
+    return plan.repository() == RepositoryState.NONE ? "" : prefix + plan.repository().option();
   }
 
   private Stream<Case> named(String name) {
@@ -109,7 +114,7 @@ public final class Sweep {
         say.accept(
             "[%d/%d%s] %s (%s)"
                 .formatted(++done, cases.size(), left, next.name(), next.circumstances()));
-        var current = cluster.orElseGet(() -> new SweptCluster(next));
+        var current = cluster.orElseGet(() -> new SweptCluster(next, plan.repository()));
         cluster = Optional.of(current);
         if (!passes(next, current, say)
             || done == cases.size()
@@ -144,8 +149,8 @@ public final class Sweep {
         lines.add("%s %s: %s".formatted(status, result.name(), result.detail()));
         if (!result.isDone()) {
           lines.add(
-              "  multi-jvm-tests/chaos --sweep --seed %d --case %s"
-                  .formatted(plan.seed(), result.name()));
+              "  multi-jvm-tests/chaos --sweep --seed %d%s --case %s"
+                  .formatted(plan.seed(), repository(" --repository "), result.name()));
         }
       }
     }

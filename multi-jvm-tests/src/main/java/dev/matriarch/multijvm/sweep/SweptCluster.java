@@ -38,12 +38,15 @@ final class SweptCluster implements AutoCloseable {
   private final PowerSupply power;
   private final Optional<EtcdServers> etcd;
   private final Path archive;
+  private final RepositoryState state;
+  private final Optional<SweptRepository> repository;
   private final Map<JvmNode, Map<String, String>> tags = new HashMap<>();
   private final Set<JvmNode> throttled = new HashSet<>();
   private Mode mode;
 
   /** Creates the cluster for a case, without starting its agents. */
-  SweptCluster(Case first) {
+  SweptCluster(Case first, RepositoryState state) {
+    this.state = state;
     kind = first.clusterKind();
     mode = first.mode();
     cluster =
@@ -52,6 +55,10 @@ final class SweptCluster implements AutoCloseable {
     try {
       power = new PowerSupply(cluster);
       archive = cluster.directory("archive");
+      repository =
+          state == RepositoryState.NONE
+              ? Optional.empty()
+              : Optional.of(SweptRepository.of(cluster));
       etcd =
           first.has(Condition.ETCD)
               ? Optional.of(
@@ -82,6 +89,18 @@ final class SweptCluster implements AutoCloseable {
                 "'cp %p ../../archive/%f.$$ && mv ../../archive/%f.$$ ../../archive/%f'")
             .with("postgresql.parameters.restore_command", "'cp ../../archive/%f %p 2>/dev/null'")
         : settings;
+  }
+
+  void prepareRepository() {
+    repository.ifPresent(SweptRepository::awaitFirstBackup);
+    repository.filter(_ -> state == RepositoryState.HANGING).ifPresent(SweptRepository::hang);
+  }
+
+  /** With a working repository, the dead member then needs it to return. */
+  void outrun(JvmNode dead) {
+    if (state == RepositoryState.WORKING) {
+      SweptRepository.outrun(cluster.awaitPrimary(living(), TestCluster.TIMEOUT), dead);
+    }
   }
 
   boolean suits(Case plan) {
@@ -175,6 +194,7 @@ final class SweptCluster implements AutoCloseable {
 
   /** Frees disk space after a case, and returns the number of replaced data directories. */
   int tidy() {
+    repository.filter(_ -> state == RepositoryState.HANGING).ifPresent(SweptRepository::resume);
     var segments =
         UncheckedFiles.list(archive).stream()
             .filter(it -> it.getFileName().toString().matches("[0-9A-F]{24}(\\.partial)?"));

@@ -16,11 +16,19 @@ import org.junit.jupiter.api.Test;
 class SweepTest {
   @Test
   void theFirstPartLosesNoRowAndAlwaysHasItsPrimary() throws IOException {
+    run(RepositoryState.NONE, List.of());
+  }
+
+  static void run(RepositoryState repository, List<String> cases) throws IOException {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
     assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
     var sweep =
         new Sweep(
-            1, List.of(1), List.of(), Path.of(System.getProperty("basedir", ""), "target/sweep"));
+            1,
+            repository,
+            List.of(1),
+            cases,
+            Path.of(System.getProperty("basedir", ""), "target/sweep"));
     sweep.run(true, Duration.ofDays(1), System.out::println);
     var report = String.join("\n", sweep.report());
     System.out.println(report);

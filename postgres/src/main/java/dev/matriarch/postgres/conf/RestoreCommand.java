@@ -87,7 +87,11 @@ public final class RestoreCommand {
    * @param segmentBytes the WAL segment size
    */
   static String limited(String command, SortedMap<Integer, Lsn> ends, long segmentBytes) {
-    var text = new StringBuilder(String.format(Locale.ROOT, "case %%f in"));
+    return "case %f in" + cases(ends, segmentBytes) + " esac; " + command;
+  }
+
+  static String cases(SortedMap<Integer, Lsn> ends, long segmentBytes) {
+    var text = new StringBuilder();
     ends.forEach((timeline, end) ->
         text.append(
             String.format(
@@ -95,7 +99,7 @@ public final class RestoreCommand {
                 " %08X????????????????) [ %%f \\< %s ] || exit 1;;",
                 timeline,
                 fileName(timeline, end, segmentBytes))));
-    return text.append(" esac; ").append(command).toString();
+    return text.toString();
   }
 
   /**

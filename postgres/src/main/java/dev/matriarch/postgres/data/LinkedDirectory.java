@@ -24,6 +24,7 @@ public record LinkedDirectory(Path target, boolean isWal, Pattern own) {
   private static final Pattern WAL =
       Pattern.compile(
           "([0-9A-F]{24}(\\.partial|\\.[0-9A-F]{8}\\.backup)?|[0-9A-F]{8}\\.history)"
+              + "(\\.set-aside)?"
               + "|archive_status|summaries|xlogtemp\\.\\d+|RECOVERY(XLOG|HISTORY).*"
               + "|\\.wal-g|walg_data"
               + "|"

@@ -15,6 +15,7 @@ import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.sql.Checkpoint;
+import dev.matriarch.postgres.wal.WalRepair;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
@@ -38,7 +39,7 @@ import java.util.stream.Collectors;
  * @param mark set before anything changes. After {@link Result.Broken} it stays until the caller
  *     has replaced the directory
  * @param configFile {@code postgresql.conf} if it is not in the data directory
- * @param restoreCommand whether missing WAL can be fetched from the archive
+ * @param archive who can fetch missing WAL
  */
 public record Rewind(
     Path binDir,
@@ -47,7 +48,7 @@ public record Rewind(
     Path agentDir,
     RebuildMark mark,
     Optional<Path> configFile,
-    boolean restoreCommand,
+    Archive archive,
     CrashRecovery recovery) {
   /** A checkpoint may take long; {@link SourceWatch} detects a lost source. */
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofDays(1);
@@ -56,6 +57,14 @@ public record Rewind(
 
   private static final Pattern FIRST_LOG =
       Pattern.compile("START WAL LOCATION: \\S+ \\(file ([0-9A-F]{24})\\)");
+
+  /** Access to a WAL archive. */
+  public enum Archive {
+    NONE,
+    /** Only the server reads it afterward, so that pg_rewind never waits for it. */
+    FOR_SERVER,
+    FOR_BOTH
+  }
 
   /** The result of a rewind. */
   public sealed interface Result {
@@ -112,7 +121,11 @@ public record Rewind(
       var environment = RunningPostmaster.ignoringStaleFile(dataDir);
       var command = new PgCommand(osUser, argv(source, passFile.path()), environment);
       var ended = watch.during(() -> command.run(SourceWatch.UNTIL_ENDED, watch));
-      var result = usable(judge(ended, watch));
+      var judged = judge(ended, watch);
+      if (judged instanceof Result.Done) {
+        new WalRepair(dataDir).afterRewind(source.timeline());
+      }
+      var result = usable(judged);
       if (result instanceof Result.Done) {
         // pg_rewind has replaced the data directory's ID with the source's, or removed it.
         IncarnationFile.restore(dataDir, incarnation);
@@ -215,7 +228,7 @@ public record Rewind(
                 .with(SessionSettings.forQueries(new ServerTraits(major)))
                 .format("postgres"));
     configFile.ifPresent(file -> argv.add("--config-file=" + file));
-    if (restoreCommand) {
+    if (archive == Archive.FOR_BOTH) {
       argv.add("--restore-target-wal");
     }
     return argv;
@@ -248,7 +261,7 @@ public record Rewind(
    */
   private Result usable(Result result) throws IOException {
     var label = dataDir.resolve("backup_label");
-    if (!(result instanceof Result.Done) || restoreCommand || Files.notExists(label)) {
+    if (!(result instanceof Result.Done) || archive != Archive.NONE || Files.notExists(label)) {
       return result;
     }
     var first = FIRST_LOG.matcher(Files.readString(label));

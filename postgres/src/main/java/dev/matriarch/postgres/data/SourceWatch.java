@@ -70,7 +70,7 @@ public final class SourceWatch implements PgCommand.Listener {
   }
 
   /** Why the work was canceled, if it was. */
-  Optional<String> ended() {
+  public Optional<String> ended() {
     return ended;
   }
 

@@ -31,6 +31,8 @@ public record RebuildMark(Path controlDir) {
     RESTORED,
 
     CLONE,
+    /** A backup is being restored over the data, and may be restored again. */
+    DELTA,
     REWIND,
 
     /**

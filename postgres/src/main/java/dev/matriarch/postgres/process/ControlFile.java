@@ -6,6 +6,7 @@ import dev.matriarch.protocol.model.Position;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -70,6 +71,18 @@ public final class ControlFile {
         || open(dataDir)
             .filter(it -> it.lsn(BACKUP_START_AT + it.layout.shift).bytes() != 0)
             .isPresent();
+  }
+
+  /** Where the replay of a base backup begins; empty once it has begun. */
+  public static Optional<Lsn> backupStart(Path dataDir) {
+    try (var lines = Files.lines(dataDir.resolve("backup_label"), StandardCharsets.ISO_8859_1)) {
+      return lines
+          .filter(it -> it.startsWith("START WAL LOCATION: "))
+          .findFirst()
+          .map(it -> Lsn.parse(it.split(" ", -1)[3]));
+    } catch (IOException | IllegalArgumentException _) {
+      return Optional.empty();
+    }
   }
 
   /** Whether a standby has replayed its base backup, even if it accepts no connections yet. */

@@ -32,6 +32,10 @@ public record PgStart(
   private static final Duration POLL = Duration.ofMillis(10);
 
   private static final Duration LOOK_FOR_IDLE_REPLAY = Duration.ofSeconds(2);
+
+  /** A copy that is still idle after this time may need WAL that its upstream has removed. */
+  private static final Duration FIRST_WAL = Duration.ofSeconds(10);
+
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
 
   /** More repetitions bring no further speedup. */
@@ -146,7 +150,8 @@ public record PgStart(
   public Readiness awaitReady(Guardian guardian, Duration timeout) {
     var until = System.nanoTime() + timeout.toNanos();
     var pid = guardian.postmaster().pid();
-    var replayingAt = System.nanoTime();
+    var began = System.nanoTime();
+    var replayingAt = began;
     while (!guardian.postmasterExit().isDone()) {
       var status = ownLockFile(pid).map(PidFile::status).orElse(PidFile.Status.UNKNOWN);
       if (status == PidFile.Status.READY || status == PidFile.Status.STANDBY) {
@@ -158,7 +163,8 @@ public record PgStart(
       }
       if (System.nanoTime() - replayingAt > LOOK_FOR_IDLE_REPLAY.toNanos()) {
         if (exists(STANDBY_SIGNAL)
-            && !ControlFile.awaitsBackupEnd(home.dataDir())
+            && (!ControlFile.awaitsBackupEnd(home.dataDir())
+                || System.nanoTime() - began > FIRST_WAL.toNanos())
             && IdleReplay.isReached(guardian.postmaster())) {
           return new Readiness.NotYet("PostgreSQL needs more WAL before it accepts connections");
         }

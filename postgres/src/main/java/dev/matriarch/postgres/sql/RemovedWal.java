@@ -2,6 +2,7 @@ package dev.matriarch.postgres.sql;
 
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.timeline.WalGap;
@@ -51,7 +52,11 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
 
   /** For a standby that accepts no connections, by the files in its data directory. */
   public Optional<WalGap> gap(WalFiles files) {
-    return gapAfter(files::lastRecordEnd);
+    // Restored or rewound data may not have received its first record.
+    return gapAfter(() -> {
+      var start = ControlFile.backupStart(files.dataDir());
+      return start.isPresent() ? start : files.lastRecordEnd();
+    });
   }
 
   private interface End {
@@ -61,7 +66,7 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
   private Optional<WalGap> gapAfter(End end) {
     try {
       // Query the leader first. Both positions only advance, so this order never shows a false gap.
-      var to = oldest();
+      var to = retained().from();
       return end.read().flatMap(from -> WalGap.between(from, to));
     } catch (SQLException | IOException e) {
       LOG.debug(
@@ -85,7 +90,10 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
     }
   }
 
-  private Lsn oldest() throws SQLException {
+  /** Where the leader's WAL begins. */
+  public record Retained(Lsn from, long segmentBytes) {}
+
+  public Retained retained() throws SQLException {
     try (var connection = leader.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT);
         var statement = connection.createStatement();
         var row = statement.executeQuery(OLDEST)) {
@@ -93,7 +101,7 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
       var file = row.getString(1);
       var upper = Long.parseLong(file, 0, 8, 16);
       var number = Long.parseLong(file, 8, 16, 16);
-      return new Lsn((upper << 32) + number * row.getLong(2));
+      return new Retained(new Lsn((upper << 32) + number * row.getLong(2)), row.getLong(2));
     }
   }
 }

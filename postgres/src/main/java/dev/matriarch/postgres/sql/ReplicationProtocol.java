@@ -51,13 +51,20 @@ public record ReplicationProtocol(PgConnection server) {
    * @throws SQLException also if the history is damaged
    */
   public Optional<TimelineHistory> timelineHistory(int timeline) throws SQLException {
+    try {
+      return historyFile(timeline).map(TimelineHistory::parse);
+    } catch (IllegalArgumentException e) {
+      throw new SQLException("the history of timeline %d is damaged".formatted(timeline), e);
+    }
+  }
+
+  /** The text of {@link #timelineHistory}. */
+  public Optional<String> historyFile(int timeline) throws SQLException {
     try (var connection = open();
         var statement = connection.createStatement();
         var row = statement.executeQuery("TIMELINE_HISTORY " + timeline)) {
       row.next();
-      return Optional.of(TimelineHistory.parse(row.getString("content")));
-    } catch (IllegalArgumentException e) {
-      throw new SQLException("the history of timeline %d is damaged".formatted(timeline), e);
+      return Optional.of(row.getString("content"));
     } catch (SQLException e) {
       if (UNDEFINED_FILE.equals(e.getSQLState())) {
         return Optional.empty();

@@ -2,6 +2,7 @@ package dev.matriarch.postgres.wal;
 
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.RunningPostmaster;
@@ -9,6 +10,8 @@ import dev.matriarch.postgres.wal.WalFiles.Scan;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -18,6 +21,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -76,6 +80,31 @@ public record WalRepair(Path dataDir) {
     } catch (IOException e) {
       return failed(e);
     }
+  }
+
+  /**
+   * pg_rewind can keep the old timeline's segment with the fork. If the source has removed its own
+   * segment of that number, recovery would fall back on it, and replay what was just undone.
+   */
+  public void afterRewind(int timeline) throws IOException {
+    var history = TimelineFiles.history(dataDir, timeline).orElse(TimelineHistory.EMPTY);
+    var size = new WalFiles(dataDir).control().walSegmentBytes();
+    var replaced = new HashSet<String>();
+    for (var file : list(name -> name.matches("[0-9A-F]{24}"))) {
+      var name = String.valueOf(file.getFileName());
+      var isKnown =
+          Integer.parseInt(name, 0, 8, 16) == timeline
+              || history.forkOf(Integer.parseInt(name, 0, 8, 16)).isPresent();
+      if (!isKnown) {
+        continue;
+      }
+      if (!ArchiveBacklog.isAbandoned(name, history, size)) {
+        replaced.add(name.substring(8));
+      } else if (!replaced.contains(name.substring(8))) {
+        setAside(file);
+      }
+    }
+    DurableFiles.syncDirectory(wal());
   }
 
   private Outcome repair(Predicate<WalEnd> abandons) {

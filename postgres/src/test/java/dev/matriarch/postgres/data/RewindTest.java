@@ -281,7 +281,7 @@ class RewindTest {
             target.home(),
             target.mark(),
             Optional.empty(),
-            restore,
+            restore ? Rewind.Archive.FOR_BOTH : Rewind.Archive.NONE,
             new CrashRecovery(
                 TestPrograms.BINARIES,
                 OsUser.of(target.dataDir()),

@@ -97,6 +97,7 @@ public final class SyncScene implements AutoCloseable {
             site.members(),
             site.slotFiles(),
             site.generation(),
+            site.feed(),
             site.reloadRequested(),
             site.restoreTests()));
   }

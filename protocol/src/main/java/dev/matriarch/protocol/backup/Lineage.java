@@ -21,7 +21,7 @@ public record Lineage(
     return String.format(Locale.ROOT, "%08X%08X%08X", owner, number / perId(), number % perId());
   }
 
-  long number(String segment) {
+  public long number(String segment) {
     return Long.parseLong(segment, 8, 16, 16) * perId() + Long.parseLong(segment, 16, 24, 16);
   }
 

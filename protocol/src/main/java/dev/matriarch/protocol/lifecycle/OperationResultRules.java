@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.server.KnownData;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.lifecycle.state.server.Rejoining;
 import dev.matriarch.protocol.lifecycle.state.server.WalFence;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.node.writepath.WritePathRules;
@@ -143,6 +144,7 @@ final class OperationResultRules {
       case OperationResult.Learned.WalCompared walCompared ->
           turn.rejoining = turn.rejoining.judged(walCompared, turn.now);
       case OperationResult.Learned.NeedsArchive found -> learn(turn, StallRules.judge(turn, found));
+      case OperationResult.Learned.Restored() -> turn.rejoining = Rejoining.UNKNOWN;
       case OperationResult.Learned.StuckInKernel() -> {
         // An observation that hangs may be in progress, and the next one would wait for it.
         var killed =

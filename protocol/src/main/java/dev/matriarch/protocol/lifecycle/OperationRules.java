@@ -70,7 +70,7 @@ final class OperationRules {
             .or(() -> StallRules.damage(node, now))
             .orElse(decision.because());
     return switch (decision) {
-      case Decision.Clone(var leader, var ofLeader, _) -> {
+      case Decision.Clone(var leader, var ofLeader, _, _) -> {
         var source =
             SourceRules.cloneSource(
                     node.self(),
@@ -99,7 +99,7 @@ final class OperationRules {
 
   static void asked(NodeTurn turn, NodeTask task) {
     turn.tasks = turn.tasks.ask(task);
-    if (task == NodeTask.REBUILD) {
+    if (task.rebuilds()) {
       turn.retries = turn.retries.allowCopy();
       cancel(turn);
     }

@@ -23,6 +23,9 @@ final class StallRules {
   /** A clone is expensive, so a slow archive or a passing fault gets this long. */
   private static final Duration CLONE_AFTER = Duration.ofMinutes(2);
 
+  /** Nobody has asked for the repository, so it must not hold up a clone for long. */
+  private static final Duration CLONE_AFTER_IMPLIED = Duration.ofSeconds(30);
+
   private StallRules() {}
 
   /** After each observation. */
@@ -68,6 +71,7 @@ final class StallRules {
   static OperationResult.Learned.WalCompared judge(
       NodeTurn turn, OperationResult.Learned.NeedsArchive found) {
     var gap = found.gap();
+    var patience = found.isImplied() ? CLONE_AFTER_IMPLIED : CLONE_AFTER;
     var isNewCopy = turn.rejoining.isNewCopy();
     var stall =
         turn.rejoining
@@ -80,25 +84,25 @@ final class StallRules {
             .filter(it -> it.replayed().equals(gap.from()))
             .map(it -> it.gapFound(turn.now));
     turn.rejoining = turn.rejoining.with(stall.or(turn.rejoining::stall));
-    if (stall
-        .flatMap(Stall::gapSince)
-        .filter(it -> turn.hasCome(it.plus(CLONE_AFTER)))
-        .isPresent()) {
+    if (stall.flatMap(Stall::gapSince).filter(it -> turn.hasCome(it.plus(patience))).isPresent()) {
       return new OperationResult.Learned.WalCompared(
           gap.rejoin(isNewCopy), found.against(), Optional.of(gap.text(isNewCopy)));
     }
     var next =
         isNewCopy
             ? "run: matriarch reinit " + turn.member.id()
-            : "the member is reinitialized after %d minutes".formatted(CLONE_AFTER.toMinutes());
+            : "the member is reinitialized after %d s".formatted(patience.toSeconds());
     return new OperationResult.Learned.WalCompared(
         Rejoin.FOLLOW,
         found.against(),
         stall
             .filter(it -> it.hasLasted(REPORT_AFTER, turn.now))
             .map(_ ->
-                "%s. Check restore_command. If the archive does not deliver that WAL, %s"
-                    .formatted(gap.text(false), next)));
+                "%s. Check %s. If the archive does not deliver that WAL, %s"
+                    .formatted(
+                        gap.text(false),
+                        found.isImplied() ? "the backup repository" : "restore_command",
+                        next)));
   }
 
   /**

@@ -62,12 +62,12 @@ public final class MaintenanceRules {
           Decision.Rewind _ ->
           pause.endedByAgent() || wants(view, NodeTask.RESTART);
       case Decision.Clone _, Decision.CloneFromBackup _ ->
-          pause.endedByAgent() || wants(view, NodeTask.REBUILD);
+          pause.endedByAgent() || view.task().filter(NodeTask::rebuilds).isPresent();
       case Decision.Stop _ ->
           isFenced
               || view.goal().handover().isPresent()
               || wants(view, NodeTask.RESTART)
-              || wants(view, NodeTask.REBUILD)
+              || view.task().filter(NodeTask::rebuilds).isPresent()
               || isSuperseded(view);
       case Decision.ReleaseLease _ ->
           view.goal().handover().isPresent() || view.instance() instanceof Instance.Standby;

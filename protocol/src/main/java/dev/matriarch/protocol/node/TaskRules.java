@@ -17,7 +17,7 @@ final class TaskRules {
 
   /** Precedes {@link FollowerRules}, which usually cannot repair a standby that needs this. */
   static Optional<Decision> rebuild(HaView view) {
-    return view.task().equals(Optional.of(NodeTask.REBUILD))
+    return view.task().filter(NodeTask::rebuilds).isPresent()
             && view.goal() instanceof Goal.Standby standby
         ? rebuild(view, standby.source())
         : Optional.empty();
@@ -28,7 +28,11 @@ final class TaskRules {
       case Instance.Empty _, Instance.Unusable _, Instance.Stopped _ ->
           Optional.of(
               source.ready()
-                  ? new Decision.Clone(source.member(), true, REBUILD)
+                  ? new Decision.Clone(
+                      source.member(),
+                      true,
+                      view.task().orElseThrow() == NodeTask.REBUILD_IN_PLACE,
+                      REBUILD)
                   : new Stay(
                       REBUILD + "; waiting for the leader " + source.member() + " to be ready"));
       case Instance.Starting _, Instance.Standby _, Instance.Unresponsive _ ->

@@ -9,8 +9,13 @@ import java.util.Optional;
  * @param stanza of pgBackRest
  * @param maxAge the age at which the last good backup is overdue
  * @param repository present if the agents configure pgBackRest
+ * @param overwritesReplicas whether an automatic reinitialization may be a delta restore
  */
-public record BackupSettings(String stanza, Duration maxAge, Optional<Repository> repository) {
+public record BackupSettings(
+    String stanza, Duration maxAge, Optional<Repository> repository, boolean overwritesReplicas) {
+  public BackupSettings(String stanza, Duration maxAge, Optional<Repository> repository) {
+    this(stanza, maxAge, repository, false);
+  }
 
   /** For a pgBackRest that the operator configures. */
   public BackupSettings(String stanza, Duration maxAge) {

@@ -110,12 +110,29 @@ class StallRulesTest {
     assertThat(judged(20)).contains(Rejoin.CLONE);
   }
 
+  @Test
+  void aRestoredBackupThatTheRepositoryDoesNotFeedIsClonedSoon() {
+    node.begin(new Decision.Clone(B, "test"));
+    node.end(new OperationResult.Learned.Restored());
+    stays(Samples.standby(), 1);
+    judged(8, true);
+    stays(Samples.standby(), 29);
+    assertThat(judged(8, true)).contains(Rejoin.FOLLOW);
+    stays(Samples.standby(), 1);
+    assertThat(judged(8, true)).contains(Rejoin.CLONE);
+  }
+
   private Optional<Rejoin> judged(long end) {
+    return judged(end, false);
+  }
+
+  private Optional<Rejoin> judged(long end, boolean isImplied) {
     node.begin(new Decision.CompareWal(B, "test"));
     node.end(
         new OperationResult.Learned.NeedsArchive(
             new WalGap(new Lsn(end), new Lsn(99)),
-            new OperationResult.Against(B, node.state.term())));
+            new OperationResult.Against(B, node.state.term()),
+            isImplied));
     return node.view().rejoin();
   }
 

@@ -115,7 +115,7 @@ final class Operations {
       case Decision.CompareWal(var leader, _) ->
           current.after(20_000, () -> rejoining.judge(world.server(leader), node));
       case Decision.Rewind(var leader, _) -> rejoining.copy(world.server(leader), node);
-      case Decision.Clone(var leader, _, _) -> {
+      case Decision.Clone(var leader, _, _, _) -> {
         postgres
             .wal
             .filter(_ -> node.hasSupersededData())

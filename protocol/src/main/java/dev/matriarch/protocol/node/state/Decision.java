@@ -47,7 +47,7 @@ public sealed interface Decision {
           case CompareWal(var leader, _) ->
               "comparing the local WAL with that of %s: ".formatted(leader);
           case Rewind(var leader, _) -> "running pg_rewind against %s: ".formatted(leader);
-          case Clone(var leader, _, _) -> "creating a replica of %s: ".formatted(leader);
+          case Clone(var leader, _, _, _) -> "creating a replica of %s: ".formatted(leader);
           case CloneFromBackup _ -> "creating a replica from a backup: ";
           case Fence _ -> "fencing the standby: ";
           case Fetch(var from, _) -> "fetching missing WAL from %s: ".formatted(from.from());
@@ -219,8 +219,14 @@ public sealed interface Decision {
    * Create a standby from a copy of the cluster's data. Existing data is moved aside.
    *
    * @param ofLeader copy the leader itself, even if a standby could serve as the source
+   * @param inPlace an operator has allowed a delta restore, which overwrites the data instead
    */
-  record Clone(NodeId leader, boolean ofLeader, String because) implements Decision {
+  record Clone(NodeId leader, boolean ofLeader, boolean inPlace, String because)
+      implements Decision {
+    public Clone(NodeId leader, boolean ofLeader, String because) {
+      this(leader, ofLeader, false, because);
+    }
+
     public Clone(NodeId leader, String because) {
       this(leader, false, because);
     }

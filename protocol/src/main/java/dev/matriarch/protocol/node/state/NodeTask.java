@@ -9,5 +9,11 @@ public enum NodeTask {
   RESTART,
 
   /** Reinitialize the member: replace its data with a copy of the leader's. */
-  REBUILD
+  REBUILD,
+  /** Reinitialize the member by a delta restore, which overwrites its data. */
+  REBUILD_IN_PLACE;
+
+  public boolean rebuilds() {
+    return this == REBUILD || this == REBUILD_IN_PLACE;
+  }
 }

@@ -5,5 +5,7 @@ package dev.matriarch.protocol.operator.request;
  *
  * @param force cancel a long operation that is in progress
  * @param details whether the answer has a second line about the data directory that is kept
+ * @param delta overwrite the data with the last good backup instead
  */
-public record RebuildRequest(boolean force, boolean details) implements OperatorRequest {}
+public record RebuildRequest(boolean force, boolean details, boolean delta)
+    implements OperatorRequest {}

@@ -20,8 +20,13 @@ public record OperationResult(Operation operation, Outcome outcome, Learned lear
 
     /**
      * The leader has removed WAL that the standby needs, but there is a {@code restore_command}.
+     *
+     * @param isImplied the command is the agent's own, for the backup repository
      */
-    record NeedsArchive(WalGap gap, Against against) implements Learned {}
+    record NeedsArchive(WalGap gap, Against against, boolean isImplied) implements Learned {}
+
+    /** The data is a restored backup. If it cannot catch up, a clone still can. */
+    record Restored() implements Learned {}
 
     /**
      * How the data directory can follow a leader.

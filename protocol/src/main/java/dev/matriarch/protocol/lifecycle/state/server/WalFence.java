@@ -48,7 +48,7 @@ public record WalFence(
       case Decision.Promote _ -> new WalFence(false, none, atRecordBoundary, upstream, gate);
       case Decision.Initialise _, Decision.StartPrimary _, Decision.RecoverCrash _ ->
           new WalFence(false, none, false, upstream, gate);
-      case Decision.Clone(var source, _, _) ->
+      case Decision.Clone(var source, _, _, _) ->
           new WalFence(false, none, false, Optional.of(source), Gate.UNDECIDED);
       case Decision.Rewind(var source, _) ->
           new WalFence(false, none, false, Optional.of(source), Gate.UNDECIDED);

@@ -1,0 +1,123 @@
+package dev.matriarch.actors.operation;
+
+import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.dynamic.Spool;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.Upstream;
+import dev.matriarch.postgres.conf.ConfLocation;
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.conf.RepositoryFeed;
+import dev.matriarch.postgres.conf.SettingLookup;
+import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.postgres.process.WalTransfers;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.node.state.NodeTask;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.timeline.ArchivedRange;
+import dev.matriarch.protocol.timeline.WalGap;
+import java.sql.SQLException;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gives a standby the backup repository for as long as it needs WAL that the leader has removed.
+ * The ordinary operations write the {@link RepositoryFeed} into the configuration, so fences hold.
+ */
+final class RepositoryCatchUp {
+  private static final Logger LOG = LoggerFactory.getLogger(RepositoryCatchUp.class);
+
+  private final PostgresHost host;
+  private final NodeInbox inbox;
+  private Optional<RepositoryFeed> applied = Optional.empty();
+  private boolean wasRunning;
+
+  RepositoryCatchUp(PostgresHost host, NodeInbox inbox) {
+    this.host = host;
+    this.inbox = inbox;
+  }
+
+  /** Blocks. Returns false without backups, or if the operator has a {@code restore_command}. */
+  static boolean open(PostgresHost host, NodeState node, Upstream leader, WalGap gap)
+      throws SQLException {
+    var backup = node.dynamic().backup().filter(_ -> !node.followsSource());
+    if (backup.isEmpty() || hasOwnCommand(host, node.dynamic())) {
+      return false;
+    }
+    host.resources()
+        .feed()
+        .set(LeaderHistory.read(host, node, leader).feed(backup.get().stanza(), gap.from()));
+    return true;
+  }
+
+  private static boolean hasOwnCommand(PostgresHost host, DynamicSettings dynamic) {
+    if (!(host.resources().tools().find()
+        instanceof PostgresInstallation.Search.Found(var tools))) {
+      return false;
+    }
+    var conf = new PgConf(ConfLocation.of(host.settings()), tools.binaries().version());
+    return new SettingLookup(tools.binaries(), tools.user(), conf, PgConf.RESTORE_COMMAND)
+        .with(EffectiveParameters.of(dynamic, host.settings(), host.agent().scope()))
+        .filter(it -> !it.isBlank())
+        .isPresent();
+  }
+
+  /** Called after each decision. */
+  void look(NodeState node) {
+    var isRunning = node.postgres().postmaster().isPresent();
+    if (wasRunning && !isRunning && node.dynamic().backup().isPresent()) {
+      end(Spool.values());
+    }
+    wasRunning = isRunning;
+    var feed = host.resources().feed();
+    if (node.work().rebuildsData()) {
+      applied = feed.get(); // the rebuild starts PostgreSQL with it
+    }
+    if (!node.work().isIdle()) {
+      return;
+    }
+    if (feed.get().filter(it -> isOver(it.range(), node)).isPresent()) {
+      feed.set(Optional.empty());
+      end(Spool.GET);
+    }
+    if (!feed.get().equals(applied)) {
+      applied = feed.get();
+      applied.ifPresentOrElse(
+          it ->
+              LOG.info(
+                  "catching up from the backup repository, to {}",
+                  it.range().ends().lastEntry().getValue()),
+          () -> LOG.info("no longer reading WAL from the backup repository"));
+      var task = needsRestart(node) ? NodeTask.RESTART : NodeTask.CONFIGURE;
+      inbox.send(at -> new NodeInput.TaskAsked(at, task));
+    }
+  }
+
+  private static boolean isOver(ArchivedRange range, NodeState node) {
+    return range.timeline() != node.timeline()
+        || node.postgres()
+            .standby()
+            .flatMap(InstanceStatus.Standby::replayed)
+            .filter(range::isReplayedAt)
+            .isPresent();
+  }
+
+  /** PostgreSQL 13 reads {@code restore_command} only at startup. */
+  private static boolean needsRestart(NodeState node) {
+    return node.postgres().status().filter(it -> it.serverVersion() < 14_0000).isPresent()
+        && node.lease() instanceof LeaseView.Theirs
+        && node.tasks().asked().isEmpty()
+        && !node.isLeftToOperator();
+  }
+
+  private void end(Spool... spools) {
+    Thread.ofPlatform()
+        .daemon()
+        .name("end-transfers")
+        .start(() -> new WalTransfers(host.dataDir()).end(spools));
+  }
+}

@@ -1,0 +1,16 @@
+package dev.matriarch.postgres.conf;
+
+import dev.matriarch.config.dynamic.Spool;
+import dev.matriarch.protocol.timeline.ArchivedRange;
+
+/** What a standby is catching up on from the pgBackRest repository. */
+public record RepositoryFeed(String stanza, ArchivedRange range, long segmentBytes) {
+  /**
+   * The {@code restore_command}. It refuses history files, so the standby learns timelines only
+   * from the leader. A status above 125, as for a missing program, would stop PostgreSQL.
+   */
+  public String command() {
+    return "case %%f in%s *) exit 1;; esac; pgbackrest --stanza=%s --pg1-path=\"$PWD\" %s archive-get %%f %%p || exit 1"
+        .formatted(RestoreCommand.cases(range.ends(), segmentBytes), stanza, Spool.GET.options());
+  }
+}

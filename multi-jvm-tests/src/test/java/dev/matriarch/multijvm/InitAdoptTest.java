@@ -74,7 +74,8 @@ class InitAdoptTest {
           include_dir 'conf.d'" >>conf/postgresql.conf
         echo "timezone = 'Asia/Tokyo'" >conf/conf.d/zone.conf
         echo "work_mem = '7MB'" >>data/postgresql.auto.conf
-        echo 'local all all peer
+        printf 'agents %s postgres\\n' root postgres >conf/pg_ident.conf
+        echo 'local all all peer map=agents
           host all postgres all scram-sha-256' >conf/pg_hba.conf
         pg_ctl start -D conf -l by-hand.log
         """);

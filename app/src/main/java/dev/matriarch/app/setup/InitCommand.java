@@ -237,8 +237,7 @@ public final class InitCommand implements Callable<Integer> {
     }
     if (options.archives()) {
       notes.append(
-          "Once the cluster is running, run \"matriarch backup\". WAL is not archived before"
-              + " that.\n");
+          "The leader takes the first backup by itself; \"matriarch backup\" waits for it.\n");
     }
     return notes.toString();
   }

@@ -44,7 +44,7 @@ class DerivedConfigurationTest {
     return ((SettingsResult.Loaded) SettingsLoader.parse(text)).settings();
   }
 
-  private AgentSettings derived(Member member) {
+  private AgentSettings derived(String text, Member member) {
     var members =
         new TreeMap<>(
             Map.of(
@@ -54,7 +54,10 @@ class DerivedConfigurationTest {
                 new Endpoint(member.host(), 7400)));
     var file =
         new DerivedConfiguration(
-            YamlDocument.parse(FILE, new Findings()).orElseThrow(), own, member, members);
+            YamlDocument.parse(text, new Findings()).orElseThrow(),
+            settings(text),
+            member,
+            members);
     file.setPlacement(
         Optional.of("west"), JsonNodeFactory.instance.objectNode().put("nosync", true));
     file.requireValid();
@@ -62,8 +65,19 @@ class DerivedConfigurationTest {
   }
 
   @Test
+  void anAdoptedServerPassesOnNeitherItsPinNorThePackagesDataDirectory() {
+    var adopted =
+        FILE.replace("/srv/data", "/var/lib/postgresql/15/main")
+            + "bootstrap: {system_identifier: 7726252547527562116}";
+    var replica = derived(adopted, Member.parse("10.0.0.4", 4, false));
+
+    assertThat(replica.bootstrap().systemIdentifier()).isEmpty();
+    assertThat(replica.postgresql().orElseThrow().dataDir()).hasFileName("matriarch");
+  }
+
+  @Test
   void aReplicaGetsItsOwnIdentityAndTheSameSettings() {
-    var replica = derived(Member.parse("no=fd00::4", 0, false));
+    var replica = derived(FILE, Member.parse("no=fd00::4", 0, false));
     assertThat(replica.cluster().members()).containsOnlyKeys(own.name(), new NodeId("no"));
     assertThat(replica.restApi().connectAddress()).hasToString("[fd00::4]:8009");
     assertThat(replica.tags().site()).contains("west");
@@ -78,7 +92,7 @@ class DerivedConfigurationTest {
 
   @Test
   void aWitnessGetsNoDatabasePassword() {
-    var witness = derived(Member.parse("w=10.0.0.5", 0, true));
+    var witness = derived(FILE, Member.parse("w=10.0.0.5", 0, true));
     assertThat(witness.postgresql()).isEmpty();
     assertThat(witness.cluster().dataDir()).isEqualTo(own.cluster().dataDir());
   }

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state;
 
 import dev.matriarch.protocol.lifecycle.state.server.KnownData;
+import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Generation;
 import java.util.Optional;
@@ -40,6 +41,10 @@ public record PinnedData(NodeState node) {
 
   /** For {@code matriarch list}. */
   public Optional<String> problem() {
+    if (awaited().isPresent()
+        && node.postgres().seen().orElse(null) instanceof Observation.Seen.Unresponsive it) {
+      return Optional.of("cannot adopt its server, which it could not query: " + it.why());
+    }
     return mismatch()
         .or(() -> obstacle().filter(_ -> node.postgres().data() instanceof KnownData.Empty));
   }

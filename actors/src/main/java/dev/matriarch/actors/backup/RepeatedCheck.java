@@ -9,7 +9,7 @@ import java.util.function.Function;
 /**
  * Repeats a blocking check in the background, and at once when its subject changes. For one thread.
  */
-final class RepeatedCheck<S> {
+public final class RepeatedCheck<S> {
 
   private static final Duration AFTER_PASS = Duration.ofMinutes(1);
   private static final Duration AFTER_FAILURE = Duration.ofSeconds(15);
@@ -21,16 +21,16 @@ final class RepeatedCheck<S> {
   private Optional<String> failure = Optional.empty();
   private Duration dueAt = Duration.ZERO;
 
-  RepeatedCheck(String name, Function<S, Optional<String>> check) {
+  public RepeatedCheck(String name, Function<S, Optional<String>> check) {
     this.name = name;
     this.check = check;
   }
 
-  Optional<String> failure() {
+  public Optional<String> failure() {
     return failure;
   }
 
-  void look(S current, Duration now) {
+  public void look(S current, Duration now) {
     if (running.filter(Future::isDone).isPresent()) {
       if (running.get().state() == Future.State.SUCCESS) {
         failure = running.get().resultNow();
@@ -48,7 +48,7 @@ final class RepeatedCheck<S> {
   }
 
   /** Cancels a running check, and forgets the last result. */
-  void reset() {
+  public void reset() {
     running.ifPresent(it -> it.cancel(true));
     running = Optional.empty();
     subject = Optional.empty();

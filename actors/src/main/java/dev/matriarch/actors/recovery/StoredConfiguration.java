@@ -3,6 +3,7 @@ package dev.matriarch.actors.recovery;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.actors.backup.PgBackRest;
+import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.conf.RestoredFiles;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.OsUser;
@@ -22,6 +23,7 @@ import java.util.Map;
  * @param hba the leader's {@code pg_hba.conf}; empty if it comes from the dynamic configuration
  * @param hosts of the members
  * @param rewind the name of that role, or ""
+ * @param usesPeerLogin the agents do not know the superuser's password, which applications may use
  */
 public record StoredConfiguration(
     String scope,
@@ -32,7 +34,9 @@ public record StoredConfiguration(
     List<String> hosts,
     String superuser,
     String replication,
-    String rewind) {
+    String rewind,
+    int port,
+    boolean usesPeerLogin) {
 
   static final String SUFFIX = ".matriarch";
 
@@ -59,7 +63,9 @@ public record StoredConfiguration(
         List.of(),
         "postgres",
         "",
-        "");
+        "",
+        Quantity.integer(parameters.getOrDefault("port", "")).orElse(5432L).intValue(),
+        false);
   }
 
   static StoredConfiguration read(Path file) throws IOException {
@@ -70,7 +76,7 @@ public record StoredConfiguration(
    * Archives it like a history file: pgBackRest encrypts it, replaces an earlier one, needs no
    * lock, and refuses if the stanza is for other data.
    */
-  public void store(PgBackRest pgBackRest, int timeline) throws IOException {
+  void store(PgBackRest pgBackRest, int timeline) throws IOException {
     var host = pgBackRest.host();
     var file = host.agentDir().resolve(fileName(timeline));
     try (var text =

@@ -6,10 +6,13 @@ import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The first leader restores a backup.
@@ -34,19 +37,33 @@ record BackupOrigin(
 
   @Override
   public Map<String, ?> local(Member member) {
-    var roles =
-        Map.of(
-            "replication",
-            Map.of("username", hba.replicationRole()),
-            "rewind",
-            Map.of("username", hba.rewindRole()));
-    return member.isWitness()
-        ? Map.of()
-        : Map.of(
-            "bootstrap",
-            Map.of("from_backup", keys),
-            "postgresql",
-            Map.of("authentication", roles));
+    if (member.isWitness()) {
+      return Map.of();
+    }
+
+    var roles = new TreeMap<String, Object>();
+    roles.put("replication", Map.of("username", hba.replicationRole()));
+    roles.put("rewind", Map.of("username", hba.rewindRole()));
+    var section = new TreeMap<String, Object>(Map.of("authentication", roles));
+    if (keepsSuperuserPassword()) {
+      roles.put("superuser", Collections.<String, @Nullable String>singletonMap("password", null));
+      section.put("use_unix_socket", true);
+    }
+    if (port() != DataOrigin.super.port()) {
+      section.put("listen", "*:" + port());
+      section.put("connect_address", member.at(port()));
+    }
+    return Map.of("bootstrap", Map.of("from_backup", keys), "postgresql", section);
+  }
+
+  @Override
+  public boolean keepsSuperuserPassword() {
+    return stored.usesPeerLogin();
+  }
+
+  @Override
+  public int port() {
+    return stored.port();
   }
 
   @Override
@@ -121,8 +138,8 @@ record BackupOrigin(
             notes.add(
                 "the pg_hba line \"%s\" is left out, because it names a file.".formatted(it)));
     notes.add(
-        "the CA, the REST login and the password of %s are new. The applications' roles keep their passwords."
-            .formatted(superuser()));
+        "the CA, the REST login and the passwords of the agents' roles%s are new. Other roles keep their passwords."
+            .formatted(keepsSuperuserPassword() ? "" : " and of " + superuser()));
     return notes;
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.app.setup;
 
 import dev.matriarch.actors.recovery.StoredConfiguration;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.postgres.conf.PlainHbaLines;
 import dev.matriarch.postgres.conf.RestoredFiles;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -63,8 +64,8 @@ record CarriedHba(StoredConfiguration stored, List<String> clients, boolean adds
             .toList();
     lines.addAll(ofAgents);
 
-    for (var line :
-        old().stream().filter(INCLUDE.asMatchPredicate().negate()).map(this::withTls).toList()) {
+    var kept = old().stream().filter(INCLUDE.asMatchPredicate().negate()).toList();
+    for (var line : addsTls ? PlainHbaLines.requiringTls(kept) : kept) {
       if (!isOfOldMember(line)) {
         lines.add(line);
       } else if (!isOfAgent(line)) {
@@ -88,12 +89,6 @@ record CarriedHba(StoredConfiguration stored, List<String> clients, boolean adds
             ? DynamicSettingsReader.read(stored.config()).settings().pgHba()
             : stored.hba();
     return RestoredFiles.hbaRules(String.join("\n", lines));
-  }
-
-  private String withTls(String line) {
-    return addsTls && !isLoopback(field(line, 3)) && !line.contains("reject")
-        ? line.replaceFirst("^host(nossl)?\\b", "hostssl")
-        : line;
   }
 
   private boolean isOfAgent(String line) {

@@ -184,7 +184,7 @@ public final class InitCommand implements Callable<Integer> {
             hostSteps(),
             psql(target, cluster),
             cluster.origin().port(),
-            clientNetworks(),
+            clientNetworks(cluster.origin()),
             notes(target),
             target.caKey(),
             Openssl.MEMBER_DAYS);
@@ -200,8 +200,8 @@ public final class InitCommand implements Callable<Integer> {
             .formatted(word(target.pgpass()), hosts, origin.superuser());
   }
 
-  private String clientNetworks() {
-    if (adoption.isGiven()) {
+  private String clientNetworks(DataOrigin origin) {
+    if (!(origin instanceof DataOrigin.Empty)) {
       return Stream.concat(Stream.of("the same hosts as before"), clients.stream())
           .collect(Collectors.joining(", "));
     }

@@ -43,7 +43,9 @@ class CarriedConfigurationTest {
           List.of("10.0.0.1"),
           "postgres",
           "replicator",
-          "rewinder");
+          "rewinder",
+          5432,
+          false);
 
   @Test
   void whatWouldBlockASmallerClusterElsewhereIsLeftOutAndNamed() {

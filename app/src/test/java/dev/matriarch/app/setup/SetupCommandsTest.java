@@ -428,6 +428,11 @@ class SetupCommandsTest {
           main 192.0.2.1 --virtual-ip 192.0.2.9/24 | --virtual-ip is not
           main 192.0.2.1 --witness 192.0.2.2 --strict | there is no standby
           main 192.0.2.1 --backup relative | --backup is not
+          main 192.0.2.1 --from-backup | requires the repository
+          main 192.0.2.1 --to latest | require --from-backup
+          main 192.0.2.1 --from-backup --backup /b --to noon | not a valid time
+          main 192.0.2.1 --from-backup --backup /b --to 2999-01-01T00:00Z | in the future
+          main 192.0.2.1 --from-backup --backup /b --stanza a;b | --stanza is not
           main 192.0.2.1 --backup /b --s3-region a | require --backup s3
           main 192.0.2.1 --backup s3://abc --s3-key-file /dev/null | ACCESS_KEY:SECRET_KEY
           main 192.0.2.1 --data-dir pg/data | an absolute path

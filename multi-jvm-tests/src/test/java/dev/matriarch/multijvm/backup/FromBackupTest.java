@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +52,7 @@ class FromBackupTest {
   @ParameterizedTest
   @ValueSource(strings = {"2.45", "newest"})
   void aClusterAndACopyReturnWithTheLastConfiguration(String version) throws IOException {
-    start(version, true);
+    start(version, 15, true);
     var key = "--backup-key-file=" + included.resolve("backup-key.conf");
     node.execute(
         "CREATE SUBSCRIPTION orders CONNECTION 'host=/missing' PUBLICATION p WITH (connect ="
@@ -100,7 +101,7 @@ class FromBackupTest {
 
   @Test
   void anOlderRepositoryWithAHoleIsRecoveredAsFarAsItGoes() throws IOException {
-    start("2.45", false);
+    start("2.45", 15, false);
     insert(1);
     var hole =
         node.query(
@@ -129,7 +130,38 @@ class FromBackupTest {
     recover("1", "5");
   }
 
-  private void start(String version, boolean encrypts) {
+  @Test
+  void aCopyHasTheDataFromBeforeAMajorUpgradeAlsoAfterAnInterruptedRestore() throws IOException {
+    start("newest", 13, false);
+    var early = insert(1);
+    insert(2);
+    node.operate("upgrade", "--to", "15", "--keep", "none", "--force");
+    node.operate("backup");
+    insert(3);
+    node.crash();
+    assertThat(init("main", GONE)).contains("PostgreSQL 15");
+    UncheckedFiles.delete(folders());
+
+    assertThat(init("staging", "--stanza=main", "--to=" + early)).contains("PostgreSQL 13");
+    // The replay blocks on this file.
+    var segment =
+        files().keySet().stream()
+            .filter(it -> it.toString().matches(".*/13-1/.*0003-.*"))
+            .findFirst()
+            .orElseThrow();
+    var kept = Files.move(segment, repository.resolve("kept"));
+    cluster.asPostgres("mkfifo", segment.toString()).require();
+    install();
+    await("the replay", () -> Files.exists(node.dataDir().resolve("postmaster.pid")));
+    node.killAgent();
+    Files.move(kept, segment, StandardCopyOption.REPLACE_EXISTING);
+    node.start();
+
+    assertThat(cluster.awaitHealthy().query("TABLE t")).containsExactly("1");
+  }
+
+  private void start(String version, int major, boolean encrypts) {
+    PostgresPrograms.of(15);
     cluster =
         TestCluster.onLoopback(
             "from-backup-" + version + "-" + encrypts,
@@ -153,7 +185,7 @@ class FromBackupTest {
     node.setEnvironment("PGBACKREST_CONFIG", node.stateDir() + "/pgbackrest.conf");
     node.setEnvironment("PGBACKREST_CONFIG_INCLUDE_PATH", included.toString());
     node.setEnvironment("PATH", path);
-    node.setPrograms(PostgresPrograms.of(15));
+    node.setPrograms(PostgresPrograms.of(major));
     node.edit(it -> it.replaceFirst("(?m)^scope: .*", "scope: main"));
     node.edit(
         "  dcs:\n",
@@ -200,12 +232,20 @@ class FromBackupTest {
     assertThat(folders()).doesNotExist();
   }
 
-  private void recover(String... rows) throws IOException {
-    var written = Files.readString(folders().resolve("node1/matriarch.yml"));
+  static void useBootstrapSection(Path folders, JvmNode node) throws IOException {
+    var written = Files.readString(folders.resolve("node1/matriarch.yml"));
     var section = BOOTSTRAP.matcher(written).results().findFirst().orElseThrow().group();
     node.edit(it -> BOOTSTRAP.matcher(it).replaceFirst(Matcher.quoteReplacement(section)));
+  }
+
+  private void install() throws IOException {
+    useBootstrapSection(folders(), node);
 
     replaceHost();
+  }
+
+  private void recover(String... rows) throws IOException {
+    install();
     assertThat(cluster.awaitHealthy().query("SELECT n FROM t ORDER BY n")).containsExactly(rows);
     awaitListed("of stanza main: last commit at 2");
   }

@@ -1,7 +1,10 @@
-package dev.matriarch.actors.backup;
+package dev.matriarch.actors.recovery;
 
-import dev.matriarch.actors.recovery.StoredConfiguration;
+import dev.matriarch.actors.backup.PgBackRest;
+import dev.matriarch.actors.backup.RepeatedCheck;
+import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.RestoredFiles;
@@ -86,6 +89,7 @@ public final class ConfigurationBackup {
       var parameters = new TreeMap<>(own.parameters());
       for (var file : files.files()) {
         Optional.ofNullable(RestoredFiles.parameters(text(file)).get("ssl"))
+            .filter(it -> Quantity.truth(it).orElse(false))
             .ifPresent(it -> parameters.putIfAbsent("ssl", it));
       }
 
@@ -98,13 +102,15 @@ public final class ConfigurationBackup {
               host.agent().cluster().members().values().stream().map(Endpoint::host).toList(),
               own.superuser().username(),
               own.replication().username(),
-              own.rewind().map(it -> it.username()).orElse(""))
+              own.rewind().map(it -> it.username()).orElse(""),
+              own.port(),
+              own.useUnixSocket() && own.superuser().password().isEmpty())
           .store(new PgBackRest(host, subject.stanza()), subject.timeline());
       return Optional.empty();
     } catch (IOException | RuntimeException e) {
       return Optional.of(
           "could not store the dynamic configuration in the backup repository: "
-              + RepositoryWatch.reason(e));
+              + StepFailure.reason(e));
     }
   }
 

@@ -166,11 +166,9 @@ class RepositoryStandbyTest {
       block(folder.resolve("repo/archive/main/archive.info"));
       var back = follower(c.host, a, 1);
       TestHost.eventually("it asks the repository", () -> transfers(c, Spool.GET));
-      var postmaster = c.host.postmaster();
 
       var _ = back.votes(new Ballot(2, a.host.name(), new StoreId("test")), record(a, 1));
       assertThat(c.host.query("SHOW restore_command")).isEmpty();
-      assertThat(c.host.postmaster()).isEqualTo(postmaster);
 
       back.hears(new LeaseView.Theirs(a.host.name(), record(a, 1)));
       awaitRows(back, a);

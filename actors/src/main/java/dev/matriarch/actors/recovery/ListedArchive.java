@@ -101,7 +101,7 @@ final class ListedArchive implements WalArchive {
 
   @Override
   public Optional<Instant> recordedStart(int timeline) {
-    return read(StoredConfiguration.fileName(timeline), StoredConfiguration::read)
+    return stored(StoredConfiguration.fileName(timeline))
         .map(it -> Instant.ofEpochMilli(it.began()));
   }
 
@@ -110,7 +110,11 @@ final class ListedArchive implements WalArchive {
     return top.descendingKeySet().stream()
         .filter(it -> it.endsWith(StoredConfiguration.SUFFIX))
         .findFirst()
-        .flatMap(it -> read(it, StoredConfiguration::read));
+        .flatMap(this::stored);
+  }
+
+  private Optional<StoredConfiguration> stored(String file) {
+    return read(file, StoredConfiguration::read).flatMap(it -> it);
   }
 
   Instant lastWrite() {

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.recovery;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.actors.backup.PgBackRest;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What the leader of a timeline keeps beside its WAL, as JSON.
@@ -68,8 +70,13 @@ public record StoredConfiguration(
         false);
   }
 
-  static StoredConfiguration read(Path file) throws IOException {
-    return JSON.readValue(file.toFile(), StoredConfiguration.class);
+  /** Empty if it is damaged, which must not prevent the recovery of the data. */
+  static Optional<StoredConfiguration> read(Path file) throws IOException {
+    try {
+      return Optional.ofNullable(JSON.readValue(file.toFile(), StoredConfiguration.class));
+    } catch (JsonProcessingException _) {
+      return Optional.empty();
+    }
   }
 
   /**

@@ -106,7 +106,7 @@ record BackupOrigin(
     if (plan.configuration().isPresent()) {
       return "the dynamic configuration that was last in force";
     }
-    return "the repository has no dynamic configuration. %s Check \"matriarch show-config\"."
+    return "the repository has no usable dynamic configuration. %s Check \"matriarch show-config\"."
         .formatted(
             stored.parameters().isEmpty()
                 ? "The backup's postgresql.conf could not be read either, so the defaults apply."

@@ -444,6 +444,13 @@ class SetupCommandsTest {
   }
 
   @Test
+  void noEmptyClusterIsWrittenForAStanzaWithBackups(@TempDir Path repository) throws IOException {
+    Files.createDirectories(repository.resolve("backup/main/20270314-010002F"));
+
+    changesNothing("init --dir ./c main 192.0.2.1 --backup " + repository, "init --from-backup");
+  }
+
+  @Test
   void aLineBreakCannotReachAFile() {
     for (var text : List.of("db1\n", "a\nb=db1", "192.0.2.1\n")) {
       assertThatThrownBy(() -> Member.parse(text, 1, false)).isInstanceOf(CliFailure.class);

@@ -118,7 +118,8 @@ class FromBackupTest {
         .forEach(UncheckedFiles::delete);
 
     refused(hole + " is missing", "main", GONE);
-    assertThat(init("main", GONE, "--stop-at-hole")).contains("has no dynamic configuration");
+    assertThat(init("main", GONE, "--stop-at-hole"))
+        .contains("has no usable dynamic configuration");
     recover("1");
     awaitListed(hole + " on is lost");
     assertThat(node.query("SHOW max_connections")).containsExactly("123");
@@ -126,6 +127,7 @@ class FromBackupTest {
     // No commit follows this time, and the abandoned timeline still has later segments.
     var time = insert(5);
     node.crash();
+    Files.writeString(repository.resolve("archive/main/15-1/00000009.matriarch"), "{");
     init("main", GONE, "--to=" + time);
     recover("1", "5");
   }

@@ -171,6 +171,7 @@ class RepositoryStandbyTest {
       assertThat(c.host.query("SHOW restore_command")).isEmpty();
 
       back.hears(new LeaseView.Theirs(a.host.name(), record(a, 1)));
+      TestHost.eventually("it gives up", () -> back.view().self().rebuilding().isPresent());
       awaitRows(back, a);
       assertThat(c.host.root()).isDirectoryContaining("glob:**.replaced");
       assertThat(transfers(c, Spool.GET)).isFalse();

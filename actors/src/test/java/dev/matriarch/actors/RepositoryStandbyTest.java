@@ -178,6 +178,15 @@ class RepositoryStandbyTest {
 
       a.host.query("SELECT pg_switch_wal()");
       TestHost.eventually("the archiver hangs", () -> transfers(a, Spool.PUSH));
+      var loaded = a.host.query("SELECT pg_conf_load_time()");
+      a.host.postgres.resources().reloadRequested().set(true);
+      a.supervisor.tell(new Supervisor.Task(NodeTask.CONFIGURE));
+      TestHost.eventually(
+          "the reload", () -> !a.host.answers("SELECT pg_conf_load_time()", loaded));
+      awaitRows(back, a);
+      assertThat(a.host.postgres.agentDir().resolve("control/postgresql.log"))
+          .content()
+          .doesNotContain("Killed");
       a.hears(new LeaseView.Theirs(c.host.name(), record(c, 2)));
       TestHost.eventually("it ends with the primary", () -> !transfers(a, Spool.PUSH));
     }

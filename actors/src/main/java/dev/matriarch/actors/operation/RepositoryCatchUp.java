@@ -68,7 +68,9 @@ final class RepositoryCatchUp {
 
   /** Called after each decision. */
   void look(NodeState node) {
-    var isRunning = node.postgres().postmaster().isPresent();
+    // There is no observation just after an operation.
+    var isRunning =
+        node.postgres().observed().map(it -> it.postmaster().isPresent()).orElse(wasRunning);
     if (wasRunning && !isRunning && node.dynamic().backup().isPresent()) {
       end(Spool.values());
     }

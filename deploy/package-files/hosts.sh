@@ -4,16 +4,20 @@
 declare -A address=([node1]=10.0.0.1 [node2]=10.0.0.2 [node3]=10.0.0.3 [client]=10.0.0.10)
 declare -A container=() init=()
 
+make_disk() {
+  local host=$1 dir=$work/$1
+  mkdir -p "$dir"/{root,upper,work} "$cgroup/$host"
+  mount -t overlay -o "lowerdir=$image,upperdir=$dir/upper,workdir=$dir/work" overlay "$dir/root"
+  echo "$host" >"$dir/root/etc/hostname"
+  printf '127.0.0.1 localhost\n%s %s\n' "${address[$host]}" "$host" >"$dir/root/etc/hosts"
+}
+
 make_hosts() {
-  local host dir
+  local host
   mount -t tmpfs tmpfs /run
   ip link add name switch up type bridge
   for host in "${!address[@]}"; do
-    dir=$work/$host
-    mkdir -p "$dir"/{root,upper,work} "$cgroup/$host"
-    mount -t overlay -o "lowerdir=$image,upperdir=$dir/upper,workdir=$dir/work" overlay "$dir/root"
-    echo "$host" >"$dir/root/etc/hostname"
-    printf '127.0.0.1 localhost\n%s %s\n' "${address[$host]}" "$host" >"$dir/root/etc/hosts"
+    make_disk "$host"
     ip netns add "$host"
     ip link add "$host" up master switch type veth peer name eth0 netns "$host"
     ip -n "$host" address add "${address[$host]}/24" dev eth0
@@ -91,6 +95,14 @@ kill_host() {
   disconnect "$1"
   kill -KILL "${init[$1]}"
   await 60 is_off "$1"
+}
+
+# The host must be off.
+replace_disk() {
+  journal "$1" -o short-precise >"$logs/$1.replaced.journal"
+  umount "$work/$1/root"
+  rm -rf --one-file-system -- "${work:?}/$1"
+  make_disk "$1"
 }
 
 # journal HOST OPTION...: also of a host that is off.

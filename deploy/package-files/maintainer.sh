@@ -19,7 +19,7 @@ reload_units() { [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
 after_installation() {
   reload_units
   if [ -z "$1" ]; then
-    echo 'matriarch: nothing is running yet. For a new cluster run "matriarch init" once; see /usr/share/doc/matriarch/getting-started/tutorial.md'
+    echo 'matriarch: nothing is running yet. For a new cluster run "matriarch init" once, with --adopt if your server has data; see /usr/share/doc/matriarch/getting-started/tutorial.md'
   elif [ -n "$(agents)" ]; then
     echo "matriarch: PostgreSQL keeps running, and these agents still run $1:"
     agents

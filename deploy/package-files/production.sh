@@ -37,7 +37,7 @@ type_on() {
 # run_production STEP [OPTION]: the option replaces --secure.
 run_production() {
   local lines line host
-  mapfile -t lines < <(page_commands production "$1")
+  mapfile -t lines < <(page_commands getting-started/production "$1")
   ((${#lines[@]} > 0)) || die "the page has no commands in step $1"
   for line in "${lines[@]}"; do
     host=${line##*# on } line=${line/--secure/${2:---secure}}
@@ -62,7 +62,12 @@ login() {
 }
 answers() { [[ $(login "$1" psql -XAtc 'SELECT pg_is_in_recovery()' 2>>"$logs/client.log") == f ]]; }
 pooler() { echo "host=${address[$1]} port=6432 sslmode=verify-full"; }
+has_backup() { grep -q '^matriarch_backup_last_success_timestamp_seconds.* [1-9]' <(rest "$(leader)" metrics); }
 is_scraped() { on client curl -sf 'http://127.0.0.1:9090/api/v1/query?query=sum(up)' | grep -q '"3"'; }
+
+# The writer uses this connection string from its next session on.
+connect_application() { echo "$1 user=app password=$app_password" >"$work/connection"; }
+printed_connection() { in_home node1 "$(printed getting-started/production.md 'matriarch dsn')" 2>/dev/null; }
 
 await_production() {
   local node
@@ -74,13 +79,15 @@ await_production() {
 # set_up_production PACKAGE.deb OPTION
 set_up_production() {
   step 'setting up the production cluster'
-  expect "the manual needs at most $commands_max commands" test "$(page_commands production | wc -l)" -le "$commands_max"
+  expect "the manual needs at most $commands_max commands" test "$(page_commands getting-started/production | wc -l)" -le "$commands_max"
   cp "$1" "$work/client/root/root/matriarch_0_amd64.deb"
   run_production 1 "$2"
   run_production 2
   await_healthy
+  # 0.4.0 does not take the first backup by itself.
+  [[ $production != hardening ]] || type_on node2 'matriarch backup'
   run_production 3
-  run_production 4
+  await 180 has_backup
   cp "$written/ca.crt" "$work/client/root/root/"
   on "$(leader)" runuser -u postgres -- "$pg_bin/psql" -Xq -c "CREATE USER app PASSWORD '$app_password'" -c 'CREATE DATABASE app OWNER app'
   await_production
@@ -98,6 +105,7 @@ expect_secure_cluster() {
   local node superuser
   superuser=$(on node1 matriarch password show superuser)
   expect "doctor --strict objects to nothing but PgBouncer's version" passes_doctor
+  expect 'the manual has the connection string that dsn prints' same "$(printed_connection)" "$(printed getting-started/production.md host=)"
   expect 'the certificate names the virtual IP' answers "host=$virtual_ip sslmode=verify-full"
   expect 'the standbys verify the primary' grep -q verify-full <(on "$(standby)" runuser -u postgres -- psql -XAtc 'TABLE pg_stat_wal_receiver')
   expect 'the configuration needs a login' not rest node1 config
@@ -190,12 +198,19 @@ stop_load() {
 
 # The rows are read one by one, so that they cross the network.
 lose_leader() {
-  local lost rows
+  local lost rows connection
   rows=$(awk '/actually processed/ { sum += $NF } END { print sum }' "$logs/pgbench.log")
   lost=$(leader)
+  # The session must be on the host that dies, so that one comes first.
+  connection=$(printed_connection)
+  connection=${connection/host=/host=${address[$lost]},}
+  connect_application "${connection/port=/port=6432,} sslrootcert=/root/ca.crt"
+  start_writer
   step "killing the host of the leader, $lost"
   kill_host "$lost"
   forget_host "$lost"
+  expect_no_lost_row
+  say "  the longest gap between two rows was $(longest_gap 0) ms"
   await_production
   expect "all $rows transactions are there" same "$rows" "$(login "$(pooler "${nodes[0]}")" psql -XAtc 'TABLE pgbench_history' | grep -c "$row_text")"
   expect "the timer's service takes a backup" on "$(leader)" systemctl start matriarch-backup@diff

@@ -9,7 +9,7 @@ page_commands() {
     /^```/ { inside = ($0 == "```sh"); next }
     /^## / && !inside { heading = $2 }
     inside && NF && (step == "" || heading == step ".")
-  ' "$files/../../docs/getting-started/$1.md"
+  ' "$files/../../docs/$1.md"
 }
 
 # copy_between_hosts HOST 'scp OPTIONS SOURCE ADDRESS: ...': stands in for scp, because the hosts have no SSH.
@@ -31,7 +31,7 @@ rpm_command() { sed -n "s/^\(dnf install .*postgresql\)[0-9]*\(-server .*\)/\1$m
 # run_tutorial STEP
 run_tutorial() {
   local lines line host in_home=(env -C /root bash -c)
-  mapfile -t lines < <(page_commands tutorial "$1")
+  mapfile -t lines < <(page_commands getting-started/tutorial "$1")
   ((${#lines[@]} > 0)) || die "the tutorial has no commands in step $1"
   for line in "${lines[@]}"; do
     [[ $format == deb || $line != apt-get*.deb* ]] || line=$(rpm_command)
@@ -55,4 +55,4 @@ run_tutorial() {
   done
 }
 
-expect_whole_tutorial() { expect 'every command of the tutorial was run' same "$tutorial_commands_run" "$(page_commands tutorial | wc -l)"; }
+expect_whole_tutorial() { expect 'every command of the tutorial was run' same "$tutorial_commands_run" "$(page_commands getting-started/tutorial | wc -l)"; }

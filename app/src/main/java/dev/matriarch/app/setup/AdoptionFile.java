@@ -54,7 +54,7 @@ record AdoptionFile(String member, String host, String loginHost, int checksum, 
     var isSource = settings.name().equals(new NodeId(member));
     if (isSource != InstallCommand.isThisHost(host)) {
       throw new CliFailure(
-          "this is the folder of %s, and the server to adopt is that of %s at %s; nothing was changed. Install each folder on its own host."
+          "the folder of %s is for another host (the server to adopt is %s at %s); nothing was changed. Install each folder on its own host."
               .formatted(settings.name(), member, host));
     }
     if (!isSource) {

@@ -31,6 +31,7 @@ class SuiteTablesTest {
                 "deb",
                 "production",
                 "hardening",
+                "adoption",
                 "container",
                 "rpm",
                 "ansible",

@@ -28,6 +28,7 @@ public final class Priority {
   private static final int NICE = Integer.getInteger("matriarch.nice", 0);
 
   private static final Duration CHECK_EVERY = Duration.ofSeconds(5);
+  private static final Duration STARTUP = Duration.ofSeconds(30);
   private static final Path AUTOGROUP = Path.of("/proc/self/autogroup");
 
   /** CAP_IPC_LOCK and CAP_SYS_NICE, which the systemd unit grants. */
@@ -87,13 +88,13 @@ public final class Priority {
   /** Covers threads and mappings that are new since the last check, and detects spinning. */
   private static void maintain(boolean hasPriority) {
     var usage = CpuUsage.NORMAL;
-    while (true) {
+    for (var age = Duration.ZERO; ; age = age.plus(CHECK_EVERY)) {
       var cpuBefore = cpuTime();
       var began = System.nanoTime();
       LockSupport.parkNanos(CHECK_EVERY.toNanos());
       var cores = (double) cpuTime().minus(cpuBefore).toNanos() / (System.nanoTime() - began);
       var before = usage;
-      usage = usage.after(cores);
+      usage = usage.after(cores, age);
       var _ = PosixCalls.lockMemory();
       if (hasPriority) {
         var _ = setNice(usage == CpuUsage.SPINNING ? 0 : NICE);
@@ -107,11 +108,16 @@ public final class Priority {
     }
   }
 
-  /** A start or a failover may keep a CPU busy for one interval, but not for two. */
+  /** A failover may keep a CPU busy for one interval, but not for two. */
   enum CpuUsage {
     NORMAL,
     HIGH,
     SPINNING;
+
+    /** A starting agent is busy for longer, and may already hold the lease of a running primary. */
+    CpuUsage after(double cores, Duration age) {
+      return age.compareTo(STARTUP) < 0 ? NORMAL : after(cores);
+    }
 
     /** The state after an interval in which the agent used so many CPUs on average. */
     CpuUsage after(double cores) {

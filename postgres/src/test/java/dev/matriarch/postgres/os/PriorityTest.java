@@ -102,6 +102,12 @@ class PriorityTest {
     assertThat(CpuUsage.SPINNING.after(0.1)).isEqualTo(CpuUsage.NORMAL);
   }
 
+  @Test
+  void aSlowStartIsNotSpinning() {
+    assertThat(CpuUsage.HIGH.after(0.9, Duration.ofSeconds(5))).isEqualTo(CpuUsage.NORMAL);
+    assertThat(CpuUsage.HIGH.after(0.9, Duration.ofMinutes(1))).isEqualTo(CpuUsage.SPINNING);
+  }
+
   /** Root without its privileges stands in for the unit's user, who may not read the classes. */
   private static List<String> run(Class<?> main, String capabilities)
       throws IOException, InterruptedException {

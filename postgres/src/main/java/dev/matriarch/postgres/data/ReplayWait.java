@@ -3,6 +3,7 @@ package dev.matriarch.postgres.data;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.StallDetector;
+import dev.matriarch.postgres.process.ArchiveCommands;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.protocol.model.Lsn;
@@ -64,7 +65,16 @@ record ReplayWait(Path dataDir, Connection connection, Duration standstill) {
 
   /** Returns the failure if replay stalls. */
   Optional<String> untilRecoveryEnds() throws SQLException, InterruptedException {
-    return until(_ -> false, Optional::empty);
+    return until(_ -> false, this::releaseBarrier);
+  }
+
+  /** From PostgreSQL 19 on, recovery ends only after every server process has responded. */
+  private Optional<String> releaseBarrier() throws SQLException {
+    if (Sql.value(connection, WAIT_EVENT).equals(Optional.of("ProcSignalBarrier"))) {
+      RunningPostmaster.find(dataDir)
+          .ifPresent(it -> ArchiveCommands.cancelAtBarrier(it.process()));
+    }
+    return Optional.empty();
   }
 
   /** Returns the failure if replay stalls, or the WAL ends too early. */

@@ -104,6 +104,12 @@ public final class ArchiveCommands {
     }
   }
 
+  /** Cancels what keeps the checkpointer and the archiver from responding to other processes. */
+  public static void cancelAtBarrier(ProcessId postmaster) {
+    cancelCleanup(postmaster, Duration.ZERO);
+    cancel(titled(postmaster, ARCHIVER), "archive_command", Duration.ZERO);
+  }
+
   /** Makes the archiver look for files to archive. Otherwise it does so once a minute. */
   public static void wakeArchiver(ProcessId postmaster) {
     titled(postmaster, ARCHIVER).forEach(it -> it.signal(PosixCalls.SIGUSR1));

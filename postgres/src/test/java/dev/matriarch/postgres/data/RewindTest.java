@@ -107,9 +107,13 @@ class RewindTest {
     var checkpointer =
         Long.parseLong(
             b.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'"));
+    // From 19 on, a promotion needs the checkpointer. It takes 100 ms for each dirty page
+    // afterward.
+    a.execute("CREATE TABLE dirty WITH (fillfactor = 10) AS SELECT generate_series(1, 10000)");
+    eventually(() -> b.query("SELECT to_regclass('dirty') IS NOT NULL").equals("t"));
+    assertThat(b.promote(1, 2)).isInstanceOf(Promote.Result.Promoted.class);
     assertThat(new ProcessBuilder("kill", "-STOP", Long.toString(checkpointer)).start().waitFor())
         .isZero();
-    assertThat(b.promote(1, 2)).isInstanceOf(Promote.Result.Promoted.class);
     b.execute("INSERT INTO t VALUES (7)");
     eventually(() -> c.query("SELECT count(*) FROM t").equals("1"));
     b.kill();

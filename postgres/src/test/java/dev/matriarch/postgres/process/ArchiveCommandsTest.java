@@ -94,6 +94,19 @@ class ArchiveCommandsTest {
     assertThat(promotion.get()).isInstanceOf(Promote.Result.Promoted.class);
   }
 
+  /** From PostgreSQL 19 on, the server itself would. */
+  @Test
+  void aPromotionDoesNotWaitForTheArchiveCommand() throws Exception {
+    var b = fixture.copy("b", a);
+    b.follow(a);
+    b.configure("archive_mode = always", "archive_command = " + ParameterText.quote(hanging(b)));
+    b.start();
+    a.execute("CREATE TABLE t AS SELECT 1; SELECT pg_switch_wal(); INSERT INTO t VALUES (2)");
+    awaitHanging(b);
+
+    assertThat(b.promote(1, 2)).isInstanceOf(Promote.Result.Promoted.class);
+  }
+
   @Test
   void aRestoreCommandWithoutTheTrapIsLeftAlone() throws Exception {
     var b = fixture.copy("b", a);

@@ -12,7 +12,7 @@ from_git() {
   # Linting and compiling the tests would take most of the time.
   sed -i -E '/<arg>-(Xplugin:|Werror)/d' "$work/sources/pom.xml"
   sed -i 's/-DskipTests/-Dmaven.test.skip=true -Dexec.skip/' "$work/sources/deploy/package"
-  try env DPKG_DEB_COMPRESSOR_LEVEL=0 "$work/sources/deploy/package" --formats deb --cache witness --output "$work/new"
+  try env DPKG_DEB_COMPRESSOR_TYPE=none "$work/sources/deploy/package" --formats deb --cache witness --output "$work/new"
 }
 
 unpack_for Package "${1:?usage: released-package.sh COMMIT}"

@@ -13,8 +13,8 @@ renumber_distribution() {
 
 build_packages() {
   local number
-  # The default level takes a minute for each package.
-  local -x DPKG_DEB_COMPRESSOR_LEVEL=0
+  # Compression takes a minute for each package.
+  local -x DPKG_DEB_COMPRESSOR_TYPE=none
   [[ ! $package_directory/new/SHA256SUMS -nt target/built/tests ]] || return 0
   number=$(sed -n 's|.*<revision>\(.*\)</revision>.*|\1|p' pom.xml)
   rm -rf "$package_directory"

@@ -80,7 +80,8 @@ class VerifyScriptTest {
     run(0, COMMIT);
     write(ACTORS + "upgrade/B.java", "");
     assertThat(list("--changed HEAD~"))
-        .containsExactly("restore", "upgrade", "upgrade-faults", "interop", "grown");
+        .containsExactly(
+            "restore", "upgrade", "upgrade-faults", "interop", "grown", "sweep-backup", "adoption");
     assertThat(list("--changed")).containsExactly("upgrade", "upgrade-faults", "interop", "grown");
   }
 
@@ -88,7 +89,8 @@ class VerifyScriptTest {
   void aMovedFileCountsWhereItWas() throws Exception {
     write(ACTORS + "backup/A.java", "class A {}");
     run(0, COMMIT + " && mkdir docs && git mv " + ACTORS + "backup/A.java docs");
-    assertThat(list("--changed HEAD")).containsExactly("restore", "interop");
+    assertThat(list("--changed HEAD"))
+        .containsExactly("restore", "interop", "sweep-backup", "adoption");
   }
 
   @Test

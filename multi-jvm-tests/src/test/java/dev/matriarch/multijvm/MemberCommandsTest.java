@@ -136,7 +136,10 @@ class MemberCommandsTest {
           "--to=" + survivor.folder().resolve("etc"),
           "" + directory.resolve(survivor.name()));
       survivor.start();
-      cluster.awaitPrimary(List.of(survivor), TIMEOUT);
+      cluster.await(
+          "the end of the promotion",
+          TIMEOUT,
+          () -> survivor.tryQuery("SELECT pg_current_wal_lsn()").isPresent());
       survivor.execute("CREATE TABLE recovered AS SELECT 1");
 
       for (var lost : cluster.others(survivor)) {

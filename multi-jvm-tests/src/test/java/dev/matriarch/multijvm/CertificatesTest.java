@@ -100,6 +100,10 @@ class CertificatesTest {
 
       third.crash();
       leader.operate("certificate", "renew", "" + directory, third.name());
+      // Without a certificate, the file keeps the leader's TLS paths, which stand in for these.
+      var file = directory.resolve(third + "/matriarch.yml");
+      UncheckedFiles.write(
+          file, UncheckedFiles.read(file).replace(leader.folder() + "/etc/", "/etc/matriarch/"));
       Initialized.join(cluster, third, leader);
       third.start();
       cluster.await(

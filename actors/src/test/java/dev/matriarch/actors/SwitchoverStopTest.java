@@ -97,7 +97,7 @@ class SwitchoverStopTest {
     a.decides("no leader");
     assertThat(a.view().self().earlyFollowers()).contains(followers);
     a.hears(new LeaseView.Theirs(B, a.record(2, B, 2, record.systemIdentifier())));
-    a.decides("waiting for the leader b to be ready");
+    TestHost.eventually("b leads", () -> a.view().leader().equals(Optional.of(B)));
     assertThat(a.view().self().earlyFollowers()).contains(followers);
     hub.ref.tell(new Members.Publish(Statuses.primary(B, new Endpoint("127.0.0.1", 1), 2)));
     TestHost.eventually("no more", () -> a.view().self().earlyFollowers().isEmpty());

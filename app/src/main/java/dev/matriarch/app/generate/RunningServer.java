@@ -54,7 +54,7 @@ public record RunningServer(
           "ssl_passphrase_command");
 
   /**
-   * The file counts where this session hides the server's value, as the driver does with TimeZone,
+   * The file counts where a connection hides the server's value, as the driver does with TimeZone,
    * and for custom parameters. SHOW has the units, but misreports archive_command and the TCP
    * parameters.
    */

@@ -70,6 +70,7 @@ public final class PrimaryChores {
   private Optional<Integer> rolesMadeOn = Optional.empty();
   private boolean checkpointing;
   private boolean makingRoles;
+  private boolean hasTriedRoles;
   private boolean rehearsed;
 
   /** Whether the data was just initialized or adopted, so that its roles have yet to be created. */
@@ -102,12 +103,14 @@ public final class PrimaryChores {
   }
 
   /**
-   * Whether others can replicate from this server. A primary needs a checkpoint on its timeline and
-   * the members' slots, and a standby only the slots.
+   * Whether others can replicate from this server. A primary needs a checkpoint on its timeline,
+   * the members' slots and, if it was just adopted, the roles. A standby needs only the slots.
    */
   public boolean isReady() {
     return slots.areReadyOnStandby()
-        || (checkpointed.isPresent() && checkpointed.equals(slots.madeOn()));
+        || (checkpointed.isPresent()
+            && checkpointed.equals(slots.madeOn())
+            && (!adopting || hasTriedRoles));
   }
 
   public void onReport(JobReport.OfChores report, Duration now) {
@@ -129,6 +132,7 @@ public final class PrimaryChores {
       case Report.SlotsNoted(var names) -> notes.done(names);
       case Report.RolesDone(var timeline, var done) -> {
         makingRoles = false;
+        hasTriedRoles = true;
         adopting = adopting && !done;
         rolesMadeOn = Optional.of(timeline).filter(_ -> done);
       }

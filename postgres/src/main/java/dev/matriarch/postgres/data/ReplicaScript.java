@@ -102,6 +102,10 @@ public record ReplicaScript(
             "%s restored a backup from before the cluster's data was replaced; its output was removed. Take a new backup."
                 .formatted(method.name()));
       }
+      if (new DataFlush(settings.dataDir()).run(SourceWatch.UNTIL_ENDED)
+          instanceof Outcome.Failed failed) {
+        return failed;
+      }
       IncarnationFile.markAsCopy(settings.dataDir());
       succeeded = true;
       return new Outcome.Done("%s has populated %s".formatted(method.name(), settings.dataDir()));

@@ -56,6 +56,7 @@ final class PrivateServer {
   private static final String HBA = "matriarch.restore.hba";
   private static final String LOG = "matriarch.restore.log";
   private static final String SPOOL = "matriarch.restore.spool";
+  private static final String NEW_TABLESPACE = "a tablespace was created during the restore";
   private static final long DEFAULT_BUFFER_BYTES = 128 << 20;
   private static final Duration POLL_EVERY = Duration.ofMillis(100);
   private static final Pattern SEGMENT = Pattern.compile("[0-9A-F]{24}");
@@ -187,10 +188,22 @@ final class PrivateServer {
     // Only status 1 of a direct read means that the file is missing, and may end the recovery.
     settings.put(
         PgConf.RESTORE_COMMAND,
-        "%s%s || %s --no-archive-async || exit $(($? == 1 ? 1 : 126))"
-            .formatted(guard, prefetching, get));
+        "%s%s || %s --no-archive-async || exit $(($? == 1 ? 1 : 126)); %s"
+            .formatted(guard, prefetching, get, plan.onlyTests() ? "" : tablespaceGuard()));
     settings.putAll(sizes());
     return settings;
+  }
+
+  /** Repeats the plan's check for each segment, because a tablespace can be created at any time. */
+  private String tablespaceGuard() {
+    var links = host.dataDir().toAbsolutePath().resolve("pg_tblspc").toString();
+    var known = new ArrayList<>(plan.tablespaces().keySet());
+    known.add("none");
+    return "for it in '%s'/*; do case ${it##*/} in %s) ;; *) if [ -L \"$it\" ]; then echo '%s' >&2; exit 126; fi ;; esac; done"
+        .formatted(
+            links.replace("'", "'\\''").replace("%", "%%"),
+            String.join("|", known),
+            NEW_TABLESPACE);
   }
 
   /** From the member's settings, but so that its server keeps its memory and its disk space. */
@@ -287,12 +300,18 @@ final class PrivateServer {
                       .map("Its last commit was at %s."::formatted)
                       .orElse("It has no commit after the backup.")));
     }
+    if (cause.contains("symbolic link \"pg_tblspc/") && plan.onlyTests()) {
+      return new StepFailure(TestCopy.NEW_TABLESPACE);
+    }
+    if (lastInLog("^(" + NEW_TABLESPACE + ")").isPresent()) {
+      return new StepFailure(
+          NEW_TABLESPACE
+              + ", and the recovery could have overwritten it. Drop the tablespace, and begin"
+              + " again.");
+    }
     if (plan.onlyTests()) {
       // The log is deleted with the copy.
-      return new StepFailure(
-          cause.contains("symbolic link \"pg_tblspc/")
-              ? TestCopy.NEW_TABLESPACE
-              : "the recovery failed: " + cause);
+      return new StepFailure("the recovery failed: " + cause);
     }
     return new StepFailure(
         "PostgreSQL has exited: %s. See %s.".formatted(cause, directory.resolve(LOG)));

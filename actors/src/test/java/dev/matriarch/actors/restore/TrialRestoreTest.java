@@ -253,6 +253,14 @@ class TrialRestoreTest {
       host.execute("DROP TABLE late");
       host.execute("CHECKPOINT");
       assertThatThrownBy(() -> test(backup, _ -> {})).hasMessage(TestCopy.NEW_TABLESPACE);
+      new RestoreDirectory(host.postgres, plan(backup)).copy(_ -> {});
+      var restore = new PrivateServer(host.postgres, plan(backup));
+      try {
+        assertThatThrownBy(() -> restore.recover(host.dynamic(), _ -> {}))
+            .hasMessageStartingWith("a tablespace was created during the restore");
+      } finally {
+        restore.stop();
+      }
       assertThat(file).doesNotExist();
       assertThat(host.query("SELECT count(*) FROM t")).isEqualTo("128");
     }

@@ -82,7 +82,8 @@ final class PackagedService {
     for (var unit : units) {
       plan.announce(
           ("%s will be stopped and disabled, because the agent runs its own PostgreSQL. The"
-                  + " service's data is kept, and does not become part of the cluster.")
+               + " service's data is kept, and does not become part of the cluster; for that, use"
+               + " init --adopt.")
               .formatted(unit));
       systemctl("disable", unit);
       systemctl("stop", unit);

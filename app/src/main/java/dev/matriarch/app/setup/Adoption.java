@@ -1,12 +1,9 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.actors.recovery.RepositoryReader;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.generate.Dsn;
 import dev.matriarch.app.generate.RunningServer;
 import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.config.dynamic.SettingsRisks;
-import dev.matriarch.postgres.conf.PlainHbaLines;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotNames;
@@ -15,65 +12,14 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
-import picocli.CommandLine.Option;
 
 /** {@code init --adopt}: the configuration with which a cluster continues a running server. */
 final class Adoption implements DataOrigin {
-  /** The options of {@code init}. */
-  static final class Options {
-    @Option(
-        names = "--adopt",
-        description =
-            "Build the cluster from the PostgreSQL server that is running on this host, with its"
-                + " data and settings.")
-    private boolean adopt;
-
-    @Option(
-        names = "--dsn",
-        paramLabel = "DSN",
-        description =
-            "With --adopt: a superuser's connection string (default: postgres, on the only server's"
-                + " socket).")
-    private Optional<String> dsn = Optional.empty();
-
-    boolean isGiven() {
-      return adopt;
-    }
-
-    Optional<DataOrigin> origin(
-        List<Member> members, ClusterOptions options, CommandLine.ParseResult typed) {
-      if (!adopt) {
-        if (dsn.isPresent()) {
-          throw new CliFailure("--dsn requires --adopt.");
-        }
-        return Optional.empty();
-      }
-      for (var other : List.of("--compose", "--from-backup")) {
-        if (typed.hasMatchedOption(other)) {
-          throw new CliFailure("--adopt cannot be combined with %s.".formatted(other));
-        }
-      }
-      var here =
-          members.stream()
-              .filter(it -> !it.isWitness() && InstallCommand.isThisHost(it.host()))
-              .toList();
-      AdoptableServer.require(
-          here.size() == 1,
-          "exactly one member with PostgreSQL must have an address of this host. Run this on the"
-              + " server's host, and list it as a member.");
-      var login = ServerLogin.of(Dsn.of(dsn.orElse(""), System.getenv()), Optional.empty());
-      return Optional.of(
-          new Adoption(AdoptableServer.of(login), here.getFirst(), members, options));
-    }
-  }
-
   private static final Map<String, String> ROLES =
       Map.of("replication", "replicator", "rewind", "rewinder", "pgbouncer", "pgbouncer_lookup");
 
@@ -266,7 +212,11 @@ final class Adoption implements DataOrigin {
 
   @Override
   public Map<String, ?> dynamic(List<String> hba) {
-    return Map.of("postgresql", Map.of("parameters", parameters(false), "pg_hba", merged(hba)));
+    var merged =
+        new AdoptedHba(
+            server.running().hba(), options.withTls(), !md5Roles.isEmpty(), renamedRoles);
+    return Map.of(
+        "postgresql", Map.of("parameters", parameters(false), "pg_hba", merged.lines(hba)));
   }
 
   /** Paths and commands stay out of the dynamic configuration, which outlives these hosts. */
@@ -281,35 +231,6 @@ final class Adoption implements DataOrigin {
                         .matches("ssl|ssl_(cert|key)_file|archive_mode|unix_socket_directories")
                     || needs.files().contains(it.getValue())));
     return chosen;
-  }
-
-  /**
-   * The agents' roles come first. The lines for {@code --clients} and PgBouncer override none of
-   * the server's, except for the final ones that reject everybody.
-   */
-  private List<String> merged(List<String> defaults) {
-    var own = server.running().hba();
-    var lines = new ArrayList<>(options.withTls() ? PlainHbaLines.requiringTls(own) : own);
-    var end = lines.size();
-    while (end > 0 && lines.get(end - 1).matches("\\w+ all all (all |\\S+/0 )?reject")) {
-      end--;
-    }
-    lines.addAll(
-        end,
-        defaults.stream()
-            .filter(it -> it.matches("host\\w* all all (?!127\\.0\\.0\\.1/|::1/).*"))
-            .map(it -> md5Roles.isEmpty() ? it : it.replace("scram-sha-256", "md5"))
-            .toList());
-    lines.addAll(
-        0,
-        defaults.stream()
-            .filter(it -> !it.contains(" all all "))
-            .map(line ->
-                Stream.of(line.split(" "))
-                    .map(it -> renamedRoles.getOrDefault(it, it))
-                    .collect(Collectors.joining(" ")))
-            .toList());
-    return lines;
   }
 
   @Override

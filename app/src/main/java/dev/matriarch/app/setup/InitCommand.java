@@ -59,7 +59,7 @@ public final class InitCommand implements Callable<Integer> {
   private List<String> clients = new ArrayList<>();
 
   @Mixin private final ClusterOptions options = new ClusterOptions();
-  @Mixin private final Adoption.Options adoption = new Adoption.Options();
+  @Mixin private final AdoptOptions adoption = new AdoptOptions();
 
   @Mixin private final FromBackupOptions fromBackup = new FromBackupOptions();
 

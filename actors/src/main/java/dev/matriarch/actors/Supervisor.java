@@ -155,6 +155,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
                 walOf,
                 inbox,
                 report -> self.tell(new Reported(report)),
+                publisher.problems(),
                 node,
                 HostClock.now()));
     // No decision may come before this, so the effects of the step are left to the first poll.

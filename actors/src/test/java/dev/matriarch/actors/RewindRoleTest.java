@@ -3,8 +3,8 @@ package dev.matriarch.actors;
 import static dev.matriarch.postgres.PgFixture.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.operation.RefusedRewinds;
-import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.actors.upkeep.RewindLoginWatch;
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.postgres.TestHost;
@@ -13,7 +13,6 @@ import dev.matriarch.postgres.data.Rewind;
 import dev.matriarch.postgres.data.RewindLogin;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.state.server.Failures;
 import dev.matriarch.protocol.node.SourceRules;
 import java.time.Duration;
 import java.util.Optional;
@@ -68,12 +67,12 @@ class RewindRoleTest {
     var problems = new Problems();
     var watch = new RewindLoginWatch(host.postgres, problems);
     watch.check(host.endpoint(), host.dynamic());
-    assertThat(problems.with(Failures.NONE)).isEmpty();
+    assertThat(problems.all()).isEmpty();
     watch.check(host.endpoint(), host.dynamic());
-    assertThat(problems.with(Failures.NONE).getFirst()).contains("pg_rewind", "rewinder");
+    assertThat(problems.all().getFirst().text()).contains("pg_rewind", "rewinder");
     assertDone(host.postgres.createRoles());
     watch.check(host.endpoint(), host.dynamic());
-    assertThat(problems.with(Failures.NONE)).isEmpty();
+    assertThat(problems.all()).isEmpty();
   }
 
   @Test

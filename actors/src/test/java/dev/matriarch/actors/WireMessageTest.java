@@ -12,6 +12,7 @@ import dev.matriarch.config.dynamic.JsonSize;
 import dev.matriarch.config.password.RotationFile;
 import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.postgres.wal.WalBytes;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.election.state.Candidacy;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.lifecycle.Statuses;
@@ -492,7 +493,8 @@ class WireMessageTest {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        Optional.empty());
+        Optional.empty(),
+        Optional.of(List.of(ConditionCode.DISK_LOW.of("is low on space").advise("Add some"))));
   }
 
   private static MemberStatus emptyStatus() {

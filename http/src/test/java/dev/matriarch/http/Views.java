@@ -498,6 +498,7 @@ public final class Views {
         slots.filter(_ -> node.equals(self)),
         Optional.empty(),
         poolers.filter(_ -> node.equals(self)),
+        Optional.empty(),
         Optional.empty());
   }
 }

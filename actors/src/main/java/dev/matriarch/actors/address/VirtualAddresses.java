@@ -1,9 +1,10 @@
 package dev.matriarch.actors.address;
 
-import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.guardian.GuardianClock;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import java.net.InetAddress;
@@ -164,7 +165,7 @@ public final class VirtualAddresses implements AutoCloseable {
 
   private synchronized void report(KeeperPipe pipe, Optional<String> problem) {
     if (pipes.contains(pipe)) {
-      problems.report(subject(pipe), problem);
+      problems.report(ConditionCode.VIRTUAL_IP_FAILING, subject(pipe), problem);
     }
   }
 

@@ -1,10 +1,11 @@
 package dev.matriarch.actors.backup;
 
-import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.backup.FirstBackup;
 import dev.matriarch.protocol.backup.StanzaMismatch;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.BackupRequest;
@@ -198,7 +199,8 @@ public final class Backups {
 
   private void show(List<String> current) {
     for (var i = 0; i < Math.max(problemCount, current.size()); i++) {
-      problems.report("backup " + i, current.stream().skip(i).findFirst());
+      problems.report(
+          ConditionCode.BACKUP_PROBLEM, "backup " + i, current.stream().skip(i).findFirst());
     }
     problemCount = current.size();
   }

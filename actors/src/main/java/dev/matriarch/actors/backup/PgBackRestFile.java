@@ -1,6 +1,6 @@
 package dev.matriarch.actors.backup;
 
-import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
@@ -8,6 +8,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.os.OsUser;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -88,7 +89,10 @@ public final class PgBackRestFile {
       written.set(Optional.of(source));
       problems.report(SUBJECT, Optional.empty());
     } catch (IOException | IllegalStateException e) {
-      problems.report(SUBJECT, Optional.of("could not write %s: %s".formatted(path, e)));
+      problems.report(
+          ConditionCode.BACKUP_PROBLEM,
+          SUBJECT,
+          Optional.of("could not write %s: %s".formatted(path, e)));
     }
   }
 

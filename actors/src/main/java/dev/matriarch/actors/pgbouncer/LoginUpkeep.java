@@ -1,11 +1,12 @@
 package dev.matriarch.actors.pgbouncer;
 
-import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.conf.PoolerHba;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.sql.LookupFunction;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.pooler.CatalogAccess;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -122,7 +123,7 @@ final class LoginUpkeep {
       if (problems.about(SUBJECT).isEmpty()) {
         LOG.warn("{}", problem);
       }
-      problems.report(SUBJECT, Optional.of(problem));
+      problems.report(ConditionCode.PGBOUNCER_LOGINS, SUBJECT, Optional.of(problem));
     }
   }
 }

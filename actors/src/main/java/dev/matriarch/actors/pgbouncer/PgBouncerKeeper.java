@@ -1,10 +1,11 @@
 package dev.matriarch.actors.pgbouncer;
 
-import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.settings.PgBouncerSettings;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.PoolerView;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -139,7 +140,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
 
   private synchronized void reportProblem(Path socket, Optional<String> problem) {
     if (threads.contains(Thread.currentThread())) {
-      problems.report("pgbouncer " + socket, problem);
+      problems.report(ConditionCode.PGBOUNCER_FAILING, "pgbouncer " + socket, problem);
     }
   }
 

@@ -2,13 +2,14 @@ package dev.matriarch.actors.recovery;
 
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.backup.RepeatedCheck;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.replacement.StepFailure;
-import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.RestoredFiles;
 import dev.matriarch.postgres.file.TimelineFiles;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
@@ -69,7 +70,7 @@ public final class ConfigurationBackup {
               !node.dynamic().pgHba().isEmpty()),
           now);
     }
-    problems.report("stored configuration", upload.failure());
+    problems.report(ConditionCode.BACKUP_PROBLEM, "stored configuration", upload.failure());
   }
 
   public void close() {

@@ -4,6 +4,7 @@ import dev.matriarch.actors.address.KeeperPipe;
 import dev.matriarch.actors.address.VirtualAddresses;
 import dev.matriarch.actors.backup.ArchiveAccessWatch;
 import dev.matriarch.actors.backup.Backups;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.operation.CheckpointBeforeStop;
 import dev.matriarch.actors.operation.CurrentOperation;
 import dev.matriarch.actors.operation.Operations;
@@ -18,7 +19,6 @@ import dev.matriarch.actors.upkeep.ForeignTimelines;
 import dev.matriarch.actors.upkeep.GuardianKeeper;
 import dev.matriarch.actors.upkeep.JobReport;
 import dev.matriarch.actors.upkeep.PrimaryChores;
-import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.actors.upkeep.RehearsalWatch;
 import dev.matriarch.actors.upkeep.RewindLoginWatch;
 import dev.matriarch.actors.upkeep.StallWatch;
@@ -35,6 +35,7 @@ import dev.matriarch.postgres.sql.ArrivingWal;
 import dev.matriarch.postgres.sql.OldestTransactions;
 import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.backup.BackupText;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -48,7 +49,6 @@ import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -64,17 +64,11 @@ public final class LocalServer {
       boolean ready,
       Rebuilding.Amount copied,
       Optional<Rehearsal> rehearsal,
-      List<String> problems,
       Optional<ArchiveBacklog> archiveBacklog,
       Optional<BackupReport> backup) {
     public static final Upkeep NONE =
         new Upkeep(
-            false,
-            Rebuilding.Amount.UNKNOWN,
-            Optional.empty(),
-            List.of(),
-            Optional.empty(),
-            Optional.empty());
+            false, Rebuilding.Amount.UNKNOWN, Optional.empty(), Optional.empty(), Optional.empty());
   }
 
   private final PostgresHost host;
@@ -91,7 +85,7 @@ public final class LocalServer {
   private final RehearsalWatch rehearsals;
   private final RewindLoginWatch rewindLogin;
   private final StreamTlsWatch streamTls;
-  private final Problems problems = new Problems();
+  private final Problems problems;
   private final ConfigurationBackup configurationBackup;
   private final RecoveryNote recoveryNote;
   private final ForeignTimelines foreignTimelines;
@@ -109,10 +103,12 @@ public final class LocalServer {
       Function<NodeId, WalBytes> walOf,
       NodeInbox inbox,
       Consumer<JobReport> reports,
+      Problems problems,
       NodeState node,
       Duration now) {
     this.host = host;
     this.inbox = inbox;
+    this.problems = problems;
     guardian = new GuardianKeeper(host, reports, node, now);
     probe =
         context.spawn(
@@ -292,6 +288,7 @@ public final class LocalServer {
     var backup = backups.look(node, now);
     var tests = Objects.requireNonNull(host.resources().restoreTests().get());
     problems.report(
+        ConditionCode.RESTORE_TEST_FAILED,
         "restore test",
         BackupText.failedTest(tests)
             .filter(_ -> node.holdsLease() && node.dynamic().backup().isPresent()));
@@ -305,7 +302,6 @@ public final class LocalServer {
         chores.isReady(),
         operations.copied(),
         Optional.of(rehearsals.look(node, now)),
-        problems.with(node.failures()),
         archive.backlog(),
         BackupReport.of(backup, tests, recoveryNote.look(node)));
   }

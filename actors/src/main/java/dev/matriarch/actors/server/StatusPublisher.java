@@ -1,11 +1,17 @@
 package dev.matriarch.actors.server;
 
+import dev.matriarch.actors.condition.ConditionLog;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.leadership.Membership;
 import dev.matriarch.config.dynamic.EffectiveTags;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.explain.ClusterConditions;
+import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.formation.FormationView;
 import dev.matriarch.protocol.lifecycle.MemberReport;
 import dev.matriarch.protocol.lifecycle.WriteRules;
@@ -32,6 +38,7 @@ import java.time.format.DateTimeFormatterBuilder;
 import java.time.temporal.ChronoField;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -48,6 +55,9 @@ public final class StatusPublisher {
           .toFormatter()
           .withZone(ZoneOffset.UTC);
 
+  /** Decisions are much more frequent during a failover. */
+  private static final Duration JUDGE_EVERY = Duration.ofSeconds(1);
+
   private final Supplier<AgentSettings> settings;
   private final String version;
   private final Supplier<FormationView.ActorSystemInstance> life;
@@ -56,6 +66,10 @@ public final class StatusPublisher {
   private final Latest<Optional<StoreReport>> store;
   private final Latest<Optional<NodeView>> published;
   private final Latest<Optional<ScheduledRestart>> scheduled;
+  private final Problems problems = new Problems();
+  private final ConditionLog conditions = new ConditionLog();
+  private Map<Condition.Key, Long> since = Map.of();
+  private Duration judgeAt = Duration.ZERO;
   private Optional<MemberStatus> toldMembers = Optional.empty();
   private Optional<Duration> silence = Optional.empty();
   private Optional<Instant> lastQuorum = Optional.empty();
@@ -77,6 +91,14 @@ public final class StatusPublisher {
     this.store = store;
     this.published = published;
     this.scheduled = scheduled;
+  }
+
+  public Problems problems() {
+    return problems;
+  }
+
+  public ConditionLog conditions() {
+    return conditions;
   }
 
   public Tags tags(DynamicSettings dynamic) {
@@ -115,9 +137,17 @@ public final class StatusPublisher {
             upkeep.rehearsal(),
             failovers.heartbeats().replacedAlive(),
             Stream.of(
-                    upkeep.problems().stream(),
-                    EffectiveTags.of(agent, node.dynamic()).problem().stream(),
-                    node.election().view().diskProblem().stream())
+                    problems.all().stream(),
+                    EffectiveTags.of(agent, node.dynamic())
+                        .problem()
+                        .map(ConditionCode.CONFIGURATION_PROBLEM::of)
+                        .stream(),
+                    node
+                        .election()
+                        .view()
+                        .diskProblem()
+                        .map(ConditionCode.VOTER_DISK_SLOW::of)
+                        .stream())
                 .flatMap(it -> it)
                 .toList(),
             upkeep.archiveBacklog(),
@@ -156,8 +186,15 @@ public final class StatusPublisher {
             decision.text(),
             WriteRules.status(node, now),
             failovers,
-            store.get());
+            store.get(),
+            since);
     published.set(Optional.of(view));
+    if (now.compareTo(judgeAt) >= 0) {
+      judgeAt = now.plus(JUDGE_EVERY);
+      var limits =
+          new Explanation.Limits(dynamic.maximumLagOnFailoverBytes(), dynamic.synchronous());
+      since = conditions.look(view, ClusterConditions.of(view, limits, now), now, Instant.now());
+    }
     return view;
   }
 

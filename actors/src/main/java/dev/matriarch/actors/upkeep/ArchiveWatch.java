@@ -1,5 +1,6 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.LastSegment;
@@ -8,6 +9,7 @@ import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.process.ArchiveCommands;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.sql.Archiver;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -76,7 +78,10 @@ public final class ArchiveWatch {
     if (unarchivedTimeline.filter(it -> timeline(node) > it).isPresent()) {
       unarchivedTimeline = Optional.empty();
     }
-    problems.report("last segment", unarchivedTimeline.map(_ -> LastSegment.PROBLEM));
+    problems.report(
+        ConditionCode.ARCHIVE_GAP,
+        "last segment",
+        unarchivedTimeline.map(_ -> LastSegment.PROBLEM));
     var current = node.record().flatMap(ClusterRecord::generation).map(Generation::id);
     if (!current.equals(generation)) {
       generation = current;
@@ -136,7 +141,7 @@ public final class ArchiveWatch {
       if (lastGood.isPresent()) {
         host.archiveGap().clearIfBefore(Instant.ofEpochSecond(lastGood.get().startedAt()));
       }
-      problems.report("archive", host.archiveGap().problem());
+      problems.report(ConditionCode.ARCHIVE_GAP, "archive", host.archiveGap().problem());
       if (primary.isPresent()) {
         check(primary.get(), defers);
       }

@@ -1,10 +1,12 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.ConfigurationReview;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -85,6 +87,7 @@ public final class ConfigurationWatch {
       found.stream().filter(it -> !before.contains(it)).forEach(LOG::warn);
       for (var number = 0; number < SHOWN_MAX; number++) {
         problems.report(
+            ConditionCode.CONFIGURATION_PROBLEM,
             "configuration " + number,
             found.stream().skip(number).findFirst().map("has a configuration problem: "::concat));
       }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.PostgresHost;
@@ -9,6 +10,7 @@ import dev.matriarch.postgres.conf.SettingLookup;
 import dev.matriarch.postgres.data.ArchivedHistory;
 import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
@@ -90,6 +92,7 @@ public final class ForeignTimelines implements AutoCloseable {
       LockSupport.unpark(thread);
     }
     problems.report(
+        ConditionCode.FOREIGN_TIMELINE,
         "foreign timeline",
         subject.filter(Subject::isPrimary).flatMap(it -> problem(it.timeline())));
   }

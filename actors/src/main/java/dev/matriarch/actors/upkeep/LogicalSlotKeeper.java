@@ -1,5 +1,6 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.yaml.Quantity;
@@ -10,6 +11,7 @@ import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.sql.LogicalSlots;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -261,6 +263,6 @@ final class LogicalSlotKeeper {
             : failed;
     current.stream().filter(it -> !failures.contains(it)).forEach(LOG::warn);
     failures = current;
-    problems.report(SUBJECT, current.stream().findFirst());
+    problems.report(ConditionCode.SLOT_FAILING, SUBJECT, current.stream().findFirst());
   }
 }

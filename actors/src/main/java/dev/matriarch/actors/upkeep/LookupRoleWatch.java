@@ -1,11 +1,13 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.sql.LookupFunction;
 import dev.matriarch.postgres.sql.LookupRole;
 import dev.matriarch.postgres.sql.LookupUpkeep;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.pooler.CatalogAccess;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -89,6 +91,7 @@ final class LookupRoleWatch {
               wanted == CatalogAccess.REVOKE && before != wanted ? CatalogAccess.KEEP : wanted;
           before = wanted;
           problems.report(
+              ConditionCode.PGBOUNCER_LOGINS,
               ROLE,
               LookupRole.ensure(connection, host.agent(), access)
                       instanceof Outcome.Failed(var reason)
@@ -96,6 +99,7 @@ final class LookupRoleWatch {
                   : Optional.empty());
         }
         problems.report(
+            ConditionCode.PGBOUNCER_LOGINS,
             FUNCTION,
             upkeep.run(
                 host.local(),

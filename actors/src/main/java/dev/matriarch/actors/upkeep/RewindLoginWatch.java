@@ -1,8 +1,10 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.RewindLogin;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -55,6 +57,9 @@ public final class RewindLoginWatch {
   /** One refusal is not reported: an operator may be changing the password. */
   private void report(Optional<String> refusal) {
     var isRepeated = refusedBefore.getAndSet(refusal.isPresent());
-    problems.report(SUBJECT, refusal.filter(_ -> isRepeated).map("cannot use pg_rewind: "::concat));
+    problems.report(
+        ConditionCode.REWIND_LOGIN_REFUSED,
+        SUBJECT,
+        refusal.filter(_ -> isRepeated).map("cannot use pg_rewind: "::concat));
   }
 }

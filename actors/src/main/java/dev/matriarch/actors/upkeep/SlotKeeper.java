@@ -1,5 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -106,6 +108,7 @@ public final class SlotKeeper {
     var view = StandbyProvisions.slotView(node);
     expiry = expiry.next(view, now);
     shown.report(
+        ConditionCode.SLOT_LOST,
         "member slots",
         expiry.abandoned().stream()
             .map(NodeId::value)

@@ -1,9 +1,11 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.UpstreamConnection;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -72,6 +74,6 @@ public final class StreamTlsWatch {
             ? Optional.of("still replicates with its previous TLS options: " + reason)
             : Optional.<String>empty();
     problem.ifPresent(it -> LOG.warn("{} {}", host.agent().name(), it));
-    problems.report(SUBJECT, problem);
+    problems.report(ConditionCode.REPLICATION_TLS, SUBJECT, problem);
   }
 }

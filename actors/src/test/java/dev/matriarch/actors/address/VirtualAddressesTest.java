@@ -2,12 +2,11 @@ package dev.matriarch.actors.address;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import dev.matriarch.protocol.lifecycle.state.server.Failures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +40,7 @@ class VirtualAddressesTest {
 
       addresses.expect(true);
       assertThat(inputs.poll(1, TimeUnit.MINUTES)).isInstanceOf(NodeInput.Changed.class);
-      assertThat(problems.with(Failures.NONE).toString()).contains(ADDRESS, "no majority grants");
+      assertThat(problems.all().toString()).contains(ADDRESS, "no majority grants");
     } finally {
       keeper.destroy();
     }

@@ -3,7 +3,7 @@ package dev.matriarch.actors.pgbouncer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.ChildJvm;
-import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;

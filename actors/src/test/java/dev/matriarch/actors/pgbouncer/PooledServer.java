@@ -2,7 +2,7 @@ package dev.matriarch.actors.pgbouncer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;

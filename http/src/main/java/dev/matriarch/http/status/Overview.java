@@ -6,6 +6,8 @@ import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.config.source.Secrets;
 import dev.matriarch.http.exchange.Identity;
+import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.explain.HealthAssessment;
 import dev.matriarch.protocol.model.NodeId;
@@ -100,22 +102,15 @@ public final class Overview {
 
   private static Map<String, Object> json(HealthAssessment healthAssessment) {
     var json = new LinkedHashMap<String, Object>();
-    json.put("weight", word(healthAssessment.weight()));
+    json.put("weight", healthAssessment.weight().map(Severity::text).orElse("well"));
     json.put("headline", healthAssessment.headline());
     json.put("concerns", healthAssessment.concerns().stream().map(Overview::json).toList());
     return json;
   }
 
-  private static Map<String, Object> json(HealthAssessment.Concern concern) {
-    var json = new LinkedHashMap<String, Object>();
-    json.put("weight", word(concern.weight()));
-    concern.member().map(NodeId::value).ifPresent(it -> json.put("member", it));
-    json.put("text", concern.text());
-    concern.advice().ifPresent(it -> json.put("advice", it));
+  private static Map<String, Object> json(Condition concern) {
+    var json = ConditionJson.of(concern);
+    json.put("weight", concern.severity().text());
     return json;
-  }
-
-  private static String word(HealthAssessment.Severity severity) {
-    return severity.name().toLowerCase(Locale.ROOT);
   }
 }

@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.lifecycle;
 
+import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.status.PrimaryDuties;
 import java.util.Optional;
@@ -24,10 +26,14 @@ final class DutyRules {
   }
 
   /** For operators. A keeper's failure, and a primary's archiver, have their own reports. */
-  static Stream<String> problems(NodeState node) {
+  static Stream<Condition> problems(NodeState node) {
     return Stream.concat(
-        missingAddress(node).stream(),
-        of(node).archiveFailure().filter(_ -> !node.holdsLease()).stream());
+        missingAddress(node).map(ConditionCode.VIRTUAL_IP_FAILING::of).stream(),
+        of(node)
+            .archiveFailure()
+            .filter(_ -> !node.holdsLease())
+            .map(ConditionCode.ARCHIVE_FAILING::of)
+            .stream());
   }
 
   /** Another site may have no address on purpose. */

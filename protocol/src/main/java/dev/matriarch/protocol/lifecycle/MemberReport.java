@@ -1,5 +1,8 @@
 package dev.matriarch.protocol.lifecycle;
 
+import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.formation.FormationView;
@@ -23,6 +26,7 @@ import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.DisplayText;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PrimaryDuties;
@@ -56,7 +60,7 @@ public final class MemberReport {
       Optional<Map<String, Object>> scheduledRestart,
       Optional<Rehearsal> rehearsal,
       Optional<String> replacedAlive,
-      List<String> problems,
+      List<Condition> conditions,
       Optional<ArchiveBacklog> archiveBacklog,
       Optional<BackupReport> backup) {}
 
@@ -65,6 +69,7 @@ public final class MemberReport {
     var standby = node.postgres().standby();
     var primary = node.postgres().primary();
     var pending = status.map(InstanceStatus::pendingRestart).filter(it -> !it.isEmpty());
+    var conditions = conditions(node, agent);
     return new MemberStatus(
         node.self(),
         agent.version(),
@@ -109,14 +114,9 @@ public final class MemberReport {
         agent.rehearsal(),
         agent.replacedAlive(),
         Optional.of(
-                Stream.of(
-                        agent.problems().stream(),
-                        FeedRules.problem(node).stream(),
-                        new PinnedData(node).problem().stream(),
-                        WriteRules.diskProblem(node).stream(),
-                        DutyRules.problems(node),
-                        SlotRules.problem(node).stream())
-                    .flatMap(it -> it)
+                conditions.stream()
+                    .filter(it -> it.severity() != Severity.NOTE)
+                    .map(Condition::textWithAdvice)
                     .toList())
             .filter(it -> !it.isEmpty()),
         primary.flatMap(_ -> agent.archiveBacklog()),
@@ -124,7 +124,22 @@ public final class MemberReport {
         SlotRules.report(node),
         node.publishedHold(),
         Optional.of(node.clients().poolers()).filter(it -> !it.isEmpty()),
-        node.replacement().procedure().map(Procedure::command));
+        node.replacement().procedure().map(Procedure::command),
+        Optional.of(conditions));
+  }
+
+  private static List<Condition> conditions(NodeState node, Agent agent) {
+    return Stream.of(
+            agent.conditions().stream(),
+            node.failures().conditions(),
+            FeedRules.problem(node).map(ConditionCode.UPSTREAM_UNUSABLE::of).stream(),
+            new PinnedData(node).problem().map(ConditionCode.DATA_REJECTED::of).stream(),
+            WriteRules.diskProblem(node).map(ConditionCode.DISK_FULL::of).stream(),
+            DutyRules.problems(node),
+            SlotRules.problem(node).map(ConditionCode.SLOT_RETAINS_WAL::of).stream())
+        .flatMap(it -> it)
+        .map(it -> it.withText(DisplayText.shortened(it.text())))
+        .toList();
   }
 
   private static Optional<String> replicationState(NodeState node, InstanceStatus.Standby standby) {

@@ -160,7 +160,7 @@ final class StallRules {
             + (cause.isPresent()
                 ? "Fix the cause, and the member recovers automatically"
                 : advice(node))
-            + (node.holdsLease()
+            + (node.holdsLease() || cause.filter(ServerLog::showsDamage).isEmpty()
                 ? ""
                 : ". If its data is unusable, run: matriarch reinit " + node.self()));
   }

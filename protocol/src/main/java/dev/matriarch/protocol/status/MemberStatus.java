@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.status;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -50,7 +51,7 @@ import java.util.Set;
  * @param rehearsal the result of the failover rehearsal; empty on a witness
  * @param replacedAlive for operators, that a failover replaced this member as the leader while it
  *     was still running, and which timeout would have avoided that
- * @param problems for operators, failures on this member that need attention
+ * @param problems the warnings and alarms of {@code conditions} as text, which older agents read
  * @param archiveBacklog only on a primary with {@code archive_mode = on}, if known
  * @param backup only if it watches the backups as the leader, has taken one, or knows of a restore
  *     test
@@ -58,6 +59,7 @@ import java.util.Set;
  * @param hold the leader's request to pause PgBouncer before a planned stop
  * @param poolers only if the agent controls a PgBouncer
  * @param procedure the {@link Procedure#command} that the agent is running
+ * @param conditions what only this member can know about itself
  */
 public record MemberStatus(
     NodeId node,
@@ -97,7 +99,8 @@ public record MemberStatus(
     Optional<SlotReport> slots,
     Optional<Hold> hold,
     Optional<List<PoolerReport>> poolers,
-    Optional<String> procedure) {
+    Optional<String> procedure,
+    Optional<List<Condition>> conditions) {
 
   /** The replication state of a delayed replica that replays what it holds before it connects. */
   public static final String WAITING = "waiting";

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.status;
 
+import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -8,6 +9,7 @@ import dev.matriarch.protocol.settings.DynamicSettings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -35,6 +37,7 @@ import java.util.TreeSet;
  * @param writePath whether commits succeed, while this node is the leader
  * @param failovers the failovers that this node won
  * @param store the state of etcd; empty with the built-in election
+ * @param conditionsSince when this agent first saw each condition, in epoch seconds
  */
 public record NodeView(
     String scope,
@@ -54,7 +57,50 @@ public record NodeView(
     String decision,
     WritePathStatus writePath,
     FailoverLog failovers,
-    Optional<StoreReport> store) {
+    Optional<StoreReport> store,
+    Map<Condition.Key, Long> conditionsSince) {
+
+  /** A view without the times of its conditions. */
+  public NodeView(
+      String scope,
+      MemberStatus self,
+      InstanceDetail detail,
+      boolean holdsLease,
+      Duration leaseUntil,
+      Optional<NodeId> leader,
+      Optional<Position> lastLeaderPosition,
+      SortedMap<NodeId, MemberStatus> members,
+      SortedMap<NodeId, Silence> unreachable,
+      List<NodeId> configured,
+      Optional<ClusterRecord> record,
+      Optional<Instant> lastQuorumContact,
+      DynamicSettings settings,
+      Duration nextDecisionBy,
+      String decision,
+      WritePathStatus writePath,
+      FailoverLog failovers,
+      Optional<StoreReport> store) {
+    this(
+        scope,
+        self,
+        detail,
+        holdsLease,
+        leaseUntil,
+        leader,
+        lastLeaderPosition,
+        members,
+        unreachable,
+        configured,
+        record,
+        lastQuorumContact,
+        settings,
+        nextDecisionBy,
+        decision,
+        writePath,
+        failovers,
+        store,
+        Map.of());
+  }
 
   public NodeView withLeaseUntil(Duration until) {
     return new NodeView(
@@ -75,7 +121,8 @@ public record NodeView(
         decision,
         writePath,
         failovers,
-        store);
+        store,
+        conditionsSince);
   }
 
   /** All configured, reachable or voting members. */

@@ -7,8 +7,8 @@ import static dev.matriarch.protocol.explain.Members.NOW;
 import static dev.matriarch.protocol.explain.Members.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.explain.Explanation.Limits;
-import dev.matriarch.protocol.explain.HealthAssessment.Severity;
 import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
@@ -27,20 +27,25 @@ class HealthAssessmentTest {
   }
 
   private static List<String> texts(Members members) {
-    return of(members).concerns().stream().map(HealthAssessment.Concern::text).toList();
+    return of(members).concerns().stream().map(Condition::text).toList();
   }
 
   @Test
   void aClusterInWhichAllStreamIsWell() {
-    assertThat(of(healthy())).isEqualTo(new HealthAssessment(Severity.WELL, "Healthy", List.of()));
+    assertThat(of(healthy()))
+        .isEqualTo(new HealthAssessment(Optional.empty(), "Healthy", List.of()));
   }
 
   @Test
   void withoutALeaderWritesFail() {
     var leaderless = of(healthy().leader(Optional.empty()).silent(A).silent(B));
     assertThat(leaderless.headline()).isEqualTo("Writes are failing");
-    assertThat(leaderless.concerns().getFirst().text())
-        .isEqualTo("The cluster has no leader: no quorum (1 of 3 members reachable, 2 required)");
+    assertThat(leaderless.concerns())
+        .extracting(Condition::text)
+        .containsExactly(
+            "a is unreachable",
+            "b is unreachable",
+            "The cluster has no leader: no quorum (1 of 3 members reachable, 2 required)");
   }
 
   @Test

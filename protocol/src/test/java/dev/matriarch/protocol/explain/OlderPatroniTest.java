@@ -6,6 +6,7 @@ import static dev.matriarch.protocol.explain.Members.NOW;
 import static dev.matriarch.protocol.explain.Members.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.record.VoterSet;
@@ -29,7 +30,7 @@ class OlderPatroniTest {
     assertThat(HealthAssessment.of(silent.view(), limits(SyncMode.OFF), NOW).concerns()).isEmpty();
     var telling = mixed().hears(new One(C).patroni("4.0.0").broken());
     assertThat(HealthAssessment.of(telling.view(), limits(SyncMode.OFF), NOW).concerns())
-        .extracting(HealthAssessment.Concern::text)
+        .extracting(Condition::text)
         .containsExactly("c is not streaming");
   }
 

@@ -8,6 +8,7 @@ import static dev.matriarch.protocol.explain.Members.healthy;
 import static dev.matriarch.protocol.explain.Members.set;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.explain.Explanation.Verdict;
 import dev.matriarch.protocol.explain.Members.One;
@@ -99,7 +100,7 @@ class RehearsalReasonsTest {
     assertThat(loss(members).successor()).contains(C);
     assertThat(candidateB(healthy().hears(noFence(B)).leader(Optional.empty())).holds()).isTrue();
     assertThat(HealthAssessment.of(members.view(), LIMITS, NOW).concerns())
-        .extracting(HealthAssessment.Concern::text)
+        .extracting(Condition::text)
         .containsExactly("b cannot be fenced: no login");
   }
 

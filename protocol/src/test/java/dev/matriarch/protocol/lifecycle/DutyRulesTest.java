@@ -66,7 +66,7 @@ class DutyRulesTest {
 
     node.members(member(B, FINE));
     assertThat(DutyRules.of(node.state).failures())
-        .isEqualTo(DutyRules.problems(node.state).toList())
+        .isEqualTo(DutyRules.problems(node.state).map(it -> it.text()).toList())
         .singleElement()
         .asString()
         .contains("virtual_ip is not set");

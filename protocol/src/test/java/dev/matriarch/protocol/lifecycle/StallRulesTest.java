@@ -37,9 +37,11 @@ class StallRulesTest {
     stays(Samples.standby(), 9);
     assertThat(trouble()).isEmpty();
     stays(Samples.standby(), 1);
-    assertThat(trouble()).contains("no progress", "matriarch reinit a");
+    assertThat(trouble()).contains("no progress").doesNotContain("reinit");
     node.take(new NodeInput.CauseLogged(node.now, "something new"));
-    assertThat(trouble()).contains("PostgreSQL reports: something new");
+    assertThat(trouble()).contains("PostgreSQL reports: something new").doesNotContain("reinit");
+    node.take(new NodeInput.CauseLogged(node.now, DAMAGE));
+    assertThat(trouble()).contains("matriarch reinit a");
     stays(Samples.streaming(Samples.TIMELINE), 600);
     assertThat(trouble()).isEmpty();
   }

@@ -183,6 +183,7 @@ public final class StatusBuilder {
         slots,
         Optional.empty(),
         poolers,
+        Optional.empty(),
         Optional.empty());
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.persistence.store.json;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -237,7 +238,8 @@ class KeyFormsTest {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        Optional.empty());
+        Optional.empty(),
+        Optional.of(List.of(ConditionCode.DISK_LOW.of("is low on space").advise("Add some"))));
   }
 
   // --- the cluster's keys

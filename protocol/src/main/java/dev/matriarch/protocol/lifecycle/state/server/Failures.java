@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state.server;
 
+import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.status.DisplayText;
 import java.util.HashMap;
@@ -7,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Failed operations, for operators.
@@ -31,6 +34,13 @@ public record Failures(Optional<String> last, Map<Operation, String> problems) {
             .map(_ -> operation.noun() + " failed: " + DisplayText.shortened(text))
             .or(() -> last),
         Map.copyOf(all));
+  }
+
+  public Stream<Condition> conditions() {
+    return problems.entrySet().stream()
+        .sorted(Map.Entry.comparingByKey())
+        .map(
+            it -> ConditionCode.OPERATION_FAILED.of(it.getValue()).withSubject(it.getKey().name()));
   }
 
   public Failures succeeded(Operation operation) {

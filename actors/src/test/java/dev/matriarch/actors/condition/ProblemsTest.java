@@ -1,0 +1,43 @@
+package dev.matriarch.actors.condition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.ConditionCode;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class ProblemsTest {
+  @Test
+  void aTaskThatKeepsFailingIsReportedWithItsMessageUntilItSucceeds() {
+    var problems = new Problems();
+    problems.failed("slots", "first");
+    problems.succeeded("slots");
+    problems.failed("slots", "second");
+    problems.failed("slots", "third");
+    assertThat(problems.all()).isEmpty();
+    problems.failed("slots", "No space left on device");
+    assertThat(problems.all())
+        .extracting(Condition::text)
+        .containsExactly("the task \"slots\" keeps failing: No space left on device");
+    problems.succeeded("slots");
+    assertThat(problems.all()).isEmpty();
+  }
+
+  @Test
+  void problemsCanBeListedWhileAnotherThreadResolvesOne() {
+    var problems = new Problems();
+    problems.report(ConditionCode.OTHER, "slots", Optional.of("lasting"));
+    var changes =
+        CompletableFuture.runAsync(() -> {
+          for (var i = 0; i < 1_000_000; i++) {
+            problems.report(ConditionCode.OTHER, "archive", Optional.of("passing"));
+            problems.report("archive", Optional.empty());
+          }
+        });
+    do {
+      assertThat(problems.all()).extracting(Condition::text).endsWith("lasting");
+    } while (!changes.isDone());
+  }
+}

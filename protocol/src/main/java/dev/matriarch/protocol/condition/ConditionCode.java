@@ -1,0 +1,94 @@
+package dev.matriarch.protocol.condition;
+
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The kinds of conditions, in the order in which they are shown: causes before consequences. Alerts
+ * match the names. Each has a row in {@code docs/reference/conditions.md}, in the same order.
+ */
+public enum ConditionCode {
+  // Causes of an outage.
+  DISK_FULL(Severity.WARNING),
+  DCS_FAILING(Severity.WARNING),
+  DATA_REJECTED(Severity.WARNING),
+  PRIMARY_UNREACHABLE(Severity.ALARM),
+  COMMITS_FAILING(Severity.ALARM),
+  MEMBER_UNREACHABLE(Severity.WARNING),
+  OPERATION_FAILED(Severity.WARNING),
+  PAUSED(Severity.WARNING),
+
+  // Outages.
+  NO_LEADER(Severity.ALARM),
+  LEADER_NOT_READY(Severity.ALARM),
+  SOURCE_NOT_REPLICATING(Severity.ALARM),
+
+  // Causes of lost redundancy.
+  CONFIGURATION_PROBLEM(Severity.WARNING),
+  ARCHIVE_FAILING(Severity.WARNING),
+  SLOT_RETAINS_WAL(Severity.WARNING),
+  DISK_LOW(Severity.WARNING),
+  VOTER_DISK_SLOW(Severity.WARNING),
+  REBUILDING(Severity.WARNING),
+  NOT_REPLICATING(Severity.WARNING),
+  REPLICATION_LAG(Severity.WARNING),
+  REHEARSAL_FAILED(Severity.WARNING),
+  REHEARSAL_PENDING(Severity.NOTE),
+  NO_VOTE(Severity.WARNING),
+
+  // Lost redundancy.
+  SECOND_SITE_MISSING(Severity.WARNING),
+  COMMITS_BLOCKED(Severity.ALARM),
+  DEMOTION_WAITING(Severity.WARNING),
+  QUORUM_AT_RISK(Severity.WARNING),
+  NO_FAILOVER_CANDIDATE(Severity.WARNING),
+  OLDER_PATRONI(Severity.WARNING),
+
+  // Failures of other services, often as a consequence.
+  VIRTUAL_IP_FAILING(Severity.WARNING),
+  PGBOUNCER_FAILING(Severity.WARNING),
+  PGBOUNCER_LOGINS(Severity.WARNING),
+  REWIND_LOGIN_REFUSED(Severity.WARNING),
+  REPLICATION_TLS(Severity.WARNING),
+  UPSTREAM_UNUSABLE(Severity.WARNING),
+  SLOT_LOST(Severity.WARNING),
+  SLOT_FAILING(Severity.WARNING),
+  ARCHIVE_GAP(Severity.WARNING),
+  FOREIGN_TIMELINE(Severity.WARNING),
+  BACKUP_PROBLEM(Severity.WARNING),
+  RESTORE_TEST_FAILED(Severity.WARNING),
+  TASK_FAILING(Severity.WARNING),
+  OTHER(Severity.WARNING),
+
+  // For information.
+  PROCEDURE_RUNNING(Severity.NOTE),
+  RESTART_PENDING(Severity.NOTE),
+  RESTART_SCHEDULED(Severity.NOTE),
+  SWITCHOVER_SCHEDULED(Severity.NOTE),
+  SITE_ESSENTIAL(Severity.NOTE);
+
+  private final Severity severity;
+
+  ConditionCode(Severity severity) {
+    this.severity = severity;
+  }
+
+  public String text() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  /** A condition with this code's usual severity. */
+  public Condition of(String text) {
+    return new Condition(
+        text(), severity, Optional.empty(), "", text, Optional.empty(), Optional.empty());
+  }
+
+  /** A code of a newer agent is {@link #OTHER}. */
+  public static ConditionCode parse(String code) {
+    return Stream.of(values())
+        .filter(it -> it.name().equalsIgnoreCase(code))
+        .findFirst()
+        .orElse(OTHER);
+  }
+}

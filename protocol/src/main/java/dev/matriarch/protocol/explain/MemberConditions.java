@@ -1,0 +1,257 @@
+package dev.matriarch.protocol.explain;
+
+import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.postgres.PendingParameter;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.slot.SlotOverview;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.Procedure;
+import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.Rehearsal;
+import dev.matriarch.protocol.status.SlotReport;
+import dev.matriarch.protocol.sync.SyncSetting;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * The conditions of one reachable member: those that it reports, and those that its status shows.
+ */
+final class MemberConditions {
+  static final String RECREATE_SLOT = "Recreate the slot and reinitialize its consumer";
+
+  private static final long INACTIVE_SLOT_MAX_BYTES = 1L << 30;
+  private static final long LAG_MAX_BYTES = 256L << 20;
+
+  private final ExplanationFacts cluster;
+  private final MemberStatus status;
+  private final List<Condition> found = new ArrayList<>();
+
+  private MemberConditions(ExplanationFacts cluster, MemberStatus status) {
+    this.cluster = cluster;
+    this.status = status;
+  }
+
+  static List<Condition> of(ExplanationFacts cluster, MemberStatus status) {
+    var all = new MemberConditions(cluster, status);
+    status
+        .conditions()
+        .or(() -> status.problems().map(it -> it.stream().map(ConditionCode.OTHER::of).toList()))
+        .ifPresent(it -> it.forEach(all::quote));
+    if (cluster.leads(status.node())) {
+      all.leader();
+    } else if (status.postgres().isPresent()) {
+      all.follower();
+      all.rehearsal();
+    }
+    all.disk();
+    all.slots();
+    all.agent();
+    return all.found;
+  }
+
+  private void leader() {
+    var isStandbyCluster = cluster.record().filter(ClusterRecord::followsSource).isPresent();
+    if (status.role() == PgRole.STANDBY_LEADER && ExplanationFacts.runs(status)) {
+      source(isStandbyCluster);
+      return;
+    }
+    status
+        .trouble()
+        .map(ConditionCode.COMMITS_FAILING::of)
+        .ifPresent(it -> quote(it.advise("Check its disk and its PostgreSQL log")));
+    if (!ExplanationFacts.serves(status) && !cluster.view().pause()) {
+      var text =
+          isStandbyCluster
+              ? "is the leader, but PostgreSQL is not running as a standby yet"
+              : "is the leader, but does not accept writes yet";
+      var megabytes = status.toReplay() >> 20;
+      add(
+          ConditionCode.LEADER_NOT_READY.of(
+              megabytes > 0
+                  ? "%s: it has %d MB of WAL left to replay".formatted(text, megabytes)
+                  : text));
+    }
+    if (ExplanationFacts.isPrimary(status)
+        && !cluster.view().pause()
+        && !cluster.limits().synchronous().requiresTwoSites()
+        && cluster.limits().synchronous().settingFor(cluster.set()) instanceof SyncSetting.Held) {
+      add(
+          ConditionCode.COMMITS_BLOCKED
+              .of("has no synchronous standby, so commits wait in strict mode")
+              .advise("Start or repair a standby"));
+    }
+  }
+
+  private void source(boolean isStandbyCluster) {
+    if (!isStandbyCluster) {
+      add(
+          ConditionCode.DEMOTION_WAITING
+              .of("is demoted, and waits for the synchronous standbys to receive all WAL")
+              .advise("Start them. To continue without them, set synchronous_mode to off"));
+    } else if (!status.replicates() || status.trouble().isPresent()) {
+      add(
+          ConditionCode.SOURCE_NOT_REPLICATING
+              .of(
+                  "is not replicating from the source cluster"
+                      + status.trouble().map(": "::concat).orElse(""))
+              .advise("Check the source. If it is lost for good, run: matriarch promote-cluster"));
+    }
+  }
+
+  private void follower() {
+    var details = "For details, run: matriarch explain " + status.node();
+    if (status.rebuilding().isPresent()) {
+      rebuilding(status.rebuilding().get());
+    } else if (status.trouble().isPresent()) {
+      quote(ConditionCode.NOT_REPLICATING.of(status.trouble().get()).advise(details));
+    } else if (!ExplanationFacts.runs(status)) {
+      add(
+          ConditionCode.NOT_REPLICATING
+              .of("is not replicating (PostgreSQL state: %s)".formatted(status.state().text()))
+              .advise(
+                  cluster.view().pause()
+                      ? "The agent does not start PostgreSQL while the cluster is paused"
+                      : "The agent restarts PostgreSQL automatically. If that fails, check the"
+                          + " agent's log"));
+    } else if (!ExplanationFacts.streams(status) && !status.replicates()) {
+      add(ConditionCode.NOT_REPLICATING.of("is not streaming").advise(details));
+    } else if (status.streams()) {
+      status
+          .received()
+          .flatMap(it -> status.leaderEnd().map(it::bytesBehind))
+          .filter(it -> it > LAG_MAX_BYTES)
+          .map(it ->
+              ConditionCode.REPLICATION_LAG.of("has a receive lag of %d MB".formatted(it >> 20)))
+          .ifPresent(it -> add(it.advise("Check its network and its disk")));
+    }
+  }
+
+  private void rebuilding(Rebuilding work) {
+    var amount = work.amount();
+    var progress =
+        amount.isKnown()
+            ? ", %d of %d MB (%d %%)"
+                .formatted(amount.copied() >> 20, amount.total() >> 20, amount.percent())
+            : "";
+    add(
+        ConditionCode.REBUILDING.of(
+            "is being %s from %s%s: %s"
+                .formatted(
+                    work.rewinds() ? "rewound" : "cloned",
+                    work.source(),
+                    progress,
+                    work.because())));
+  }
+
+  private void rehearsal() {
+    var failure = status.rehearsal().flatMap(Rehearsal::failure);
+    if (failure.isPresent()) {
+      add(
+          ConditionCode.REHEARSAL_FAILED
+              .of(failure.get())
+              .advise("Fix the cause. The agent repeats the failover rehearsal every few seconds"));
+    } else if (status.streams() && RehearsalReasons.isRunningUnrehearsed(cluster, status)) {
+      add(ConditionCode.REHEARSAL_PENDING.of(RehearsalReasons.PENDING));
+    }
+  }
+
+  /** Checks only running members, because the free space may not have been measured before. */
+  private void disk() {
+    if (ExplanationFacts.runs(status)
+        && status.ability().filter(it -> !it.roomForWal() && it.hindrances().isEmpty()).isPresent()
+        && found.stream()
+            .noneMatch(it -> it.has(ConditionCode.DISK_FULL) || it.has(ConditionCode.DISK_LOW))) {
+      add(
+          ConditionCode.DISK_LOW
+              .of("is low on disk space: fewer than 16 more WAL segments fit")
+              .advise("Free up space on the file system that contains pg_wal"));
+    }
+  }
+
+  private void slots() {
+    var own =
+        cluster.isSelf(status.node())
+            ? cluster.view().detail().slots()
+            : status.slots().map(SlotReport::slots).orElse(List.of());
+    var originals =
+        cluster
+            .leader()
+            .filter(it -> !it.equals(status.node()))
+            .flatMap(cluster::status)
+            .flatMap(MemberStatus::slots);
+    own.stream()
+        .filter(slot -> originals.flatMap(it -> it.find(slot.name())).isEmpty())
+        .forEach(this::slot);
+  }
+
+  private void slot(ReplicationSlot slot) {
+    var name = slot.name();
+    var retained = SlotOverview.retainedBytes(slot, status);
+    if (slot.lost()) {
+      add(
+          ConditionCode.SLOT_LOST
+              .of("has removed WAL that replication slot %s requires".formatted(name))
+              .advise(RECREATE_SLOT)
+              .withSubject(name));
+    } else if (!slot.active() && retained > INACTIVE_SLOT_MAX_BYTES) {
+      add(
+          ConditionCode.SLOT_RETAINS_WAL
+              .of(
+                  "retains %d GB of WAL for inactive replication slot %s"
+                      .formatted(retained >> 30, name))
+              .advise(
+                  "Reconnect its consumer. Only if that is gone for good, run: SELECT pg_drop_replication_slot('%s')"
+                      .formatted(name))
+              .withSubject(name));
+    }
+  }
+
+  private void agent() {
+    status
+        .procedure()
+        .map(Procedure::describe)
+        .map(ConditionCode.PROCEDURE_RUNNING::of)
+        .ifPresent(this::add);
+    if (cluster.view().lacksVote(status)) {
+      add(
+          ConditionCode.NO_VOTE
+              .of("has no vote")
+              .advise(
+                  "The leader gives a new member its vote within seconds. Otherwise check that the"
+                      + " member's agent and the leader's can reach each other, and see their"
+                      + " logs"));
+    }
+    OlderPatroni.risk(cluster, status)
+        .map("can lose acknowledged commits if it is promoted: "::concat)
+        .ifPresent(it -> add(ConditionCode.OLDER_PATRONI.of(it).advise(OlderPatroni.ADVICE)));
+    if (status.pendingRestart()) {
+      add(
+          ConditionCode.RESTART_PENDING
+              .of("has a pending restart" + parameters())
+              .advise("Run: matriarch restart --rolling --pending"));
+    }
+    if (status.scheduledRestart().isPresent()) {
+      add(ConditionCode.RESTART_SCHEDULED.of("has a scheduled restart"));
+    }
+  }
+
+  private String parameters() {
+    return status
+        .pendingParameters()
+        .map(all ->
+            all.stream().map(PendingParameter::name).collect(Collectors.joining(", ", ": ", "")))
+        .orElse("");
+  }
+
+  private void add(Condition condition) {
+    found.add(condition.about(status.node()));
+  }
+
+  private void quote(Condition condition) {
+    found.add(condition.reportedBy(status.node()));
+  }
+}

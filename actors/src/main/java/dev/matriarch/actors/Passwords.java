@@ -7,6 +7,7 @@ import dev.matriarch.actors.password.PasswordUpkeep;
 import dev.matriarch.actors.password.Receipt;
 import dev.matriarch.actors.password.RotationRun;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.certificate.CertificateLedger;
@@ -86,7 +87,7 @@ public final class Passwords {
   private final Map<UUID, CompletableFuture<OperatorAnswer>> requests = new ConcurrentHashMap<>();
   private final Map<NodeId, Confirmed> confirmed = new ConcurrentHashMap<>();
   private final Map<NodeId, Duration> nextOffer = new HashMap<>();
-  private Optional<Thread> rotating = Optional.empty();
+  private Optional<BackgroundTask> rotating = Optional.empty();
 
   private Passwords(
       LocalPasswords local, Optional<CertificateStore> certificates, Peers<Command> peers) {
@@ -116,7 +117,7 @@ public final class Passwords {
           .onSignal(
               PostStop.class,
               _ -> {
-                actor.rotating.ifPresent(Thread::interrupt);
+                actor.rotating.ifPresent(BackgroundTask::interrupt);
                 return Behaviors.same();
               })
           .build();
@@ -132,11 +133,13 @@ public final class Passwords {
           peers
               .of(from)
               .ifPresent(to ->
-                  Thread.startVirtualThread(() -> {
-                    revoke(revocations);
-                    certificates.ifPresent(CertificateStore::save);
-                    to.tell(new Received(id, local.receive(rotations, planned), revocations()));
-                  }));
+                  BackgroundTask.start(
+                      "passwords",
+                      () -> {
+                        revoke(revocations);
+                        certificates.ifPresent(CertificateStore::save);
+                        to.tell(new Received(id, local.receive(rotations, planned), revocations()));
+                      }));
       case Received(var id, var receipt, var revocations) ->
           Optional.ofNullable(offers.get(id))
               .ifPresent(it -> {
@@ -197,7 +200,7 @@ public final class Passwords {
   }
 
   private void rotate(RotationRequest request, Consumer<OperatorAnswer> reply) {
-    if (rotating.filter(Thread::isAlive).isPresent()) {
+    if (rotating.filter(BackgroundTask::isAlive).isPresent()) {
       reply.accept(
           new OperatorAnswer(OperatorAnswer.Result.BUSY, "another rotation is in progress."));
       return;

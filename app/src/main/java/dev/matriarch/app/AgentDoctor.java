@@ -27,6 +27,7 @@ import dev.matriarch.postgres.HostResources;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StartCheck;
 import dev.matriarch.postgres.conf.HostSizing;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -73,8 +74,7 @@ final class AgentDoctor {
         last.filter(it -> !it.isDone())
             .orElseGet(() ->
                 CompletableFuture.supplyAsync(
-                        () -> Answer.json(200, report().json()),
-                        it -> Thread.ofPlatform().name("doctor").daemon().start(it))
+                        () -> Answer.json(200, report().json()), BackgroundTask.executor("doctor"))
                     .exceptionally(failure -> {
                       LOG.warn("could not check the host", failure);
                       return Answer.text(500, "could not check the host: " + failure.getMessage());

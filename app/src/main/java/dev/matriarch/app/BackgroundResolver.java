@@ -1,5 +1,6 @@
 package dev.matriarch.app;
 
+import dev.matriarch.postgres.os.BackgroundTask;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.net.spi.InetAddressResolver;
@@ -10,8 +11,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -26,10 +25,6 @@ public final class BackgroundResolver implements InetAddressResolver {
   private final Map<String, List<InetAddress>> known = new ConcurrentHashMap<>();
   private final Map<String, CompletableFuture<List<InetAddress>>> lookups =
       new ConcurrentHashMap<>();
-
-  /** A virtual thread would block its carrier in the C library. */
-  private final Executor threads =
-      Executors.newCachedThreadPool(Thread.ofPlatform().name("dns").daemon().factory());
 
   /** Registered in {@code META-INF/services}. */
   public static final class Provider extends InetAddressResolverProvider {
@@ -56,7 +51,8 @@ public final class BackgroundResolver implements InetAddressResolver {
             host,
             (_, last) ->
                 last == null || last.isDone()
-                    ? CompletableFuture.supplyAsync(() -> resolve(host, policy), threads)
+                    ? CompletableFuture.supplyAsync(
+                        () -> resolve(host, policy), BackgroundTask.executor("dns"))
                     : last);
     var previous = known.get(host);
     var answer =

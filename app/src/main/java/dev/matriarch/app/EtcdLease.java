@@ -9,6 +9,7 @@ import dev.matriarch.http.ApiClient;
 import dev.matriarch.http.PeerCalls;
 import dev.matriarch.persistence.store.EtcdStore;
 import dev.matriarch.persistence.store.StoreException;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.store.StoreMachine;
 import java.util.Map;
@@ -28,7 +29,7 @@ record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file, 
             settings.name(), timing, new BootstrapConfig(timing.ttl().toMillis(), founding));
     return StoreElection.create(
         machine,
-        new EtcdStore(etcd),
+        new EtcdStore(etcd, BackgroundTask.executor("etcd")),
         new PeerCalls(rest.client(), () -> file.get().restApi().authentication()),
         failsafe,
         with);
@@ -41,7 +42,7 @@ record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file, 
   static Optional<String> obstacle(EtcdSettings etcd, AgentSettings settings) {
     var name = settings.name();
     var tls = MemberTls.of(settings);
-    try (var store = new EtcdStore(etcd);
+    try (var store = new EtcdStore(etcd, BackgroundTask.executor("etcd"));
         var client = new ApiClient(tls::context)) {
       return Optional.ofNullable(store.read().members().get(name))
           .map(it -> it.status().apiUrl())

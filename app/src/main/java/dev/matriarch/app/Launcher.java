@@ -5,6 +5,7 @@ import static dev.matriarch.postgres.os.PosixCalls.function;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.os.Priority;
 import java.io.IOException;
@@ -67,7 +68,7 @@ record Launcher(Path program, Optional<Path> file) {
       try (var output = check.getInputStream()) {
         // A program whose output is not read stops once the pipe is full.
         var printed = new FutureTask<>(output::readAllBytes);
-        Thread.ofPlatform().daemon().name("validate").start(printed);
+        BackgroundTask.start("validate", printed);
         if (!check.waitFor(VALIDATION_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
           check.destroyForcibly();
           return Optional.of(
@@ -111,7 +112,7 @@ record Launcher(Path program, Optional<Path> file) {
   static void reapInheritedChildren() {
     ProcessHandle.current()
         .children()
-        .forEach(it -> Thread.ofPlatform().name("reap").daemon().start(() -> reap((int) it.pid())));
+        .forEach(it -> BackgroundTask.start("reap", () -> reap((int) it.pid())));
   }
 
   private static void reap(int pid) {

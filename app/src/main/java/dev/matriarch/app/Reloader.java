@@ -1,6 +1,7 @@
 package dev.matriarch.app;
 
 import dev.matriarch.app.tls.AgentTls;
+import dev.matriarch.postgres.os.BackgroundTask;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -26,7 +27,7 @@ final class Reloader {
   /** Returns at once. Any number of requests during a reload cause one more reload. */
   void request() {
     if (!isDue.getAndSet(true)) {
-      Thread.ofVirtual().name("reload").start(this::reload);
+      BackgroundTask.start("reload", this::reload);
     }
   }
 

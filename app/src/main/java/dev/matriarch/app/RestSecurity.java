@@ -15,6 +15,7 @@ import dev.matriarch.http.RestPort;
 import dev.matriarch.http.exchange.TlsOffer;
 import dev.matriarch.persistence.file.AtomicFile;
 import dev.matriarch.persistence.file.FileDisk;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
 import java.time.Duration;
@@ -68,7 +69,7 @@ final class RestSecurity {
                 .restapiTls());
     contexts =
         CompletableFuture.supplyAsync(
-            () -> tls.map(it -> build(it, inputs(it))), Thread::startVirtualThread);
+            () -> tls.map(it -> build(it, inputs(it))), BackgroundTask.executor("rest-security"));
   }
 
   /** Blocks only at the first call. */

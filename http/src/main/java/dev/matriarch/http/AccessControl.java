@@ -4,6 +4,7 @@ import dev.matriarch.config.settings.AllowedHost;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.settings.RestApiSettings.VerifyClient;
 import dev.matriarch.http.exchange.Answer;
+import dev.matriarch.postgres.os.BackgroundTask;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
@@ -112,7 +113,7 @@ record AccessControl(RestPort port, Supplier<List<String>> members) {
       return CompletableFuture.completedFuture(true);
     }
     return CompletableFuture.supplyAsync(
-        () -> isListed(caller, allowlist), Thread::startVirtualThread);
+        () -> isListed(caller, allowlist), BackgroundTask.executor("allowlist"));
   }
 
   private boolean isListed(InetAddress caller, RestApiSettings.Allowlist allowlist) {

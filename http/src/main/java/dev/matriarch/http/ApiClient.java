@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.config.settings.RestApiSettings.Login;
 import dev.matriarch.http.exchange.TlsOffer;
+import dev.matriarch.postgres.os.BackgroundTask;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -92,6 +93,7 @@ public final class ApiClient implements AutoCloseable {
   private static Client newClient(Optional<SSLContext> tls) {
     var builder =
         HttpClient.newBuilder()
+            .executor(BackgroundTask.executor("rest-client"))
             .version(HttpClient.Version.HTTP_1_1)
             .followRedirects(HttpClient.Redirect.NEVER);
     tls.ifPresent(builder::sslContext);
@@ -141,7 +143,7 @@ public final class ApiClient implements AutoCloseable {
     var target =
         uri.getHost() != null
             ? CompletableFuture.completedFuture(uri)
-            : CompletableFuture.supplyAsync(() -> byAddress(uri), Thread::startVirtualThread);
+            : CompletableFuture.supplyAsync(() -> byAddress(uri), BackgroundTask.executor("dns"));
     return target
         .thenCompose(it -> route(request.uri(it).timeout(timeout).build()))
         .thenApply(ApiClient::reply)

@@ -1,7 +1,9 @@
 package dev.matriarch.actors.address;
 
 import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.postgres.guardian.GuardianClock;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.condition.ConditionCode;
@@ -41,7 +43,7 @@ public final class VirtualAddresses implements AutoCloseable {
   private final Path directory;
   private final NodeInbox inbox;
   private final Problems problems;
-  private final Map<KeeperPipe, Thread> watchers = new HashMap<>();
+  private final Map<KeeperPipe, BackgroundTask> watchers = new HashMap<>();
   private final CompletableFuture<GuardianClock> clock = new CompletableFuture<>();
   private volatile List<KeeperPipe> pipes = List.of();
   private List<String> configured = List.of();
@@ -76,7 +78,8 @@ public final class VirtualAddresses implements AutoCloseable {
       if (!configured.contains(address)) {
         var pipe = new KeeperPipe(directory, address);
         next.add(pipe);
-        watchers.put(pipe, Thread.ofVirtual().name("virtual-ip").start(() -> watch(pipe)));
+        watchers.put(
+            pipe, RepeatedCheck.loop("watch " + subject(pipe), problems, () -> watch(pipe)));
       }
     }
     configured = addresses;
@@ -99,7 +102,7 @@ public final class VirtualAddresses implements AutoCloseable {
       }
       case NodeEffect.DropAddress() -> tell("drop");
       case NodeEffect.AwaitAddressGone(var since) ->
-          Thread.ofVirtual().name("virtual-ip-gone").start(() -> awaitGone(since));
+          BackgroundTask.start("virtual-ip-gone", () -> awaitGone(since));
     }
   }
 
@@ -203,7 +206,7 @@ public final class VirtualAddresses implements AutoCloseable {
   /** The last order stands: a paused cluster keeps its addresses, and a deadline ends by itself. */
   @Override
   public void close() {
-    watchers.values().forEach(Thread::interrupt);
+    watchers.values().forEach(BackgroundTask::interrupt);
     pipes.forEach(KeeperPipe::close);
   }
 }

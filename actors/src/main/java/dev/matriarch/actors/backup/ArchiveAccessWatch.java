@@ -1,5 +1,7 @@
 package dev.matriarch.actors.backup;
 
+import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.OsUser;
@@ -14,32 +16,30 @@ import java.util.Optional;
 /** Finds out whether this member could archive WAL as the primary. No method blocks. */
 public final class ArchiveAccessWatch {
 
+  private static final Duration EVERY = Duration.ofMinutes(1);
   private static final Duration READ_KEY_EVERY = Duration.ofSeconds(1);
 
   private final PostgresHost host;
-  private final RepeatedCheck<String> program;
-  private final RepeatedCheck<SharedRepository> repository;
+  private final RepeatedCheck program;
+  private final RepeatedCheck repository;
+  private final RepeatedCheck key;
   private volatile Optional<String> keyFingerprint = Optional.empty();
-  private Optional<Thread> keyReader = Optional.empty();
-  private Duration readKeyAt = Duration.ZERO;
 
-  public ArchiveAccessWatch(PostgresHost host) {
+  public ArchiveAccessWatch(PostgresHost host, Problems problems) {
     this.host = host;
-    program =
-        new RepeatedCheck<>(
-            "archive-program",
-            it -> ShellProgram.missing(it, OsUser.of(host.dataDir()).switchTo()));
-    repository = new RepeatedCheck<>("archive-access", it -> it.problemOn(host));
+    program = new RepeatedCheck("find the program of archive_command", EVERY, problems);
+    repository = RepeatedCheck.ofArchive("read the backup repository", EVERY, problems);
+    key = new RepeatedCheck("read the backup key", READ_KEY_EVERY, problems);
   }
 
   /** Worded to follow the member's name. */
   public Optional<String> failure() {
     return program
-        .failure()
+        .finding()
         .map("archive_command runs %s, which is missing or not executable"::formatted)
         .or(() ->
             repository
-                .failure()
+                .finding()
                 .map(
                     "%s. Compare its pgBackRest configuration and mounts with the leader's"
                         ::formatted))
@@ -52,23 +52,17 @@ public final class ArchiveAccessWatch {
 
   /** Called after each decision. The last results stand while PostgreSQL or the leader is away. */
   public void look(NodeState node, Duration now) {
-    if (now.compareTo(readKeyAt) >= 0 && keyReader.filter(Thread::isAlive).isEmpty()) {
-      readKeyAt = now.plus(READ_KEY_EVERY);
-      keyReader =
-          Optional.of(
-              Thread.ofPlatform()
-                  .daemon()
-                  .name("backup-key")
-                  .start(() -> keyFingerprint = BackupKey.installed().map(BackupKey::fingerprint)));
-    }
+    key.run(now, () -> keyFingerprint = BackupKey.installed().map(BackupKey::fingerprint));
     var isCalm =
         node.leaderStatus().filter(MemberStatus::ready).isPresent()
             && node.postgres().status().isPresent();
     if (!Quantity.truth(parameter(node, "archive_mode").orElse("off")).orElse(true)
         || parameter(node, "archive_library").isPresent()) {
-      program.reset();
+      program.cancel();
     } else if (isCalm) {
-      program.look(parameter(node, "archive_command").orElse(""), now);
+      var command = parameter(node, "archive_command").orElse("");
+      program.find(
+          command, now, () -> ShellProgram.missing(command, OsUser.of(host.dataDir()).switchTo()));
     }
 
     var settings = node.dynamic().backup().filter(_ -> !node.holdsLease());
@@ -77,11 +71,11 @@ public final class ArchiveAccessWatch {
     var identifier = node.record().flatMap(ClusterRecord::systemIdentifier);
     // A repository that the leader cannot use either says nothing about this member.
     if (settings.isEmpty() || ofLeader.flatMap(BackupReport.Repository::error).isPresent()) {
-      repository.reset();
+      repository.cancel();
     } else if (isCalm && ofLeader.isPresent() && identifier.isPresent()) {
-      repository.look(
-          new SharedRepository(settings.get().stanza(), identifier.get(), ofLeader.get().last()),
-          now);
+      var shared =
+          new SharedRepository(settings.get().stanza(), identifier.get(), ofLeader.get().last());
+      repository.find(shared, now, () -> shared.problemOn(host));
     }
   }
 
@@ -92,7 +86,7 @@ public final class ArchiveAccessWatch {
   }
 
   public void close() {
-    program.reset();
-    repository.reset();
+    program.cancel();
+    repository.cancel();
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.backup;
 
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.FirstBackup;
 import dev.matriarch.protocol.backup.Stanza;
@@ -23,7 +24,7 @@ final class BackupJob {
   private final boolean isAutomatic;
   private final PgBackRest pgBackRest;
   private final RepositoryWatch repository;
-  private final Thread thread = Thread.ofPlatform().daemon().name("backup").unstarted(this::run);
+  private final BackgroundTask thread = new BackgroundTask("backup", this::run);
   private volatile int percent;
   private volatile Optional<String> canceled = Optional.empty();
   private volatile Optional<Result> result = Optional.empty();

@@ -1,7 +1,9 @@
 package dev.matriarch.actors.backup;
 
 import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.backup.FirstBackup;
 import dev.matriarch.protocol.backup.StanzaMismatch;
@@ -22,11 +24,7 @@ import java.util.Optional;
  */
 public final class Backups {
   private record Watches(
-      RepositoryWatch repository, ArchiverWatch archiver, List<Thread> threads) {}
-
-  private interface Loop {
-    void run() throws InterruptedException;
-  }
+      RepositoryWatch repository, ArchiverWatch archiver, List<BackgroundTask> threads) {}
 
   private final PostgresHost host;
   private final Problems problems;
@@ -175,25 +173,15 @@ public final class Backups {
     return watches.get();
   }
 
-  /** On a hung disk a virtual thread would hold one of the few carriers. */
-  private static Thread begin(String name, Loop loop) {
-    return Thread.ofPlatform()
-        .daemon()
-        .name(name)
-        .start(() -> {
-          try {
-            loop.run();
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
+  private BackgroundTask begin(String name, RepeatedCheck.Work loop) {
+    return RepeatedCheck.loop("watch the " + name, problems, loop);
   }
 
   private void stopWatching() {
     job.filter(BackupJob::isAutomatic)
         .ifPresent(it -> it.cancel("the backup settings or the data have changed"));
     attempts = 0;
-    watches.ifPresent(it -> it.threads().forEach(Thread::interrupt));
+    watches.ifPresent(it -> it.threads().forEach(BackgroundTask::interrupt));
     watches = Optional.empty();
   }
 

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.backup;
 
 import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
@@ -37,13 +38,12 @@ public final class PgBackRestFile {
   private final PostgresHost host;
   private final Problems problems;
   private final Latest<Optional<Source>> written = new Latest<>(Optional.empty());
-  private Optional<Thread> running = Optional.empty();
-  private Optional<Source> tried = Optional.empty();
-  private Duration dueAt = Duration.ZERO;
+  private final RepeatedCheck writes;
 
   PgBackRestFile(PostgresHost host, Problems problems) {
     this.host = host;
     this.problems = problems;
+    writes = new RepeatedCheck("write " + SUBJECT, EVERY, problems);
   }
 
   public static Path path(AgentSettings settings) {
@@ -54,15 +54,11 @@ public final class PgBackRestFile {
   void look(NodeState node, Duration now) {
     if (node.dynamic().backup().flatMap(BackupSettings::repository).isEmpty()) {
       problems.report(SUBJECT, Optional.empty());
+      writes.suspend(now);
       return;
     }
     var source = new Source(node.dynamic(), host.settings(), node.record().isPresent());
-    if (running.filter(Thread::isAlive).isEmpty()
-        && (now.compareTo(dueAt) >= 0 || !tried.equals(Optional.of(source)))) {
-      tried = Optional.of(source);
-      dueAt = now.plus(EVERY);
-      running = Optional.of(Thread.ofPlatform().daemon().name(SUBJECT).start(() -> write(source)));
-    }
+    writes.run(source, now, () -> write(source));
   }
 
   /** The repository that the file is known to name. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.file.DurableFiles;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.certificate.CertificateLedger;
 import dev.matriarch.protocol.certificate.HeldCertificate;
 import dev.matriarch.protocol.model.NodeId;
@@ -41,7 +42,7 @@ public final class CertificateStore {
   private volatile Optional<HeldCertificate> inUse = Optional.empty();
   private volatile Optional<String> problem = Optional.empty();
   private volatile Runnable listener = () -> {};
-  private Optional<Thread> writer = Optional.empty();
+  private Optional<BackgroundTask> writer = Optional.empty();
   private CertificateLedger applied;
 
   /** Reads the file. */
@@ -108,15 +109,13 @@ public final class CertificateStore {
   /** Saves and applies any change in the background. */
   public synchronized void settle() {
     if (!(ledger.equals(saved) && ledger.equals(applied))
-        && writer.filter(Thread::isAlive).isEmpty()) {
+        && writer.filter(BackgroundTask::isAlive).isEmpty()) {
       applied = ledger;
-      // On a hung disk a virtual thread would hold one of the few carriers.
       writer =
           Optional.of(
-              Thread.ofPlatform()
-                  .daemon()
-                  .name("certificates")
-                  .start(() -> {
+              BackgroundTask.start(
+                  "certificates",
+                  () -> {
                     save();
                     listener.run();
                   }));

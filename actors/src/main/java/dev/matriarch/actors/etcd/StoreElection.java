@@ -6,6 +6,7 @@ import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.persistence.store.Store;
 import dev.matriarch.persistence.store.StoreException;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionEffect;
@@ -48,7 +49,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a {@link StoreMachine}: turns messages, timers and responses into inputs, and performs the
- * effects on virtual threads. It takes the place of both the built-in election and the exchange of
+ * effects in the background. It takes the place of both the built-in election and the exchange of
  * the members' status, and decides nothing.
  */
 public final class StoreElection extends AbstractBehavior<StoreElection.Command> {
@@ -148,7 +149,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
       var _ =
           AskPattern.<Command, FailsafeAnswer>ask(
                   self, FailsafeRequest::new, FAILSAFE_ANSWER_TIMEOUT, scheduler)
-              .thenAcceptAsync(answer::complete);
+              .thenAcceptAsync(answer::complete, BackgroundTask.executor("failsafe"));
     });
     store.watch(() -> self.tell(new Ended(StoreInput.WatchFired::new)));
   }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.leadership;
 
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.election.WarmUp;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import java.util.function.Function;
@@ -19,20 +20,17 @@ public final class ElectionWarmUp {
       Function<W, ElectionMessage> unwrap) {
     var serialization = SerializationExtension.get(system.classicSystem());
     var log = system.log();
-    var _ =
-        Thread.ofPlatform()
-            .daemon()
-            .name("matriarch-rehearsal")
-            .start(() -> {
-              try {
-                var _ =
-                    WarmUp.run(message ->
-                        unwrap.apply(roundTrip(serialization, wrap.apply(message), type)));
-              } catch (RuntimeException e) {
-                log.warn(
-                    "could not warm up the election code; the first election will be slower", e);
-              }
-            });
+    BackgroundTask.start(
+        "matriarch-rehearsal",
+        () -> {
+          try {
+            var _ =
+                WarmUp.run(
+                    message -> unwrap.apply(roundTrip(serialization, wrap.apply(message), type)));
+          } catch (RuntimeException e) {
+            log.warn("could not warm up the election code; the first election will be slower", e);
+          }
+        });
   }
 
   private static <W> W roundTrip(Serialization serialization, W message, Class<W> type) {

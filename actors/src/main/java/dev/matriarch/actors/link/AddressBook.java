@@ -4,6 +4,7 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.source.MemberListFile;
 import dev.matriarch.persistence.file.AtomicFile;
 import dev.matriarch.persistence.file.FileDisk;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
@@ -55,7 +56,7 @@ public final class AddressBook {
     var saved = settings.store().isEmpty() ? file.read() : MemberList.NONE;
     return new AddressBook(
         KnownMembers.atStart(settings.name(), settings.cluster().written(), saved),
-        list -> Thread.ofVirtual().name("member-list").start(() -> write(file, list)));
+        list -> BackgroundTask.start("member-list", () -> write(file, list)));
   }
 
   private static synchronized void write(MemberListFile file, MemberList list) {

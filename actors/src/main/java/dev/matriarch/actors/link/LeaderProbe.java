@@ -2,6 +2,7 @@ package dev.matriarch.actors.link;
 
 import static dev.matriarch.postgres.os.HostClock.now;
 
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.Evidence;
 import dev.matriarch.protocol.election.state.LeaseView;
@@ -161,9 +162,8 @@ public final class LeaderProbe {
     }
     pending++;
     var self = context.getSelf();
-    Thread.ofVirtual()
-        .name("leader-probe")
-        .start(() -> self.tell(new Done(host, startedAt, evidence(server, agent))));
+    BackgroundTask.start(
+        "leader-probe", () -> self.tell(new Done(host, startedAt, evidence(server, agent))));
   }
 
   static Evidence evidence(Endpoint server, Endpoint agent) {

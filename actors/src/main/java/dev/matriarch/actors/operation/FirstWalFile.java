@@ -5,6 +5,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.ServerFiles;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.process.PgReload;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -66,7 +67,7 @@ final class FirstWalFile {
         && node.orders().fenceFor().isEmpty()) {
       due = Optional.empty();
       if (!isConfigured(node.dynamic())) {
-        Thread.ofVirtual().name("settle-wal-files").start(this::settle);
+        BackgroundTask.start("settle-wal-files", this::settle);
       }
     }
   }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.operation;
 
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.node.state.Operation;
 import java.time.Duration;
@@ -13,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one operation on a virtual thread, reports its result, and stops.
+ * Runs one operation in the background, reports its result, and stops.
  *
  * <p>There is one at a time. Canceling interrupts the thread, and the operation cleans up after
  * itself. The shutdown of the actor system cancels it, and waits for the thread.
@@ -53,7 +54,7 @@ final class OperationRunner {
   }
 
   @SuppressWarnings("unchecked") // Finished comes only from the thread above, with an R
-  private static <R> Behavior<Command> running(Thread thread, Consumer<R> ended) {
+  private static <R> Behavior<Command> running(BackgroundTask thread, Consumer<R> ended) {
     return Behaviors.receive(Command.class)
         .onMessage(
             Cancel.class,
@@ -77,11 +78,11 @@ final class OperationRunner {
   }
 
   /** Waits for the thread, so that the next actor system has the data directory to itself. */
-  private static void end(Thread thread) {
+  private static void end(BackgroundTask thread) {
     thread.interrupt();
     try {
       if (!thread.join(CLEAN_UP_MAX)) {
-        LOG.error("could not stop the thread {}", thread.getName());
+        LOG.error("could not stop the thread {}", thread.name());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

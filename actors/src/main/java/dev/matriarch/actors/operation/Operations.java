@@ -11,6 +11,7 @@ import dev.matriarch.postgres.data.Rewind;
 import dev.matriarch.postgres.data.RewindLogin;
 import dev.matriarch.postgres.fence.StandbyFence;
 import dev.matriarch.postgres.guardian.Guardian;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.os.NodeInbox;
@@ -328,9 +329,7 @@ public final class Operations {
   private void tryParameters(DynamicSettings dynamic) {
     if (!tried.equals(Optional.of(dynamic))) {
       tried = Optional.of(dynamic);
-      Thread.ofVirtual()
-          .name("parameters")
-          .start(() -> new StartCheck(host).tryParameters(dynamic));
+      BackgroundTask.start("parameters", () -> new StartCheck(host).tryParameters(dynamic));
     }
   }
 
@@ -351,9 +350,8 @@ public final class Operations {
       fencePreparedAt = now;
       var dynamic = node.dynamic();
       var operation = operations;
-      Thread.ofVirtual()
-          .name("prepare-fence")
-          .start(() -> preparedSince.set(fence.prepare(dynamic) ? operation : -1));
+      BackgroundTask.start(
+          "prepare-fence", () -> preparedSince.set(fence.prepare(dynamic) ? operation : -1));
     }
   }
 

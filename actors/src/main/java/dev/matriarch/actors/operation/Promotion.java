@@ -8,6 +8,7 @@ import dev.matriarch.postgres.conf.SettingLookup;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.Promote;
 import dev.matriarch.postgres.file.ArchiveQueue;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.sql.Archiver;
@@ -165,7 +166,7 @@ record Promotion(PostgresHost host) {
     if (host.promotionFile().write(timeline) instanceof Outcome.Failed(var reason)) {
       LOG.warn("{}", reason);
     } else if (isRecorded) {
-      Thread.ofPlatform().name("promotion-note").daemon().start(this::syncNote);
+      BackgroundTask.start("promotion-note", this::syncNote);
     } else {
       syncNote();
     }

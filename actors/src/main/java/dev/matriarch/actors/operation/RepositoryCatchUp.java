@@ -8,6 +8,7 @@ import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.RepositoryFeed;
 import dev.matriarch.postgres.conf.SettingLookup;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.process.WalTransfers;
@@ -117,9 +118,6 @@ final class RepositoryCatchUp {
   }
 
   private void end(Spool... spools) {
-    Thread.ofPlatform()
-        .daemon()
-        .name("end-transfers")
-        .start(() -> new WalTransfers(host.dataDir()).end(spools));
+    BackgroundTask.start("end-transfers", () -> new WalTransfers(host.dataDir()).end(spools));
   }
 }

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.operation;
 
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.process.ArchiveCommands;
 import dev.matriarch.postgres.process.RunningPostmaster;
@@ -44,7 +45,7 @@ final class RestoreWatch {
   private static final Duration RENEWED_FOR = Duration.ofSeconds(2);
 
   private final PostgresHost host;
-  private Optional<Thread> following = Optional.empty();
+  private Optional<BackgroundTask> following = Optional.empty();
   private volatile long followUntil;
 
   RestoreWatch(PostgresHost host) {
@@ -62,8 +63,8 @@ final class RestoreWatch {
     var wanted =
         leaderRuns && !streams && !node.readings().tags().noStream() && !node.dynamic().pause();
     followUntil = System.nanoTime() + (wanted ? RENEWED_FOR.toNanos() : 0);
-    if (wanted && following.filter(Thread::isAlive).isEmpty()) {
-      following = Optional.of(Thread.ofVirtual().name("restore-watch").start(this::follow));
+    if (wanted && following.filter(BackgroundTask::isAlive).isEmpty()) {
+      following = Optional.of(BackgroundTask.start("restore-watch", this::follow));
     }
   }
 
@@ -99,18 +100,17 @@ final class RestoreWatch {
     var standby = new Standby();
     var timeout = synchronous ? SYNCHRONOUS_TIMEOUT : ASYNCHRONOUS_TIMEOUT;
     var result = during(promotion, () -> standby.hurry(timeout));
-    Thread.ofVirtual()
-        .name("cancel-cleanup")
-        .start(
-            () -> postmaster().ifPresent(it -> ArchiveCommands.cancelCleanup(it, Duration.ZERO)));
+    BackgroundTask.start(
+        "cancel-cleanup",
+        () -> postmaster().ifPresent(it -> ArchiveCommands.cancelCleanup(it, Duration.ZERO)));
     return result;
   }
 
   private static <T> T during(Supplier<T> work, Runnable look) {
     var watch =
-        Thread.ofVirtual()
-            .name("restore-watch")
-            .start(() -> {
+        BackgroundTask.start(
+            "restore-watch",
+            () -> {
               while (pause()) {
                 look.run();
               }

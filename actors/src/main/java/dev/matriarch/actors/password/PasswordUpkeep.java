@@ -5,6 +5,7 @@ import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.file.PgPass;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.password.AcceptedPasswords;
 import dev.matriarch.postgres.sql.MemberSlots;
 import dev.matriarch.protocol.certificate.Revocation;
@@ -40,7 +41,7 @@ public final class PasswordUpkeep {
 
   private final LocalPasswords local;
   private final PostgresHost host;
-  private final Map<String, Thread> running = new HashMap<>();
+  private final Map<String, BackgroundTask> running = new HashMap<>();
   private volatile Optional<Checked> checked = Optional.empty();
   private volatile String lastFailure = "";
   private volatile Optional<Long> enforced;
@@ -166,6 +167,6 @@ public final class PasswordUpkeep {
   /** Each job has its own thread, so that a dead server delays no other. */
   private void begin(String job, Runnable work) {
     running.values().removeIf(it -> !it.isAlive());
-    running.computeIfAbsent(job, _ -> Thread.ofVirtual().name("passwords " + job).start(work));
+    running.computeIfAbsent(job, _ -> BackgroundTask.start("passwords " + job, work));
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.pgbouncer;
 
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.os.Priority;
@@ -58,7 +59,7 @@ public final class Console implements AutoCloseable {
   public Console(List<String> command) throws IOException {
     var builder = new ProcessBuilder(command).directory(new File("/")).redirectErrorStream(true);
     psql = Priority.startWithout(withOwnEnvironment(builder));
-    Thread.ofPlatform().daemon().name("pgbouncer-console").start(this::read);
+    BackgroundTask.start("pgbouncer-console", this::read);
   }
 
   /** As PostgreSQL's user, who needs no password if PgBouncer runs as that user too. */

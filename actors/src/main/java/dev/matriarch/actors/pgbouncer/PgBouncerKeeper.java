@@ -1,8 +1,10 @@
 package dev.matriarch.actors.pgbouncer;
 
 import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.config.settings.PgBouncerSettings;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.condition.ConditionCode;
@@ -33,10 +35,10 @@ public final class PgBouncerKeeper implements AutoCloseable {
   private final PostgresHost host;
   private final NodeInbox inbox;
   private final Problems problems;
-  private final List<Thread> threads = new ArrayList<>();
+  private final List<BackgroundTask> threads = new ArrayList<>();
   private final List<PoolerReport> reports = new ArrayList<>();
   private final LoginUpkeep logins;
-  private Optional<Thread> refreshing = Optional.empty();
+  private Optional<BackgroundTask> refreshing = Optional.empty();
   private volatile Optional<NodeState> latest = Optional.empty();
   private volatile PoolerGoal goal = PoolerGoal.NONE;
   private volatile PgBouncerSettings settings = PgBouncerSettings.NONE;
@@ -66,15 +68,14 @@ public final class PgBouncerKeeper implements AutoCloseable {
     } else {
       refreshing =
           Optional.of(
-              Thread.ofPlatform().daemon().name("pgbouncer-logins").start(this::refreshLogins));
+              RepeatedCheck.loop("refresh PgBouncer's logins", problems, this::refreshLogins));
     }
     for (var socket : wanted.sockets()) {
       var index = threads.size();
       reports.add(PoolerState.INITIAL.report());
       threads.add(
-          Thread.ofPlatform().daemon().name("pgbouncer").unstarted(() -> run(index, socket)));
+          RepeatedCheck.loop("control PgBouncer at " + socket, problems, () -> run(index, socket)));
     }
-    threads.forEach(Thread::start);
   }
 
   /** Called after each step of the node machine. */
@@ -83,7 +84,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
     var next = threads.isEmpty() ? goal : PoolerView.of(node, host.settings().connectAddress());
     if (!next.equals(goal)) {
       goal = next;
-      threads.forEach(LockSupport::unpark);
+      threads.forEach(BackgroundTask::unpark);
     }
   }
 
@@ -139,13 +140,13 @@ public final class PgBouncerKeeper implements AutoCloseable {
   }
 
   private synchronized void reportProblem(Path socket, Optional<String> problem) {
-    if (threads.contains(Thread.currentThread())) {
+    if (threads.stream().anyMatch(BackgroundTask::isCurrent)) {
       problems.report(ConditionCode.PGBOUNCER_FAILING, "pgbouncer " + socket, problem);
     }
   }
 
   private synchronized void report(int index, PoolerReport report) {
-    if (!threads.contains(Thread.currentThread())) {
+    if (threads.stream().noneMatch(BackgroundTask::isCurrent)) {
       return;
     }
     reports.set(index, report);
@@ -188,7 +189,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
   /** A pause is left to the next agent, or to the script. */
   @Override
   public void close() {
-    threads.forEach(Thread::interrupt);
-    refreshing.ifPresent(Thread::interrupt);
+    threads.forEach(BackgroundTask::interrupt);
+    refreshing.ifPresent(BackgroundTask::interrupt);
   }
 }

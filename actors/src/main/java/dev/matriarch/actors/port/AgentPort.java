@@ -1,5 +1,6 @@
 package dev.matriarch.actors.port;
 
+import dev.matriarch.postgres.os.BackgroundTask;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -46,10 +47,7 @@ public final class AgentPort extends Setup {
     var usesTls = system.settings().setup().get(SSLEngineProviderSetup.class).isPresent();
     var props = Props.create(Gate.class, () -> new Gate(bind, usesTls, timeout));
     gate.complete(system.systemActorOf(props.withDispatcher(DISPATCHER), "agent-port"));
-    Thread.ofPlatform()
-        .daemon()
-        .name("member-hosts")
-        .start(() -> memberHosts.forEach(this::introduce));
+    BackgroundTask.start("member-hosts", () -> memberHosts.forEach(this::introduce));
   }
 
   private void introduce(String host) {

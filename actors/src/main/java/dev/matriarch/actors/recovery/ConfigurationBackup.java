@@ -1,8 +1,8 @@
 package dev.matriarch.actors.recovery;
 
 import dev.matriarch.actors.backup.PgBackRest;
-import dev.matriarch.actors.backup.RepeatedCheck;
 import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.PostgresHost;
@@ -39,12 +39,12 @@ public final class ConfigurationBackup {
 
   private final PostgresHost host;
   private final Problems problems;
-  private final RepeatedCheck<Subject> upload =
-      new RepeatedCheck<>("store-configuration", this::store);
+  private final RepeatedCheck upload;
 
   public ConfigurationBackup(PostgresHost host, Problems problems) {
     this.host = host;
     this.problems = problems;
+    upload = RepeatedCheck.ofArchive("store the configuration", Duration.ofMinutes(1), problems);
   }
 
   /** Waits until the report shows a stanza for this data; other problems are reported there. */
@@ -52,7 +52,7 @@ public final class ConfigurationBackup {
     var settings = node.dynamic().backup();
     var repository = report.flatMap(BackupReport::repository).filter(it -> it.error().isEmpty());
     if (settings.isEmpty() || repository.isEmpty() || node.record().isEmpty()) {
-      upload.reset();
+      upload.cancel();
     } else if (node.servesAsLeader()) {
       var record = node.record().get();
       var timeline = node.postgres().primary().orElseThrow().timeline();
@@ -61,20 +61,20 @@ public final class ConfigurationBackup {
               .filter(it -> it.timeline() == timeline)
               .findFirst()
               .flatMap(HistoryEntry::at);
-      upload.look(
+      var subject =
           new Subject(
               settings.get().stanza(),
               timeline,
               began,
               record.config(),
-              !node.dynamic().pgHba().isEmpty()),
-          now);
+              !node.dynamic().pgHba().isEmpty());
+      upload.find(subject, now, () -> store(subject));
     }
-    problems.report(ConditionCode.BACKUP_PROBLEM, "stored configuration", upload.failure());
+    problems.report(ConditionCode.BACKUP_PROBLEM, "stored configuration", upload.finding());
   }
 
   public void close() {
-    upload.reset();
+    upload.cancel();
   }
 
   private Optional<String> store(Subject subject) {

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.recovery;
 
 import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.status.DisplayText;
 import java.io.IOException;
@@ -42,7 +43,7 @@ public final class RecoveryNote {
   public Optional<String> look(NodeState node) {
     if (node.servesAsLeader() && node.term() != term) {
       term = node.term();
-      Thread.ofPlatform().daemon().name(FILE).start(() -> note = read());
+      BackgroundTask.start(FILE, () -> note = read());
     }
     return note.filter(it -> node.holdsLease() && Instant.now().isBefore(it.until()))
         .map(Note::text);

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.replacement;
 
 import dev.matriarch.postgres.file.DurableFiles;
+import dev.matriarch.postgres.os.BackgroundTask;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -74,7 +75,7 @@ public record DiskReserve(List<Path> directories) {
           work.run();
           return null;
         });
-    var thread = Thread.ofPlatform().daemon().name("disk-reserve").start(task);
+    var thread = BackgroundTask.start("disk-reserve", task);
     var full = Optional.<Path>empty();
     try {
       for (var hasEnded = false; !hasEnded && full.isEmpty(); ) {

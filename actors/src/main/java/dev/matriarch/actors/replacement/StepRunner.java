@@ -1,6 +1,7 @@
 package dev.matriarch.actors.replacement;
 
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.procedure.Action;
@@ -53,7 +54,7 @@ public final class StepRunner<S extends Steps<S, W>, W, T> {
   private final OwnAgent agent;
   private final StepFile<T> file;
   private final Job<S, W, T> job;
-  private final Thread thread;
+  private final BackgroundTask thread;
   private volatile S steps;
   private volatile String activity = "starting";
   private volatile boolean isClosed;
@@ -67,11 +68,7 @@ public final class StepRunner<S extends Steps<S, W>, W, T> {
     this.file = file;
     this.job = job;
     this.steps = steps;
-    thread =
-        Thread.ofPlatform()
-            .daemon()
-            .name(String.valueOf(file.path().getFileName()))
-            .unstarted(this::run);
+    thread = new BackgroundTask(String.valueOf(file.path().getFileName()), this::run);
   }
 
   /**
@@ -104,7 +101,7 @@ public final class StepRunner<S extends Steps<S, W>, W, T> {
 
   /** Shows and logs what the procedure is doing. */
   public void report(String what) {
-    LOG.info("{}: {}", thread.getName(), what);
+    LOG.info("{}: {}", thread.name(), what);
     show(what);
   }
 
@@ -150,7 +147,7 @@ public final class StepRunner<S extends Steps<S, W>, W, T> {
       try {
         next = perform(steps.next(view.get()), view.get());
       } catch (IOException | SQLException | InterruptedException | RuntimeException e) {
-        LOG.info("{}: a step has failed: {}", thread.getName(), StepFailure.reason(e));
+        LOG.info("{}: a step has failed: {}", thread.name(), StepFailure.reason(e));
         next = steps.failed(StepFailure.reason(e), view.get());
       }
       advance(next, view.get());
@@ -176,8 +173,7 @@ public final class StepRunner<S extends Steps<S, W>, W, T> {
       }
     } catch (IOException e) {
       next =
-          steps.failed(
-              "could not store the state of the %s: %s".formatted(thread.getName(), e), view);
+          steps.failed("could not store the state of the %s: %s".formatted(thread.name(), e), view);
     }
     if (!next.procedure().equals(steps.procedure())) {
       steps.procedure().ifPresent(agent::end);

@@ -3,6 +3,7 @@ package dev.matriarch.actors.restore;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.restore.RestoreTestRules;
@@ -36,7 +37,7 @@ public final class RestoreTests {
   private final PostgresHost host;
   private final AtomicReference<RestoreTestReport> report;
   private final StepFile<Result> file;
-  private Optional<Thread> worker = Optional.empty();
+  private Optional<BackgroundTask> worker = Optional.empty();
   private boolean beganAsLeader;
 
   /** Completes with the reason when the current test must give way. */
@@ -57,7 +58,7 @@ public final class RestoreTests {
     for (var member : view.members().values()) {
       report.updateAndGet(it -> it.merged(RestoreTestReport.of(member).last()));
     }
-    if (worker.filter(Thread::isAlive).isPresent()) {
+    if (worker.filter(BackgroundTask::isAlive).isPresent()) {
       RestoreTestRules.reasonToCancel(beganAsLeader, view).ifPresent(this::cancel);
     } else if ((!isTidy || !stored.equals(known().last()))
         && HostClock.now().compareTo(retryAt) >= 0) {
@@ -177,7 +178,7 @@ public final class RestoreTests {
   }
 
   private void enqueue(Runnable work) {
-    var previous = worker.filter(Thread::isAlive);
+    var previous = worker.filter(BackgroundTask::isAlive);
     worker =
         Optional.of(
             begin(() -> {
@@ -186,12 +187,11 @@ public final class RestoreTests {
             }));
   }
 
-  /** On a hung disk a virtual thread would hold one of the few carriers. */
-  private static Thread begin(Runnable work) {
-    return Thread.ofPlatform().daemon().name("restore-test").start(work);
+  private static BackgroundTask begin(Runnable work) {
+    return BackgroundTask.start("restore-test", work);
   }
 
-  private static void join(Thread thread, Duration timeout) {
+  private static void join(BackgroundTask thread, Duration timeout) {
     try {
       var _ = thread.join(timeout);
     } catch (InterruptedException _) {

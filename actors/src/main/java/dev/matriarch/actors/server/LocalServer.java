@@ -28,6 +28,7 @@ import dev.matriarch.actors.upkeep.WalReceiverRetry;
 import dev.matriarch.actors.upkeep.WriteAttempts;
 import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.os.ProcessId;
@@ -125,13 +126,13 @@ public final class LocalServer {
     streamTls = new StreamTlsWatch(host, problems);
     sync = new SyncKeeper(host, reports);
     writes = new WriteAttempts(host, inbox);
-    stalls = new StallWatch(host, inbox);
+    stalls = new StallWatch(host, inbox, problems);
     chores = new PrimaryChores(host, inbox, reports, problems, now);
     configurationBackup = new ConfigurationBackup(host, problems);
     recoveryNote = new RecoveryNote(host.dataDir());
     foreignTimelines = new ForeignTimelines(host, problems);
     archive = new ArchiveWatch(host, problems, foreignTimelines);
-    archiveAccess = new ArchiveAccessWatch(host);
+    archiveAccess = new ArchiveAccessWatch(host, problems);
     backups = new Backups(host, problems);
     configuration = new ConfigurationWatch(host, problems);
     pgBouncer = new PgBouncerKeeper(host, inbox, problems);
@@ -230,7 +231,7 @@ public final class LocalServer {
       case NodeEffect.Cancel() -> current.cancel();
       case NodeEffect.MayFollow(var allowed) -> current.answer(allowed);
       case NodeEffect.StopNow(var immediate) ->
-          Thread.ofVirtual().name("stop-now").start(() -> host.stop(immediate));
+          BackgroundTask.start("stop-now", () -> host.stop(immediate));
       case NodeEffect.Adopt(var postmaster, var deadline) ->
           guardian.adopt(ProcessId.of(postmaster), deadline);
       case NodeEffect.RunCheckpoint() -> CheckpointBeforeStop.begin(host, inbox);
@@ -293,7 +294,7 @@ public final class LocalServer {
         BackupText.failedTest(tests)
             .filter(_ -> node.holdsLease() && node.dynamic().backup().isPresent()));
     configurationBackup.look(node, backup, now);
-    foreignTimelines.look(node);
+    foreignTimelines.look(node, now);
     archive.look(node, now);
     archiveAccess.look(node, now);
     configuration.look(node, now);

@@ -5,6 +5,7 @@ import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.PidFile;
 import dev.matriarch.postgres.file.RebuildMark;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
@@ -32,7 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Observes the local PostgreSQL: its process, its status over a persistent connection, or its
- * control file if it is stopped. One observation runs at a time, on a virtual thread.
+ * control file if it is stopped. One observation runs at a time, in the background.
  */
 public final class Probe {
   private static final Logger LOG = LoggerFactory.getLogger(Probe.class);
@@ -84,7 +85,7 @@ public final class Probe {
   private Behavior<Command> begin(Look look, Consumer<Observation> watcher) {
     return Behaviors.setup(context -> {
       var self = context.getSelf();
-      Thread.ofVirtual().name("probe").start(() -> self.tell(new Looked(look(look))));
+      BackgroundTask.start("probe", () -> self.tell(new Looked(look(look))));
       return looking(watcher, Optional.empty());
     });
   }
@@ -201,7 +202,7 @@ public final class Probe {
     if (!volumeRecordedFor.equals(Optional.of(postmaster.process()))) {
       volumeRecordedFor = Optional.of(postmaster.process());
       // An observation must not wait for the agent's disk.
-      Thread.ofPlatform().daemon().name("data-volume").start(this::recordVolume);
+      BackgroundTask.start("data-volume", this::recordVolume);
     }
     return switch (query.ask()) {
       case StatusQuery.Answer.Answered(var status) -> up(status);

@@ -5,6 +5,7 @@ import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.leadership.Membership;
 import dev.matriarch.config.dynamic.EffectiveTags;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
@@ -125,6 +126,13 @@ public final class StatusPublisher {
       Decision decision,
       Duration now) {
     var agent = settings.get();
+    problems.report(
+        "threads",
+        BackgroundTask.threadShortage()
+            .map(it ->
+                ConditionCode.TASK_FAILING
+                    .of("could not start a thread: " + it)
+                    .advise("Raise TasksMax or the container's process limit, or free memory")));
     var details =
         new MemberReport.Agent(
             version,

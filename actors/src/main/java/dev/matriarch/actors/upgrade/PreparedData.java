@@ -6,6 +6,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.DataIdentity;
 import dev.matriarch.postgres.data.DirectorySwap;
 import dev.matriarch.postgres.file.DurableFiles;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PgVersion;
@@ -78,10 +79,9 @@ public final class PreparedData {
   }
 
   private void settle(Work work) {
-    Thread.ofPlatform()
-        .daemon()
-        .name("upgrade-switch")
-        .start(() -> {
+    BackgroundTask.start(
+        "upgrade-switch",
+        () -> {
           while (true) {
             try {
               work.run();

@@ -4,6 +4,7 @@ import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepRunner;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.NodeId;
@@ -116,7 +117,7 @@ final class UpgradeJob implements StepRunner.Job<UpgradeSteps, UpgradeWork, Upgr
                     var _ = runner.abort(answer.text());
                   }
                 },
-                Thread::startVirtualThread);
+                BackgroundTask.executor("upgrade"));
     while (RunningPostmaster.in(host.dataDir()).isPresent()
         || cluster.view().self().state() != PgState.STOPPED) {
       Thread.sleep(POLL_EVERY);

@@ -2,6 +2,7 @@ package dev.matriarch.actors.upgrade;
 
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -69,7 +70,7 @@ public record UpgradeLinks(
               return null;
             });
         tasks.put(member, task);
-        Thread.ofVirtual().name("upgrade-" + member).start(task);
+        BackgroundTask.start("upgrade-" + member, task);
       }
       return new Parallel(tasks);
     }

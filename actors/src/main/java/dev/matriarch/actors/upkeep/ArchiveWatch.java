@@ -1,6 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.LastSegment;
@@ -18,21 +19,17 @@ import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the WAL archive complete across failovers. A primary publishes its {@link ArchiveBacklog}
  * and archives what it has inherited; a standby remembers the leader's backlog for its promotion.
  */
 public final class ArchiveWatch {
-  private static final Logger LOG = LoggerFactory.getLogger(ArchiveWatch.class);
   private static final Duration EVERY = Duration.ofSeconds(2);
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
 
@@ -50,8 +47,7 @@ public final class ArchiveWatch {
   private final Latest<Optional<Server>> server = new Latest<>(Optional.empty());
   private final Latest<Optional<ArchiveBacklog>> own = new Latest<>(Optional.empty());
   private volatile Optional<Integer> unarchivedTimeline = Optional.empty();
-  private Optional<Thread> running = Optional.empty();
-  private Duration nextAt = Duration.ZERO;
+  private final RepeatedCheck checks;
   private Duration deferUntil = Duration.ZERO;
   private volatile Optional<Archiver.Stuck> lastStuck = Optional.empty();
   private Optional<ArchiveBacklog> backlog = Optional.empty();
@@ -61,6 +57,7 @@ public final class ArchiveWatch {
     this.host = host;
     this.problems = problems;
     this.foreign = foreign;
+    checks = new RepeatedCheck("check the archiver's queue", EVERY, problems);
   }
 
   /** What the most recent primary, this node or another, had not archived; empty if unknown. */
@@ -95,9 +92,7 @@ public final class ArchiveWatch {
       deferUntil = now.plus(DEFER_MAX);
       backlog = ArchiveBacklog.remembered(backlog, node.leaderStatus());
     }
-    var isIdle = node.work().isIdle() && running.filter(Thread::isAlive).isEmpty();
-    if (isIdle && now.compareTo(nextAt) >= 0 && !node.awaitsFirstStandby(now)) {
-      nextAt = now.plus(EVERY);
+    if (node.work().isIdle() && !node.awaitsFirstStandby(now)) {
       var backup =
           node.leaderStatus()
               .flatMap(MemberStatus::backup)
@@ -107,13 +102,7 @@ public final class ArchiveWatch {
       var defers =
           now.compareTo(deferUntil) < 0
               && ArchiveBacklog.isBeingArchived(node.members().all().values());
-      // On a hung disk a virtual thread would hold one of the few carriers.
-      running =
-          Optional.of(
-              Thread.ofPlatform()
-                  .daemon()
-                  .name("archive")
-                  .start(() -> check(primary, backup, defers)));
+      checks.run(now, () -> check(primary, backup, defers));
     }
   }
 
@@ -136,17 +125,14 @@ public final class ArchiveWatch {
   }
 
   private void check(
-      Optional<Primary> primary, Optional<BackupReport.Backup> lastGood, boolean defers) {
-    try {
-      if (lastGood.isPresent()) {
-        host.archiveGap().clearIfBefore(Instant.ofEpochSecond(lastGood.get().startedAt()));
-      }
-      problems.report(ConditionCode.ARCHIVE_GAP, "archive", host.archiveGap().problem());
-      if (primary.isPresent()) {
-        check(primary.get(), defers);
-      }
-    } catch (SQLException | IOException | UncheckedIOException e) {
-      LOG.debug("could not check the queue of the WAL archiver", e);
+      Optional<Primary> primary, Optional<BackupReport.Backup> lastGood, boolean defers)
+      throws SQLException, IOException {
+    if (lastGood.isPresent()) {
+      host.archiveGap().clearIfBefore(Instant.ofEpochSecond(lastGood.get().startedAt()));
+    }
+    problems.report(ConditionCode.ARCHIVE_GAP, "archive", host.archiveGap().problem());
+    if (primary.isPresent()) {
+      check(primary.get(), defers);
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.ConfigurationReview;
 import dev.matriarch.postgres.PostgresHost;
@@ -42,34 +43,30 @@ public final class ConfigurationWatch {
   private final Problems problems;
   private final ConfigurationReview review;
   private final Latest<Optional<Reviewed>> last = new Latest<>(Optional.empty());
-  private Optional<Thread> running = Optional.empty();
-  private Duration nextAt = Duration.ZERO;
+  private final RepeatedCheck checks;
 
   public ConfigurationWatch(PostgresHost host, Problems problems) {
     this.host = host;
     this.problems = problems;
     review = new ConfigurationReview(host);
+    checks = new RepeatedCheck("review the configuration", LOOK_EVERY, problems);
   }
 
   /** Called after each decision. */
   public void look(NodeState node, Duration now) {
-    if (node.work().busy().isPresent()) {
-      nextAt = now.plus(LOOK_EVERY); // clients may be waiting for what the operation begins
-    } else if (now.compareTo(nextAt) >= 0
-        && running.filter(Thread::isAlive).isEmpty()
+    if (node.work().busy().isEmpty()
         && node.postgres().observed().map(Observation::seen).orElse(null)
             instanceof Observation.Seen.Up(var status, _)) {
-      nextAt = now.plus(LOOK_EVERY);
       var pending = !status.pendingRestart().isEmpty();
       var subject = new Subject(node.dynamic(), host.settings(), status.startedAt(), pending);
 
-      // On a hung disk a virtual thread would hold one of the few carriers.
-      var thread = Thread.ofPlatform().daemon().name("configuration");
-      running = Optional.of(thread.start(() -> check(subject, now)));
+      checks.run(now, () -> check(subject, now));
+    } else {
+      checks.suspend(now.plus(LOOK_EVERY)); // clients may be waiting for what an operation begins
     }
   }
 
-  private void check(Subject subject, Duration now) {
+  private void check(Subject subject, Duration now) throws SQLException, IOException {
     var modified =
         ConfLocation.of(subject.own()).files().stream()
             .map(it -> it.toFile().lastModified())
@@ -82,18 +79,14 @@ public final class ConfigurationWatch {
         .isPresent()) {
       return;
     }
-    try {
-      var found = review.problems(subject.dynamic(), subject.restartPending());
-      found.stream().filter(it -> !before.contains(it)).forEach(LOG::warn);
-      for (var number = 0; number < SHOWN_MAX; number++) {
-        problems.report(
-            ConditionCode.CONFIGURATION_PROBLEM,
-            "configuration " + number,
-            found.stream().skip(number).findFirst().map("has a configuration problem: "::concat));
-      }
-      last.set(Optional.of(new Reviewed(subject, modified, now, found)));
-    } catch (SQLException | IOException e) {
-      LOG.debug("could not review the configuration of PostgreSQL", e);
+    var found = review.problems(subject.dynamic(), subject.restartPending());
+    found.stream().filter(it -> !before.contains(it)).forEach(LOG::warn);
+    for (var number = 0; number < SHOWN_MAX; number++) {
+      problems.report(
+          ConditionCode.CONFIGURATION_PROBLEM,
+          "configuration " + number,
+          found.stream().skip(number).findFirst().map("has a configuration problem: "::concat));
     }
+    last.set(Optional.of(new Reviewed(subject, modified, now, found)));
   }
 }

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.PostgresHost;
@@ -21,7 +22,6 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,10 +45,8 @@ public final class ForeignTimelines implements AutoCloseable {
 
   private final PostgresHost host;
   private final Problems problems;
-  private final Thread thread =
-      Thread.ofPlatform().daemon().name("archive-timelines").unstarted(this::run);
+  private final RepeatedCheck checks;
   private final NavigableSet<Integer> found = new ConcurrentSkipListSet<>();
-  private volatile Optional<Subject> subject = Optional.empty();
   private volatile int highest;
 
   /** The cluster's timeline, if the archive has another server's history file for it. */
@@ -61,7 +59,7 @@ public final class ForeignTimelines implements AutoCloseable {
   public ForeignTimelines(PostgresHost host, Problems problems) {
     this.host = host;
     this.problems = problems;
-    thread.start();
+    checks = RepeatedCheck.ofArchive("look for timelines in the WAL archive", EVERY, problems);
   }
 
   /** The highest one seen, or 0. It outlasts an outage of the archive. */
@@ -75,9 +73,8 @@ public final class ForeignTimelines implements AutoCloseable {
   }
 
   /** Called after each decision. Only the leader reports: another member's record may be stale. */
-  public void look(NodeState node) {
-    var before = subject;
-    subject =
+  public void look(NodeState node, Duration now) {
+    var subject =
         node.record()
             .filter(it -> !it.followsSource() && !node.work().rebuildsData())
             .flatMap(record ->
@@ -88,9 +85,7 @@ public final class ForeignTimelines implements AutoCloseable {
                             new Source(it, node.dynamic(), host.settings()),
                             record.timeline(),
                             node.servesAsLeader())));
-    if (before.isEmpty() && subject.isPresent()) {
-      LockSupport.unpark(thread);
-    }
+    subject.ifPresentOrElse(it -> checks.run(now, () -> check(it)), () -> checks.suspend(now));
     problems.report(
         ConditionCode.FOREIGN_TIMELINE,
         "foreign timeline",
@@ -109,33 +104,22 @@ public final class ForeignTimelines implements AutoCloseable {
                 .formatted(TimelineFiles.name(it), STOP_THE_WRITER));
   }
 
-  private void run() {
-    while (!Thread.currentThread().isInterrupted()) {
-      subject.ifPresent(this::check);
-      LockSupport.parkNanos(EVERY.toNanos());
+  private void check(Subject current) throws IOException {
+    select(current.source());
+    var timeline = current.timeline();
+    var last = timeline;
+    while (last < timeline + SKIPPED_MAX && read(last + 1).isPresent()) {
+      last++;
+      highest = Math.max(highest, last);
+      if (found.add(last)) {
+        LOG.info(
+            "the WAL archive has {}; a promotion will skip that timeline",
+            TimelineFiles.name(last));
+      }
     }
-  }
-
-  private void check(Subject current) {
-    try {
-      select(current.source());
-      var timeline = current.timeline();
-      var last = timeline;
-      while (last < timeline + SKIPPED_MAX && read(last + 1).isPresent()) {
-        last++;
-        highest = Math.max(highest, last);
-        if (found.add(last)) {
-          LOG.info(
-              "the WAL archive has {}; a promotion will skip that timeline",
-              TimelineFiles.name(last));
-        }
-      }
-      found.tailSet(last, false).clear();
-      if (current.isPrimary() && timeline > 1 && timeline != verified) {
-        compare(timeline);
-      }
-    } catch (IOException | RuntimeException e) {
-      LOG.debug("could not look for timelines in the WAL archive", e);
+    found.tailSet(last, false).clear();
+    if (current.isPrimary() && timeline > 1 && timeline != verified) {
+      compare(timeline);
     }
   }
 
@@ -187,6 +171,6 @@ public final class ForeignTimelines implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    checks.cancel();
   }
 }

@@ -3,6 +3,7 @@ package dev.matriarch.actors.upkeep;
 import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.sql.LookupFunction;
 import dev.matriarch.postgres.sql.LookupRole;
@@ -41,7 +42,7 @@ final class LookupRoleWatch {
   /** A round is handed over only while the thread waits for one, so none is outdated. */
   private final SynchronousQueue<Round> rounds = new SynchronousQueue<>();
 
-  private Optional<Thread> running = Optional.empty();
+  private Optional<BackgroundTask> running = Optional.empty();
   private Duration nextAt = Duration.ZERO;
 
   LookupRoleWatch(PostgresHost host, Problems problems) {
@@ -66,8 +67,8 @@ final class LookupRoleWatch {
     } else if (now.compareTo(nextAt) >= 0 && node.work().isIdle()) {
       var round = new Round(node, role.get().username(), isPromoted && !node.isPaused());
       nextAt = now.plus(EVERY);
-      if (!rounds.offer(round) && running.filter(Thread::isAlive).isEmpty()) {
-        running = Optional.of(Thread.ofVirtual().name(ROLE).start(() -> run(round)));
+      if (!rounds.offer(round) && running.filter(BackgroundTask::isAlive).isEmpty()) {
+        running = Optional.of(BackgroundTask.start(ROLE, () -> run(round)));
       }
     }
   }

@@ -5,6 +5,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.file.TimelineFiles;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.sql.Checkpoint;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Background jobs on a running PostgreSQL: the checkpoint after a promotion, which pg_rewind on
  * other members needs, the exact fork for the history, the agent's roles, and the replication
- * slots. Each runs on a virtual thread, and never overlaps with itself.
+ * slots. Each runs in the background, and never overlaps with itself.
  */
 public final class PrimaryChores {
   private static final Logger LOG = LoggerFactory.getLogger(PrimaryChores.class);
@@ -173,7 +174,7 @@ public final class PrimaryChores {
   private void rehearseStart(DynamicSettings dynamic) {
     if (!rehearsed && isReady()) {
       rehearsed = true;
-      Thread.ofVirtual().name("rehearsal").start(() -> host.rehearseStart(dynamic));
+      BackgroundTask.start("rehearsal", () -> host.rehearseStart(dynamic));
     }
   }
 

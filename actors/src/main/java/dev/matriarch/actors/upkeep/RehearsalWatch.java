@@ -3,6 +3,7 @@ package dev.matriarch.actors.upkeep;
 import dev.matriarch.postgres.FailoverRehearsal;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.fence.StandbyFence;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
@@ -48,7 +49,7 @@ public final class RehearsalWatch {
   private final Consumer<JobReport> reports;
   private final Function<Tools, StandbyFence> fences;
   private RehearsalSchedule schedule = new RehearsalSchedule();
-  private Optional<Thread> running = Optional.empty();
+  private Optional<BackgroundTask> running = Optional.empty();
   private final Set<Endpoint> known = new HashSet<>();
   private List<Object> settings = List.of();
   private Optional<String> logged = Optional.empty();
@@ -64,7 +65,7 @@ public final class RehearsalWatch {
   public Rehearsal look(NodeState node, Duration now) {
     var instance = node.instance(now);
     if (instance instanceof Instance.Primary) {
-      running.ifPresent(Thread::interrupt);
+      running.ifPresent(BackgroundTask::interrupt);
       schedule = new RehearsalSchedule();
       logged = Optional.empty();
       return Rehearsal.PENDING;
@@ -138,21 +139,19 @@ public final class RehearsalWatch {
   }
 
   private void repeat(Duration delay, Duration now) {
-    running.ifPresent(Thread::interrupt);
+    running.ifPresent(BackgroundTask::interrupt);
     schedule.repeatAt(now.plus(delay));
   }
 
-  /** On a platform thread: on a hung disk a virtual one would hold one of the few carriers. */
   private void start(NodeState node, Map<NodeId, Endpoint> standbys, Duration now) {
     var rehearsal = new FailoverRehearsal(host, fences, node.dynamic(), standbys);
     var guarded = node.readings().guardian().present();
     schedule.started(now);
     running =
         Optional.of(
-            Thread.ofPlatform()
-                .daemon()
-                .name("rehearsal")
-                .start(() -> reports.accept(new JobReport.Rehearsed(run(rehearsal, guarded)))));
+            BackgroundTask.start(
+                "rehearsal",
+                () -> reports.accept(new JobReport.Rehearsed(run(rehearsal, guarded)))));
   }
 
   private static Rehearsal run(FailoverRehearsal rehearsal, boolean guarded) {

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.RewindLogin;
@@ -24,12 +25,12 @@ public final class RewindLoginWatch {
   private final PostgresHost host;
   private final Problems problems;
   private final AtomicBoolean refusedBefore = new AtomicBoolean();
-  private Optional<Thread> running = Optional.empty();
-  private Duration nextAt = Duration.ZERO;
+  private final RepeatedCheck logins;
 
   public RewindLoginWatch(PostgresHost host, Problems problems) {
     this.host = host;
     this.problems = problems;
+    logins = new RepeatedCheck("check the rewind login", EVERY, problems);
   }
 
   /** Called after each decision. */
@@ -39,13 +40,10 @@ public final class RewindLoginWatch {
             .filter(it -> it.ready() && !node.holdsLease() && node.postgres().standby().isPresent())
             .flatMap(MemberStatus::postgres);
     if (leader.isEmpty() || !host.settings().rewinds(node.dynamic())) {
-      nextAt = now.plus(EVERY);
+      logins.suspend(now.plus(EVERY));
       report(Optional.empty());
-    } else if (now.compareTo(nextAt) >= 0 && running.filter(Thread::isAlive).isEmpty()) {
-      nextAt = now.plus(EVERY);
-      running =
-          Optional.of(
-              Thread.ofVirtual().name(SUBJECT).start(() -> check(leader.get(), node.dynamic())));
+    } else {
+      logins.run(now, () -> check(leader.get(), node.dynamic()));
     }
   }
 

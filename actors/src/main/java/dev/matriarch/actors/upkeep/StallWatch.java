@@ -1,5 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.ServerLogTail;
 import dev.matriarch.postgres.os.NodeInbox;
@@ -24,13 +26,13 @@ public final class StallWatch {
   private final PostgresHost host;
   private final NodeInbox inbox;
   private Optional<ServerLogTail> tail = Optional.empty();
-  private Optional<Thread> reading = Optional.empty();
-  private Duration nextAt = Duration.ZERO;
+  private final RepeatedCheck reading;
   private boolean hadSessions;
 
-  public StallWatch(PostgresHost host, NodeInbox inbox) {
+  public StallWatch(PostgresHost host, NodeInbox inbox, Problems problems) {
     this.host = host;
     this.inbox = inbox;
+    reading = new RepeatedCheck("read PostgreSQL's log", EVERY, problems);
   }
 
   /** Called after each decision. */
@@ -43,18 +45,14 @@ public final class StallWatch {
                 it instanceof Observation.Seen.Up || it instanceof Observation.Seen.Unresponsive);
     if (stall.isEmpty()) {
       tail = Optional.empty();
-    } else if (now.compareTo(nextAt) >= 0 && reading.filter(Thread::isAlive).isEmpty()) {
-      nextAt = now.plus(EVERY);
+      reading.suspend(now);
+    } else {
       var log =
           tail.orElseGet(
               () -> new ServerLogTail(host.resources().guardian().serverLog(), host.dataDir()));
       tail = Optional.of(log);
       var hasSessions = hadSessions;
-      // On a hung disk a virtual thread would hold one of the few carriers.
-      var thread = Thread.ofPlatform().daemon().name("server-log");
-      reading =
-          Optional.of(
-              thread.start(() -> report(ServerLog.cause(log.read(), hasSessions), stall.get())));
+      reading.run(now, () -> report(ServerLog.cause(log.read(), hasSessions), stall.get()));
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.PostgresHost;
@@ -29,12 +30,12 @@ public final class StreamTlsWatch {
   private final PostgresHost host;
   private final Problems problems;
   private Map<String, String> wanted = Map.of();
-  private Optional<Thread> running = Optional.empty();
-  private Duration nextAt = Duration.ZERO;
+  private final RepeatedCheck checks;
 
   public StreamTlsWatch(PostgresHost host, Problems problems) {
     this.host = host;
     this.problems = problems;
+    checks = new RepeatedCheck("apply the TLS options of replication", EVERY, problems);
   }
 
   /** Called after each decision. */
@@ -53,14 +54,10 @@ public final class StreamTlsWatch {
               .filter(it -> it.compareTo(node.self()) < 0)
               .count();
       wanted = role.tls();
-      nextAt = now.plus(TURN.multipliedBy(before + 1));
+      checks.suspend(now.plus(TURN.multipliedBy(before + 1)));
       problems.report(SUBJECT, Optional.empty());
-    } else if (now.compareTo(nextAt) >= 0 && running.filter(Thread::isAlive).isEmpty()) {
-      nextAt = now.plus(EVERY);
-      // On a hung disk a virtual thread would hold one of the few carriers.
-      running =
-          Optional.of(
-              Thread.ofPlatform().daemon().name(SUBJECT).start(() -> apply(stream.get(), role)));
+    } else {
+      checks.run(now, () -> apply(stream.get(), role));
     }
   }
 

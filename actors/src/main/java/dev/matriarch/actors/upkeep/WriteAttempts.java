@@ -2,6 +2,7 @@ package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.WalDirectory;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.os.NodeInbox;
@@ -41,11 +42,9 @@ public final class WriteAttempts {
       case NodeEffect.TryCommit commit -> {
         backend = OptionalInt.empty();
         var probe = new WriteProbe(host.local(), commit.timeout());
-        // A virtual thread that hangs in the kernel would hold one of the few carriers.
-        Thread.ofPlatform().daemon().name("write-probe").start(() -> attempt(probe, commit));
+        BackgroundTask.start("write-probe", () -> attempt(probe, commit));
       }
-      case NodeEffect.MeasureSpace() ->
-          Thread.ofPlatform().daemon().name("wal-space").start(this::measure);
+      case NodeEffect.MeasureSpace() -> BackgroundTask.start("wal-space", this::measure);
       case NodeEffect.CheckLoad(var postmaster, var age) -> {
         Consumer<Boolean> found = waits -> inbox.send(now -> new NodeInput.LoadChecked(now, waits));
         BlockingWork.start(

@@ -2,6 +2,7 @@ package dev.matriarch.app.callback;
 
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.ScriptSettings;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.callback.CallbackState;
 import dev.matriarch.protocol.callback.Hook;
@@ -49,9 +50,9 @@ public final class Callbacks implements AutoCloseable {
 
   /** Polls in the background until {@link #close} is called. */
   public void start() {
-    Thread.ofVirtual()
-        .name("callbacks")
-        .start(() -> {
+    BackgroundTask.start(
+        "callbacks",
+        () -> {
           while (poll(false)) {
             LockSupport.parkNanos((isUnused() ? IDLE_POLL_INTERVAL : POLL_INTERVAL).toNanos());
           }

@@ -1,5 +1,6 @@
 package dev.matriarch.app.callback;
 
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.PgCommand;
 import java.time.Duration;
 import java.util.List;
@@ -18,12 +19,12 @@ final class ScriptLane {
   private static final Duration NO_LIMIT = Duration.ofDays(1);
 
   private final Semaphore running = new Semaphore(1);
-  private Optional<Thread> latest = Optional.empty();
+  private Optional<BackgroundTask> latest = Optional.empty();
 
   /** Returns at once; the script starts when the previous one has exited. */
   synchronized void run(Optional<String> osUser, List<String> argv) {
-    latest.ifPresent(Thread::interrupt);
-    latest = Optional.of(Thread.ofVirtual().name("callback").start(() -> runAlone(osUser, argv)));
+    latest.ifPresent(BackgroundTask::interrupt);
+    latest = Optional.of(BackgroundTask.start("callback", () -> runAlone(osUser, argv)));
   }
 
   private void runAlone(Optional<String> osUser, List<String> argv) {
@@ -59,7 +60,7 @@ final class ScriptLane {
 
   /** Waits for the latest script, and terminates it on timeout. */
   void finish(Duration patience) {
-    Optional<Thread> last;
+    Optional<BackgroundTask> last;
     synchronized (this) {
       last = latest;
     }

@@ -2,6 +2,7 @@ package dev.matriarch.app.doctor;
 
 import dev.matriarch.actors.backup.SharedRepository;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -42,7 +43,7 @@ public final class RepositoryChecks {
 
   private static Finding read(PostgresHost host, SharedRepository repository) {
     var task = new FutureTask<>(() -> repository.problemOn(host));
-    Thread.ofPlatform().daemon().name("doctor-repository").start(task);
+    BackgroundTask.start("doctor-repository", task);
     try {
       return task.get(TIMEOUT_SECONDS, TimeUnit.SECONDS)
           .map(it ->

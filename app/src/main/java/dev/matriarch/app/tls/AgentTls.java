@@ -2,6 +2,7 @@ package dev.matriarch.app.tls;
 
 import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.config.settings.ClusterSettings;
+import dev.matriarch.postgres.os.BackgroundTask;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Optional;
@@ -87,7 +88,7 @@ public final class AgentTls implements SSLEngineProvider {
 
   private void poll() {
     if (!reloading.isLocked()) {
-      Thread.ofVirtual().name("tls-files").start(this::reload);
+      BackgroundTask.start("tls-files", this::reload);
     }
   }
 

@@ -6,6 +6,7 @@ import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.http.exchange.Answer;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.certificate.CertificateLedger;
 import dev.matriarch.protocol.certificate.HeldCertificate;
@@ -55,7 +56,7 @@ public record CertificateRequests(
             return Answer.text(e.status, String.valueOf(e.getMessage()));
           }
         },
-        Thread::startVirtualThread);
+        BackgroundTask.executor("certificates"));
   }
 
   private ClusterCertificates carryOut(JsonNode body) throws Refusal {

@@ -5,6 +5,7 @@ import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Json;
 import dev.matriarch.http.exchange.TlsOffer;
 import dev.matriarch.http.status.Overview;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.explain.ClusterEvents;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
@@ -82,7 +83,7 @@ final class EventStreams {
   private synchronized void watch() {
     if (!watching) {
       watching = true;
-      Thread.ofVirtual().name("events").start(() -> new Watch().run());
+      BackgroundTask.start("events", () -> new Watch().run());
     }
   }
 

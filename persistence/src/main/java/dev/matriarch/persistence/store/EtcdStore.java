@@ -18,6 +18,7 @@ import dev.matriarch.protocol.store.key.StoreWrite.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 
 /**
  * A cluster's keys in etcd 3.4 or later. If an etcd member does not respond in time, the next one
@@ -30,10 +31,15 @@ public final class EtcdStore implements Store {
   private final String prefix;
   private final EtcdClient etcd;
 
-  /** Connects at the first request. */
+  /** For a command. */
   public EtcdStore(EtcdSettings settings) {
+    this(settings, Thread::startVirtualThread);
+  }
+
+  /** Connects at the first request. The tasks of {@code background} block. */
+  public EtcdStore(EtcdSettings settings, Executor background) {
     prefix = settings.prefix();
-    etcd = new EtcdClient(settings);
+    etcd = new EtcdClient(settings, background);
   }
 
   @Override

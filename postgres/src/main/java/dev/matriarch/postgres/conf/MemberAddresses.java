@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.conf;
 
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.Latest;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -62,7 +63,7 @@ public final class MemberAddresses {
     }
     if (now.compareTo(resolveAt) >= 0 && resolving.compareAndSet(false, true)) {
       resolveAt = now.plus(RESOLVE_EVERY);
-      Thread.ofVirtual().name("member-addresses").start(this::resolve);
+      BackgroundTask.start("member-addresses", this::resolve);
     }
     if (!isNew && resolved.isEmpty()) {
       return false;

@@ -5,6 +5,7 @@ import static dev.matriarch.postgres.password.AcceptedPasswords.WRONG_PASSWORD;
 import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.password.AcceptedPasswords;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.model.Endpoint;
@@ -259,9 +260,9 @@ public record PgConnection(
    * would delay a promotion.
    */
   public static void closeLater(Connection connection) {
-    Thread.ofVirtual()
-        .name("close session")
-        .start(() -> {
+    BackgroundTask.start(
+        "close session",
+        () -> {
           try (connection) {
             Thread.sleep(CLOSE_AFTER);
           } catch (SQLException e) {

@@ -3,6 +3,7 @@ package dev.matriarch.postgres.connection;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.postgres.password.AcceptedPasswords;
 import dev.matriarch.protocol.model.Endpoint;
+import java.io.IOException;
 import java.net.SocketException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -98,6 +99,7 @@ public final class TcpLogin {
 
   private Connection attempt(String mode, String database, Properties properties)
       throws SQLException {
+    PGProperty.SOCKET_FACTORY.set(properties, InterruptibleSockets.class.getName());
     PGProperty.SSL_MODE.set(properties, mode);
     PGProperty.SSL_FACTORY.set(properties, Sockets.class.getName());
     var url =
@@ -127,8 +129,8 @@ public final class TcpLogin {
       if (cause instanceof SSLException && message.contains("fatal alert")) {
         return Optional.of("the server ended the TLS handshake: " + message);
       }
-      // The reset can overtake the alert.
-      if (cause instanceof SocketException
+      // The reset can overtake the alert. A channel reports a failed write without a subclass.
+      if ((cause instanceof SocketException || cause.getClass() == IOException.class)
           && certificate.filter(ClientCertificate::wasPresented).isPresent()) {
         return Optional.of("the server ended the TLS handshake after it received sslcert");
       }

@@ -80,7 +80,7 @@ final class UnixSocket extends Socket {
       var ready = nanos > 0 ? selector.select(millis) : 0;
       selector.selectedKeys().clear();
       if (Thread.currentThread().isInterrupted()) {
-        close(); // like any other socket on a virtual thread
+        close(); // like a blocking channel
         throw new SocketException("Closed by interrupt");
       }
       if (ready == 0 && nanos != Long.MAX_VALUE) {

@@ -1,15 +1,13 @@
 package dev.matriarch.postgres.connection;
 
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
-import javax.net.SocketFactory;
 
 /**
  * Makes the JDBC driver connect through a Unix socket. The driver instantiates this class by name.
  */
-public final class UnixSocketFactory extends SocketFactory {
+public final class UnixSocketFactory extends InterruptibleSockets {
   private final Path socket;
 
   /**
@@ -22,27 +20,5 @@ public final class UnixSocketFactory extends SocketFactory {
   @Override
   public Socket createSocket() throws IOException {
     return UnixSocket.connect(socket);
-  }
-
-  @Override
-  public Socket createSocket(String host, int port) throws IOException {
-    return createSocket();
-  }
-
-  @Override
-  public Socket createSocket(String host, int port, InetAddress from, int fromPort)
-      throws IOException {
-    return createSocket();
-  }
-
-  @Override
-  public Socket createSocket(InetAddress host, int port) throws IOException {
-    return createSocket();
-  }
-
-  @Override
-  public Socket createSocket(InetAddress host, int port, InetAddress from, int fromPort)
-      throws IOException {
-    return createSocket();
   }
 }

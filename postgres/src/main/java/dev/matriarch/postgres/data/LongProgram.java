@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.data;
 
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.PgCommand;
 import java.time.Duration;
 import java.util.Optional;
@@ -53,9 +54,9 @@ record LongProgram(String name, boolean verbose) {
     var output = new Output(this, reader);
     var began = System.nanoTime();
     var reporter =
-        Thread.ofVirtual()
-            .name("tell of " + name)
-            .start(() -> {
+        BackgroundTask.start(
+            "tell of " + name,
+            () -> {
               try {
                 while (true) {
                   Thread.sleep(LOG_EVERY);

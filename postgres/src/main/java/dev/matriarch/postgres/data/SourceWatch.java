@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.data;
 
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.protocol.model.Endpoint;
@@ -129,9 +130,9 @@ public final class SourceWatch implements PgCommand.Listener {
   /** Probes the source, because a program prints nothing while it waits for a checkpoint there. */
   private void ask() {
     if (since(heardAt).compareTo(ASK_AFTER) >= 0 && asking.compareAndSet(false, true)) {
-      Thread.ofVirtual()
-          .name("ask " + server)
-          .start(() -> {
+      BackgroundTask.start(
+          "ask " + server,
+          () -> {
             if (answers(server, ANSWER_TIMEOUT)) {
               heardAt = System.nanoTime();
             }

@@ -2,6 +2,7 @@ package dev.matriarch.postgres.data;
 
 import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.PidFile;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.PgBinaries;
@@ -65,10 +66,9 @@ public record TargetRecovery(
     }
     var ended = new CompletableFuture<PgCommand.Result>();
     var server =
-        Thread.ofVirtual()
-            .name("recovery")
-            .start(() ->
-                ended.complete(new LongProgram("recovery", false).run(command(variables), log)));
+        BackgroundTask.start(
+            "recovery",
+            () -> ended.complete(new LongProgram("recovery", false).run(command(variables), log)));
     try {
       while (!ended.isDone()) {
         if (PidFile.read(dataDir).filter(it -> it.status() == PidFile.Status.READY).isPresent()) {

@@ -3,6 +3,7 @@ package dev.matriarch.postgres.guardian;
 import static dev.matriarch.postgres.os.HostClock.now;
 
 import dev.matriarch.config.settings.WatchdogSettings;
+import dev.matriarch.postgres.os.BackgroundTask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -149,9 +150,9 @@ public final class Watchdog {
     }
     var ready = new WatchdogDevice(settings.device(), settings.testing());
     var wanted = firesAfter(terms.ttl);
-    Thread.ofVirtual()
-        .name("watchdog")
-        .start(() -> {
+    BackgroundTask.start(
+        "watchdog",
+        () -> {
           try {
             if (terms.guardian.hasOpen(settings.device())) {
               terms.guardian.releaseWatchdog();

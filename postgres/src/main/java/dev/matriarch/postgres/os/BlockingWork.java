@@ -8,18 +8,18 @@ public final class BlockingWork {
   private BlockingWork() {}
 
   /**
-   * Starts the work on a virtual thread, which then calls exactly one of the two callbacks.
+   * Starts the work as a background task, which then calls exactly one of the two callbacks.
    *
-   * @param name the thread's name
+   * @param name the task's name
    * @param done receives the result
    * @param failed receives any exception or error
-   * @return the thread; interrupt it to cancel the work
+   * @return the task; interrupt it to cancel the work
    */
-  public static <T> Thread start(
+  public static <T> BackgroundTask start(
       String name, Callable<T> work, Consumer<? super T> done, Consumer<Throwable> failed) {
-    return Thread.ofVirtual()
-        .name(name)
-        .start(() -> {
+    return BackgroundTask.start(
+        name,
+        () -> {
           T result;
           try {
             result = work.call();

@@ -141,8 +141,9 @@ public record PgCommand(
     var stdout = new Lines(OUTPUT_LINES_MAX);
     var stderr = new Lines(TAIL_LINES_MAX);
     var out =
-        Thread.ofVirtual()
-            .start(() ->
+        BackgroundTask.start(
+            "stdout",
+            () ->
                 readLines(
                     ShortLines.of(process.getInputStream()),
                     line -> {
@@ -150,7 +151,7 @@ public record PgCommand(
                       return true;
                     },
                     stdout));
-    var err = Thread.ofVirtual().start(() -> listen(process, listener, stderr));
+    var err = BackgroundTask.start("stderr", () -> listen(process, listener, stderr));
     try {
       boolean ended;
       do {
@@ -176,7 +177,7 @@ public record PgCommand(
   }
 
   /** Waits for the remaining output, which may show what a canceled program has changed. */
-  private static void awaitAll(Thread reader) {
+  private static void awaitAll(BackgroundTask reader) {
     try {
       reader.join(END_WAIT);
     } catch (InterruptedException e) {

@@ -70,7 +70,7 @@ public final class Priority {
     var hasPriority = setNice(NICE);
     if (!hasPriority) {
       missing.add("raise the agent's CPU priority (requires CAP_SYS_NICE)");
-      Thread.ofPlatform().name("cpu-reserve").daemon().start(fallback);
+      BackgroundTask.start("cpu-reserve", fallback);
     }
     if (PosixCalls.lockMemory() < 0) {
       missing.add("lock the agent's memory (requires CAP_IPC_LOCK)");
@@ -82,7 +82,7 @@ public final class Priority {
               + " shipped systemd unit, or set MATRIARCH_NICE=0 to run without priority.",
           String.join(" or ", missing));
     }
-    Thread.ofPlatform().name("priority").daemon().start(() -> maintain(hasPriority));
+    BackgroundTask.start("priority", () -> maintain(hasPriority));
   }
 
   /** Covers threads and mappings that are new since the last check, and detects spinning. */
@@ -161,19 +161,26 @@ public final class Priority {
       return builder.start();
     }
     var started = new CompletableFuture<Process>();
-    Thread.ofPlatform()
-        .name("spawn")
-        .daemon()
-        .start(() -> {
-          try {
-            var _ = PosixCalls.resetPriorityOnFork();
-            started.complete(builder.start());
-          } catch (IOException | RuntimeException | Error e) {
-            started.completeExceptionally(e);
-          }
-        });
+    var spawn =
+        Thread.ofPlatform()
+            .name("spawn")
+            .daemon()
+            .unstarted(() -> {
+              try {
+                var _ = PosixCalls.resetPriorityOnFork();
+                started.complete(builder.start());
+              } catch (OutOfMemoryError e) {
+                started.completeExceptionally(new IOException(e.getMessage(), e));
+              } catch (IOException | RuntimeException | Error e) {
+                started.completeExceptionally(e);
+              }
+            });
     try {
+      spawn.start();
       return started.join();
+    } catch (OutOfMemoryError e) {
+      // A host that refuses a thread would refuse the process too.
+      throw new IOException(e.getMessage(), e);
     } catch (CompletionException e) {
       if (e.getCause() instanceof IOException cause) {
         throw cause;

@@ -13,7 +13,6 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class ProcessExit {
   private static final Duration POLL = Duration.ofMillis(20);
-  private static final int STACK_BYTES = 256 * 1024;
 
   private ProcessExit() {}
 
@@ -27,11 +26,9 @@ public final class ProcessExit {
       ended.complete(process);
       return ended;
     }
-    Thread.ofPlatform()
-        .daemon()
-        .name("exit of " + process.pid())
-        .stackSize(STACK_BYTES)
-        .start(() -> {
+    BackgroundTask.start(
+        "exit of " + process.pid(),
+        () -> {
           if (fd < 0 || PosixCalls.awaitReadable(fd) < 0) {
             pollUntilGone(process);
           }

@@ -31,7 +31,7 @@ public final class CpuReserve {
 
   private CpuReserve() {}
 
-  /** Runs for the life of the agent, on a platform thread. */
+  /** Runs for the life of the agent. */
   public static void maintain(Path dataDir) {
     // A starved agent would take many seconds to link and compile these calls.
     for (var i = 0; i < WARM_UP_CALLS; i++) {

@@ -1,6 +1,7 @@
 package dev.matriarch.postgres.sql;
 
 import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import java.sql.Connection;
@@ -54,7 +55,7 @@ public final class ArrivingWal {
     wanted = successor;
     this.urgent = urgent;
     if (successor && watching.compareAndSet(false, true)) {
-      Thread.ofVirtual().name("arriving-wal").start(this::watch);
+      BackgroundTask.start("arriving-wal", this::watch);
     }
   }
 

@@ -2,6 +2,7 @@ package dev.matriarch.postgres.sql;
 
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.status.Progress;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -53,7 +54,7 @@ public final class ProgressQuery {
       var asked = new CompletableFuture<Optional<Progress>>();
       answer =
           asked.completeOnTimeout(Optional.empty(), WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS);
-      Thread.ofVirtual().name("progress").start(() -> ask(asked));
+      BackgroundTask.start("progress", () -> ask(asked));
     }
     return answer;
   }

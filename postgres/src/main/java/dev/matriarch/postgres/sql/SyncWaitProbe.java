@@ -2,6 +2,7 @@ package dev.matriarch.postgres.sql;
 
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.os.BackgroundTask;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -13,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A test commit that changes no data, and shows whether commits wait for standbys. It runs on a
- * virtual thread. Closing the probe terminates its backend, because {@code statement_timeout} does
- * not apply to a waiting commit.
+ * background thread. Closing the probe terminates its backend, because {@code statement_timeout}
+ * does not apply to a waiting commit.
  *
  * <p>Only a commit that is seen waiting proves anything. One that returns may have been canceled.
  */
@@ -63,9 +64,9 @@ public final class SyncWaitProbe implements AutoCloseable {
     var connection = session().connection();
     var next = new CompletableFuture<Void>();
     commit = next;
-    Thread.ofVirtual()
-        .name("commit probe")
-        .start(() -> {
+    BackgroundTask.start(
+        "commit probe",
+        () -> {
           try (var statement = connection.createStatement()) {
             statement.execute("SELECT pg_logical_emit_message(true, 'matriarch', '')");
             next.complete(null);

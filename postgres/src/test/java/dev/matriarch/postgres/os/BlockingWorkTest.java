@@ -45,7 +45,6 @@ class BlockingWorkTest {
             () -> "result",
             it -> {
               told.add(it);
-              Thread.currentThread().setUncaughtExceptionHandler((_, _) -> {});
               throw new IllegalStateException("the actor is gone");
             },
             told::add);

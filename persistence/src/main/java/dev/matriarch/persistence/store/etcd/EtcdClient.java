@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -30,6 +31,7 @@ public final class EtcdClient implements AutoCloseable {
   private static final Duration REFRESH_AFTER_FAILURE = Duration.ofSeconds(5);
 
   private final EtcdSettings settings;
+  private final Executor background;
   private final Gateway gateway;
   private final Session session;
   private final Members members;
@@ -39,15 +41,12 @@ public final class EtcdClient implements AutoCloseable {
   private volatile boolean hasResponded;
   private volatile long refreshedAt = System.nanoTime() - REFRESH_INTERVAL.toNanos();
 
-  public EtcdClient(EtcdSettings settings) {
-    this(settings, new ServiceRecords("dns:"));
-  }
-
-  EtcdClient(EtcdSettings settings, ServiceRecords records) {
+  public EtcdClient(EtcdSettings settings, Executor background) {
+    this.background = background;
     this.settings = settings;
-    gateway = new Gateway(settings);
+    gateway = new Gateway(settings, background);
     session = new Session(settings, gateway);
-    members = new Members(settings, gateway, records);
+    members = new Members(settings, gateway, new ServiceRecords("dns:"));
   }
 
   /** Sends a request that is safe to repeat. */
@@ -154,21 +153,19 @@ public final class EtcdClient implements AutoCloseable {
       return;
     }
     refreshedAt = System.nanoTime();
-    Thread.ofVirtual()
-        .name("etcd-members")
-        .start(() -> {
-          try {
-            gateway.reloadTlsFiles();
-            if (!settings.throughProxies()) {
-              members.learn(ask("/v3/cluster/member/list", AnswerReader.JSON.createObjectNode()));
-            }
-          } catch (EtcdException e) {
-            // Newer versions list the members only to administrators. Keep the known ones.
-            LOG.debug("could not list the etcd members: {}", e.getMessage());
-          } finally {
-            refreshing.set(false);
-          }
-        });
+    background.execute(() -> {
+      try {
+        gateway.reloadTlsFiles();
+        if (!settings.throughProxies()) {
+          members.learn(ask("/v3/cluster/member/list", AnswerReader.JSON.createObjectNode()));
+        }
+      } catch (EtcdException e) {
+        // Newer versions list the members only to administrators. Keep the known ones.
+        LOG.debug("could not list the etcd members: {}", e.getMessage());
+      } finally {
+        refreshing.set(false);
+      }
+    });
   }
 
   /**
@@ -178,7 +175,7 @@ public final class EtcdClient implements AutoCloseable {
   public void watch(String prefix, Runnable onChange) {
     var watch = new Watch(gateway, session, members, new Range(prefix), onChange);
     watches.add(watch);
-    watch.start();
+    background.execute(watch::run);
   }
 
   @Override

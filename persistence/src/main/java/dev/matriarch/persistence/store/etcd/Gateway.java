@@ -18,8 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
@@ -44,9 +43,10 @@ final class Gateway implements AutoCloseable {
   private static final int OK = 200;
 
   private final EtcdSettings settings;
-  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final Executor threads;
   private final Map<URI, AdaptiveTimeout> timeouts = new ConcurrentHashMap<>();
-  private Optional<Client> client = Optional.empty();
+  private volatile Optional<Client> client = Optional.empty();
+  private boolean isClosed;
 
   /** An HTTP client, with the modification times of the TLS files that it has loaded. */
   private record Client(HttpClient http, List<Optional<FileTime>> files) {}
@@ -63,7 +63,8 @@ final class Gateway implements AutoCloseable {
     }
   }
 
-  Gateway(EtcdSettings settings) {
+  Gateway(EtcdSettings settings, Executor threads) {
+    this.threads = threads;
     this.settings = settings;
   }
 
@@ -172,24 +173,33 @@ final class Gateway implements AutoCloseable {
 
   private synchronized HttpClient http() throws UnusableFiles {
     if (client.isEmpty()) {
-      client = Optional.of(newClient());
+      use(newClient());
     }
     return client.get().http();
   }
 
-  /** Reloads changed TLS files, and keeps the previous ones while the new ones are unusable. */
-  synchronized void reloadTlsFiles() {
+  /**
+   * Reloads changed TLS files, and keeps the previous ones while the new ones are unusable. It
+   * reads without the lock, so that a hung disk delays no request.
+   */
+  void reloadTlsFiles() {
     if (client.filter(it -> !it.files().equals(written())).isEmpty()) {
       return;
     }
     try {
-      var former = client.get().http();
-      client = Optional.of(newClient());
-      former.shutdown();
+      use(newClient());
       LOG.info("reloaded the TLS files for etcd");
     } catch (UnusableFiles e) {
       LOG.warn(
           "could not load the new TLS files for etcd; keeping the previous ones: {}", e.sentence);
+    }
+  }
+
+  private synchronized void use(Client next) {
+    client.ifPresent(it -> it.http().shutdown());
+    client = Optional.of(next);
+    if (isClosed) {
+      close();
     }
   }
 
@@ -234,6 +244,6 @@ final class Gateway implements AutoCloseable {
   @Override
   public synchronized void close() {
     client.ifPresent(it -> it.http().shutdownNow());
-    threads.shutdownNow();
+    isClosed = true;
   }
 }

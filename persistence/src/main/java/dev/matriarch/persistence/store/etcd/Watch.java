@@ -67,11 +67,8 @@ final class Watch implements AutoCloseable {
         Session.bytes(AnswerReader.JSON.createObjectNode().set("create_request", range.request()));
   }
 
-  void start() {
-    Thread.ofVirtual().name("etcd-watch").start(this::run);
-  }
-
-  private void run() {
+  /** Blocks until the watch is closed. */
+  void run() {
     while (!isClosed()) {
       try {
         listen();

@@ -6,6 +6,7 @@ agent() { on "$1" systemctl show --property MainPID --value matriarch; }
 for_all() { local node; for node in "${nodes[@]}"; do "$1" "$node"; done; }
 logged() { journal "$1" -u matriarch "${@:3}" | grep -c -- "$2" >/dev/null; }
 is_shut_down() { [[ ! -e $(pid_file "$1") ]] && ! on "$1" pgrep --runstates D,R,S,T -x postgres; }
+has_watchdog() { [[ $(on "$1" systemctl show --property WatchdogUSec --value matriarch) == [1-9]* ]]; }
 nice_of() { on "$1" ps -o ni= -p "$2" | tr -d ' '; }
 
 # Red Hat's policy labels these directories bin_t, whose programs leave systemd's domain.
@@ -31,7 +32,7 @@ check_package() {
 check_processes() {
   local server
   server=$(postmaster "$1")
-  expect 'PostgreSQL does not notify systemd' not on "$1" grep -qa NOTIFY_SOCKET "/proc/$server/environ"
+  expect 'PostgreSQL does not notify systemd' not on "$1" grep -qaE 'NOTIFY_SOCKET|WATCHDOG_' "/proc/$server/environ"
   expect 'the agent uses the AOT cache of the package' on "$1" grep '/usr/lib/matriarch/cache/.*\.aot' "/proc/$(agent "$1")/maps"
   expect 'the agent has CPU priority' same "$(nice_of "$1" "$(agent "$1")")" -20
   expect 'the agent has all the privileges that it needs' not logged "$1" 'CAP_[A-Z]'
@@ -91,6 +92,19 @@ crash_and_invalid_file() {
   on "$node" sed -i 1d "$file"
   on "$node" systemctl start matriarch
   await_healthy
+}
+
+hang() {
+  local node=$1 server before other
+  step "freezing the agent of $node"
+  for other in "${nodes[@]}"; do expect "the watchdog of $other has not fired yet" not logged "$other" 'Watchdog timeout'; done
+  server=$(postmaster "$node") before=$(agent_start "$node")
+  await 60 has_watchdog "$node"
+  on "$node" systemctl kill --kill-who=main --signal=STOP matriarch
+  await 120 logged "$node" 'Watchdog timeout'
+  await 120 has_other_agent "$node" "$before"
+  await_healthy
+  expect "systemd's watchdog restarts the agent, and PostgreSQL keeps running" same "$server" "$(postmaster "$node")"
 }
 
 reboot_while_paused() {
@@ -159,6 +173,7 @@ check_lifecycle() {
   step 'rebooting all hosts'
   reboot_and_check "${nodes[@]}"
   upgrade "$1"
+  hang "$(standby)"
   crash_and_invalid_file "$(standby)"
   reboot_while_paused "$(standby)"
   check_journals

@@ -21,6 +21,7 @@ import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.postgres.guardian.LogRotation;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.os.Priority;
@@ -43,6 +44,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -85,9 +87,6 @@ final class Agent {
   private final ServedExpiry servedExpiry = new ServedExpiry();
   private final AgentRestart restart;
   private final Instant started = Instant.now();
-
-  /** The exit status. */
-  private final CompletableFuture<Integer> exitStatus = new CompletableFuture<>();
 
   private final Supplier<CompletionStage<Optional<Progress>>> progress;
 
@@ -198,39 +197,38 @@ final class Agent {
    * signal that arrives while no actor system is running stops the next one.
    */
   private int runUntilStopped() {
-    Runtime.getRuntime().addShutdownHook(new Thread(this::shutDown, "stop"));
-    HangUp.handle(reloader::request);
+    Signals.onStop(this::shutDown);
+    Signals.onHangUp(reloader::request);
     var settings = file.get();
     LOG.info(
         "starting matriarch {} as member {} of cluster {}",
         Version.current(),
         settings.name(),
         settings.scope());
-    var status = 1;
     try {
-      Thread.ofVirtual().name("java-files").start(JavaFiles::load);
-      Thread.ofPlatform().name("heap").daemon().start(new HeapTarget()::maintain);
+      // Java starts the thread for the timeouts of all futures at the first one.
+      var _ = new CompletableFuture<>().orTimeout(1, TimeUnit.MILLISECONDS);
+      BackgroundTask.start("java-files", JavaFiles::load);
+      BackgroundTask.start("heap", new HeapTarget()::maintain);
       var rotation = new LogRotation(AgentDirectory.control(settings.cluster().dataDir()));
-      Thread.ofPlatform().name("log-rotation").daemon().start(rotation::maintain);
+      BackgroundTask.start("log-rotation", rotation::maintain);
       tls.ifPresent(it -> OwnCertificate.maintain(it, settings, this::reloadPostgres));
-      Thread.ofPlatform().name("rest-security").daemon().start(restSecurity::maintain);
+      BackgroundTask.start("rest-security", restSecurity::maintain);
       callbacks.start();
       boolean hasRun;
       do {
         hasRun = runActorSystem();
       } while (hasRun && ending.get() == Node.Ending.RENEWED);
       callbacks.close();
-      status = hasRun ? 0 : 1;
-    } catch (RuntimeException | Error e) {
-      LOG.error("the agent has failed", e);
-    } finally {
-      exitStatus.complete(status);
+      return hasRun ? 0 : 1;
+    } catch (InterruptedException | RuntimeException | Error e) {
+      LOG.error("the agent has failed; it exits without stopping PostgreSQL", e);
+      return 1;
     }
-    return status;
   }
 
   /** Runs one actor system until it terminates. Returns false if it failed. */
-  private boolean runActorSystem() {
+  private boolean runActorSystem() throws InterruptedException {
     ending.set(Node.Ending.FAILED);
     file.refreshEtcdExit();
     var store =
@@ -262,13 +260,18 @@ final class Agent {
     var listening = true;
     try {
       RestServer.start(system, restSecurity::port, sources()).toCompletableFuture().join();
-      Thread.ofVirtual().name("ready").start(this::notifyReady);
+      BackgroundTask.start("ready", this::notifyReady);
     } catch (CompletionException e) {
       LOG.error("{}", Optional.ofNullable(e.getCause()).orElse(e).getMessage());
       listening = false;
       system.terminate();
     }
-    system.getWhenTerminated().toCompletableFuture().join();
+    new Liveness(
+            () -> this.<Boolean>ask(Node.IsIdle::new, ANSWER_TIMEOUT),
+            Liveness.EVERY,
+            () -> Liveness.limitFor(dynamic().ttl()),
+            () -> ending.get() == Node.Ending.STOPPED)
+        .awaitTermination(system);
     running.set(Optional.empty());
     return listening && ending.get() != Node.Ending.FAILED;
   }
@@ -297,10 +300,12 @@ final class Agent {
 
   private void reloadPostgres() {
     if (file.get().postgresql().flatMap(it -> RunningPostmaster.find(it.dataDir())).isPresent()) {
-      Thread.startVirtualThread(() -> {
-        awaitFirstObservation();
-        running.get().ifPresent(system -> system.tell(new Node.Reloaded()));
-      });
+      BackgroundTask.start(
+          "reload",
+          () -> {
+            awaitFirstObservation();
+            running.get().ifPresent(system -> system.tell(new Node.Reloaded()));
+          });
     }
   }
 
@@ -358,14 +363,10 @@ final class Agent {
     return idle.toCompletableFuture().join() && !stopping.get();
   }
 
-  /**
-   * Handles SIGTERM and SIGINT: stops PostgreSQL, then exits with the agent's status instead of the
-   * signal's.
-   */
+  /** The actor system stops PostgreSQL, and then terminates. */
   private void shutDown() {
     stopping.set(true);
     running.get().ifPresent(system -> system.tell(new Node.Shutdown()));
-    Runtime.getRuntime().halt(exitStatus.join());
   }
 
   private DynamicSettings dynamic() {

@@ -2,6 +2,7 @@ package dev.matriarch.app;
 
 import static dev.matriarch.postgres.os.HostClock.now;
 
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.operator.AgentRestartRules;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
@@ -86,10 +87,9 @@ final class AgentRestart {
           new OperatorAnswer(Result.BUSY, "a restart of this agent is already in progress"));
     }
     var answer = new CompletableFuture<OperatorAnswer>();
-    Thread.ofPlatform()
-        .name("restart")
-        .daemon()
-        .start(() -> {
+    BackgroundTask.start(
+        "restart",
+        () -> {
           String refusal;
           try {
             refusal = restart(launcher.get(), answer);
@@ -146,7 +146,7 @@ final class AgentRestart {
     answer.complete(new OperatorAnswer(Result.DONE, text));
     LockSupport.parkNanos(RESPONSE_SENT.toNanos());
     if (await(isIdle)) {
-      with.replaceAgent();
+      ServiceNotice.withoutWatchdog(with::replaceAgent);
     }
     return "an operation on PostgreSQL has started";
   }

@@ -45,6 +45,15 @@ final class Logging {
   static void apply(LogSettings settings) {
     if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
       apply(settings, context, JournalEncoder.isStandardErrorTheJournal());
+      LogQueue.install(context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME));
+    }
+  }
+
+  /** Writes the queued entries before the agent exits. */
+  static void flush() {
+    if (LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME) instanceof Logger root
+        && root.getAppender(LogQueue.NAME) instanceof LogQueue queue) {
+      queue.stop();
     }
   }
 

@@ -28,6 +28,8 @@ final class PekkoSetup {
     values.put("pekko.remote.artery.canonical.port", cluster.connectAddress().port());
     values.put("pekko.remote.artery.bind.hostname", host.equals("*") ? "0.0.0.0" : host);
     values.put("pekko.remote.artery.bind.port", cluster.listen().port());
+    // The actor that had the error handles no more messages, so the system could not terminate.
+    values.put("pekko.jvm-exit-on-fatal-error", "on");
     tls.ifPresent(_ -> values.put("pekko.remote.artery.transport", "tls-tcp"));
     var prefix = file.attempt().map(Attempt::prefix).orElse("");
     var config =

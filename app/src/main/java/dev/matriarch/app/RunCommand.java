@@ -23,6 +23,10 @@ final class RunCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    return Agent.run(ConfigurationSource.of(file), Launcher.of(file));
+    try {
+      return Agent.run(ConfigurationSource.of(file), Launcher.of(file));
+    } finally {
+      Logging.flush();
+    }
   }
 }

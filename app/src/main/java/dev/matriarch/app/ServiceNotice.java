@@ -15,6 +15,7 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +36,7 @@ final class ServiceNotice {
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(ServiceNotice.class);
+  private static final String NOTIFY_SOCKET = System.getProperty("matriarch.notify", "");
   private static final short AF_UNIX = 1;
   private static final int SOCK_DGRAM = 2;
   private static final int SOCK_CLOEXEC = 0x80000;
@@ -53,17 +55,36 @@ final class ServiceNotice {
 
   /** Sends a notice if systemd has started the agent, and logs a failure. */
   static void notifySystemd(String notice) {
-    var socket = System.getProperty("matriarch.notify", "");
-    if (socket.isEmpty()) {
+    if (NOTIFY_SOCKET.isEmpty()) {
       return;
     }
     try {
-      send(socket, notice);
+      send(NOTIFY_SOCKET, notice);
     } catch (IOException e) {
       LOG.warn(
           "could not notify systemd of the agent's state, so systemd keeps waiting: {}",
           e.getMessage());
     }
+  }
+
+  /**
+   * Has systemd kill the agent unless it calls again within the limit; zero turns that off. The
+   * unit has no {@code WatchdogSec}, which would also apply to an older agent that sends nothing.
+   */
+  static synchronized void watchdog(Duration limit) {
+    if (!NOTIFY_SOCKET.isEmpty()) {
+      try {
+        send(NOTIFY_SOCKET, "WATCHDOG_USEC=" + limit.toMillis() * 1000 + "\nWATCHDOG=1");
+      } catch (IOException e) {
+        LOG.debug("could not notify systemd's watchdog: {}", e.getMessage());
+      }
+    }
+  }
+
+  /** Keeps the watchdog off meanwhile: the next agent may start slowly, or be an older one. */
+  static synchronized void withoutWatchdog(Runnable replaceAgent) {
+    watchdog(Duration.ZERO);
+    replaceAgent.run();
   }
 
   /**

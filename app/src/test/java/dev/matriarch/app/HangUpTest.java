@@ -17,7 +17,7 @@ final class HangUpTest {
 
     public static void main(String[] arguments) throws InterruptedException {
       var heard = new CountDownLatch(1);
-      HangUp.handle(() -> {
+      Signals.onHangUp(() -> {
         System.out.println("heard");
         heard.countDown();
       });

@@ -18,6 +18,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -78,6 +80,32 @@ final class LoggingTest {
     assertThat(errors())
         .contains("ldapbindpasswd=(hidden)", "u:(hidden)@h")
         .doesNotContain("s3", "\nforged", "\r");
+  }
+
+  @Test
+  void aHungLogBlocksNoCallerAndReportsWhatWasDropped() {
+    var disk = new CompletableFuture<Boolean>();
+    var notice = new CompletableFuture<String>();
+    var console = (OutputStreamAppender<ILoggingEvent>) root().getAppender("stderr");
+    console.setOutputStream(
+        new ByteArrayOutputStream() {
+          @Override
+          public void flush() {
+            var text = toString(StandardCharsets.UTF_8);
+            if (!text.isEmpty() && disk.join() && text.contains("dropped")) {
+              notice.complete(text);
+            }
+          }
+        });
+    LogQueue.install(root());
+
+    IntStream.range(0, LogQueue.ENTRIES_MAX + 5).forEach(n -> root().info("line {}", n));
+    disk.complete(true);
+
+    assertThat(notice)
+        .succeedsWithin(1, TimeUnit.MINUTES)
+        .asString()
+        .containsSubsequence("line 0\n", "line 999\n", "WARNING: dropped ");
   }
 
   @Test

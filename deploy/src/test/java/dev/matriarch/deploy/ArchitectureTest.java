@@ -289,6 +289,19 @@ class ArchitectureTest {
         || (type.isInterface() && !type.reflect().isSealed() && abstractMethods.count() == 1);
   }
 
+  /** Starting a thread can fail at any time, so the agent's work is a BackgroundTask. */
+  @Test
+  void onlyTheRunnerAndCommandsStartThreads() {
+    onlyCalledBy(
+        "Thread\\.(<init>|of.*|start.*)|Executors\\.new.*|(.*PoolExecutor|ForkJoinPool)\\.<init>",
+        String.join(
+            "|",
+            "postgres\\.os\\.Workers",
+            "postgres\\.os\\.Priority", // together with a process
+            "link\\.TicklessScheduler|.*\\.FileDurableStateStore", // once, with the actor system
+            "(app\\.cli|app\\.simulate|testkit)\\..*|.*\\.EtcdStore"));
+  }
+
   @Test
   void loggingGoesThroughSlf4j() {
     noClasses().should().dependOnClassesThat().resideInAPackage("java.util.logging").check(OURS);

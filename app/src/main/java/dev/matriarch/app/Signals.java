@@ -12,24 +12,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles SIGHUP, which requests a reload. The launcher ignores the signal so that it cannot kill a
- * starting agent. Java installs no handler for an ignored signal, so that is undone first.
+ * The agent's signal handlers. A shutdown hook would mistake the exit after a fatal error for a
+ * request to stop PostgreSQL.
  */
-final class HangUp {
-  private static final Logger LOG = LoggerFactory.getLogger(HangUp.class);
+final class Signals {
+  private static final Logger LOG = LoggerFactory.getLogger(Signals.class);
 
-  private HangUp() {}
+  private Signals() {}
 
-  /** Runs {@code then} on every SIGHUP from now on. */
-  static void handle(Runnable then) {
+  static void onStop(Runnable then) {
+    handle("TERM", then);
+    handle("INT", then);
+  }
+
+  /**
+   * The launcher ignores SIGHUP so that it cannot kill a starting agent. Java installs no handler
+   * for an ignored signal, so that is undone first.
+   */
+  static void onHangUp(Runnable then) {
     stopIgnoring();
+    handle("HUP", then);
+  }
+
+  private static void handle(String name, Runnable then) {
     try {
       // Uses reflection because the compiler's warning about these classes cannot be suppressed.
       var signal = Class.forName("sun.misc.Signal");
       var handler = Class.forName("sun.misc.SignalHandler");
       var handling =
           Proxy.newProxyInstance(
-              HangUp.class.getClassLoader(),
+              Signals.class.getClassLoader(),
               new Class<?>[] {handler},
               (_, _, _) -> {
                 then.run();
@@ -37,12 +49,9 @@ final class HangUp {
               });
       signal
           .getMethod("handle", signal, handler)
-          .invoke(null, signal.getConstructor(String.class).newInstance("HUP"), handling);
+          .invoke(null, signal.getConstructor(String.class).newInstance(name), handling);
     } catch (ReflectiveOperationException e) {
-      LOG.warn(
-          "could not install the SIGHUP handler. Use `matriarch reload` to reload the"
-              + " configuration.",
-          e);
+      LOG.warn("could not install the handler for SIG{}", name, e);
     }
   }
 

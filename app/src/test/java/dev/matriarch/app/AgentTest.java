@@ -12,10 +12,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ForkJoinWorkerThread;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.ActorSystem;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,7 +55,48 @@ final class AgentTest {
   void aStartThatTimesOutExitsWithAFailure() throws Exception {
     var agent = witness("-Dpekko.remote.artery.bind.bind-timeout=1ms").start();
 
-    assertFails(agent, "could not start the agent");
+    assertFails(agent, 1, "could not start the agent");
+  }
+
+  /** An agent that has a fatal error once it has voted, and whose actors cannot terminate. */
+  static final class Doomed {
+    private Doomed() {}
+
+    public static void main(String[] arguments) {
+      var voter = Path.of(arguments[1]).resolveSibling("volume/state/voter.json");
+      var _ =
+          Executors.newSingleThreadScheduledExecutor()
+              .scheduleWithFixedDelay(
+                  () -> {
+                    if (Files.exists(voter)) {
+                      pool("internal").execute(new Semaphore(0)::acquireUninterruptibly);
+                      pool("default")
+                          .execute(() -> {
+                            throw new OutOfMemoryError("unable to create native thread");
+                          });
+                    }
+                  },
+                  1,
+                  1,
+                  TimeUnit.SECONDS);
+      Matriarch.main(arguments);
+    }
+
+    private static Executor pool(String name) {
+      return Thread.getAllStackTraces().keySet().stream()
+          .filter(it -> it.getName().contains(name + "-dispatcher"))
+          .map(it -> ((ForkJoinWorkerThread) it).getPool())
+          .findFirst()
+          .orElseThrow();
+    }
+  }
+
+  @Tag("operations")
+  @Test
+  void aFatalErrorEndsTheProcessWithoutTheActors() throws Exception {
+    var builder = witness();
+    Collections.replaceAll(builder.command(), Matriarch.class.getName(), Doomed.class.getName());
+    assertFails(builder.start(), 255, "unable to create native thread");
   }
 
   @Test
@@ -67,7 +115,7 @@ final class AgentTest {
         });
 
     var unmounted = Files.move(volume, folder.resolve("unmounted"));
-    assertFails(agent.start(), "member a has run on this host before");
+    assertFails(agent.start(), 1, "member a has run on this host before");
     assertThat(volume).doesNotExist();
 
     Files.move(unmounted, volume);
@@ -88,10 +136,11 @@ final class AgentTest {
     }
   }
 
-  private static void assertFails(Process agent, String message) throws InterruptedException {
+  private static void assertFails(Process agent, int status, String message)
+      throws InterruptedException {
     try {
       assertThat(agent.waitFor(Duration.ofMinutes(2))).isTrue();
-      assertThat(agent.exitValue()).isEqualTo(1);
+      assertThat(agent.exitValue()).isEqualTo(status);
       assertThat(agent.inputReader().lines()).anyMatch(it -> it.contains(message));
     } finally {
       agent.destroyForcibly().waitFor();

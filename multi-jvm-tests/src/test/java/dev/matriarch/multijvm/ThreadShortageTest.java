@@ -55,7 +55,9 @@ class ThreadShortageTest {
             "#!/bin/sh\ncd /\nexec setpriv --reuid=postgres --regid=postgres --init-groups '%s' \"$@\"\n"
                 .formatted(Distribution.program()));
     assertThat(script.toFile().setExecutable(true)).isTrue();
-    node.onHost(List.of("chown", "-R", "postgres:", node.folder().toString())).require();
+    node.onHost(
+            List.of("chown", "-R", "postgres:", node.folder().toString(), node.file().toString()))
+        .require();
     node.setProgram(script);
   }
 }

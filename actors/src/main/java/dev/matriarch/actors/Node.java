@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.actors.etcd.LeadershipSource;
+import dev.matriarch.actors.event.EventRecorder;
 import dev.matriarch.actors.leadership.ElectionWarmUp;
 import dev.matriarch.actors.leadership.LeadershipListeners;
 import dev.matriarch.actors.link.AddressBook;
@@ -122,7 +123,8 @@ public final class Node {
       String version,
       Latest<Optional<NodeView>> view,
       Latest<Ending> ending,
-      Optional<LeadershipSource> store) {}
+      Optional<LeadershipSource> store,
+      EventRecorder events) {}
 
   private final ActorContext<Command> context;
   private final Parts parts;
@@ -186,6 +188,9 @@ public final class Node {
             access.report(),
             parts.view(),
             scheduled);
+    publisher.conditions().onChange(parts.events()::changed);
+    var _ =
+        context.spawn(parts.events().behavior(parts.view()::get, publisher.problems()), "events");
     var node =
         Supervisor.MACHINE.started(
             new LocalMember(

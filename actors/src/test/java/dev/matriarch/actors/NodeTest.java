@@ -3,6 +3,7 @@ package dev.matriarch.actors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.actors.event.EventRecorder;
 import dev.matriarch.actors.password.RotationStore;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
@@ -53,7 +54,8 @@ class NodeTest {
                     "test",
                     view,
                     ending,
-                    Optional.empty())),
+                    Optional.empty(),
+                    new EventRecorder(() -> settings))),
             "matriarch",
             VoterStoreConfig.of(directory.resolve("voter.json"), settings.scope(), settings.name())
                 .withFallback(local)

@@ -3,6 +3,7 @@ package dev.matriarch.app;
 import dev.matriarch.actors.Node;
 import dev.matriarch.actors.etcd.FailsafeEndpoint;
 import dev.matriarch.actors.etcd.LeadershipSource;
+import dev.matriarch.actors.event.EventRecorder;
 import dev.matriarch.app.callback.Callbacks;
 import dev.matriarch.app.cli.Version;
 import dev.matriarch.app.tls.AgentTls;
@@ -82,6 +83,7 @@ final class Agent {
   private final FailsafeEndpoint failsafe = new FailsafeEndpoint();
 
   private final Callbacks callbacks;
+  private final EventRecorder events;
   private final Reloader reloader;
   private final RestSecurity restSecurity;
   private final ServedExpiry servedExpiry = new ServedExpiry();
@@ -98,6 +100,7 @@ final class Agent {
     var settings = file.get();
     this.tls = tls;
     restSecurity = new RestSecurity(file, tls, view::get);
+    events = new EventRecorder(file);
     callbacks = new Callbacks(file, view::get);
     reloader = new Reloader(file, tls, this::awaitFirstObservation, this::applyReloaded);
     restart =
@@ -244,7 +247,8 @@ final class Agent {
             Version.current(),
             view,
             ending,
-            store);
+            store,
+            events);
     ActorSystem<Node.Command> system;
     try {
       system = ActorSystem.create(Node.create(parts), SYSTEM, PekkoSetup.of(file, tls));
@@ -329,7 +333,8 @@ final class Agent {
         this::certificates,
         new AgentDoctor(file, tls, view::get, this::dynamic, guardian())::request,
         request -> ask(replyTo -> new Node.Rotate(request, replyTo), ANSWER_TIMEOUT),
-        new CertificateRequests(tls, file, view::get)::answer);
+        new CertificateRequests(tls, file, view::get)::answer,
+        events.log());
   }
 
   private Map<String, Instant> certificates() {

@@ -1,5 +1,6 @@
 package dev.matriarch.app;
 
+import dev.matriarch.app.cli.EventsCommand;
 import dev.matriarch.app.cli.ExplainCommand;
 import dev.matriarch.app.cli.FlushCommand;
 import dev.matriarch.app.cli.HistoryCommand;
@@ -77,6 +78,7 @@ public final class Matriarch implements Callable<Integer> {
           TopologyCommand.class,
           TopCommand.class,
           HistoryCommand.class,
+          EventsCommand.class,
           SlotsCommand.class,
           BackupCommand.class,
           SwitchoverCommand.class,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.actors.Node;
 import dev.matriarch.actors.certificate.CertificateStore;
+import dev.matriarch.actors.event.EventRecorder;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.Authority;
 import dev.matriarch.app.tls.Certificates;
@@ -149,7 +150,8 @@ final class CertificateExchangeTest {
             "test",
             witness.view(),
             new Latest<>(Node.Ending.FAILED),
-            Optional.empty());
+            Optional.empty(),
+            new EventRecorder(file));
     systems.add(
         ActorSystem.create(Node.create(parts), "matriarch", PekkoSetup.of(file, read.tls())));
     return witness;

@@ -2,6 +2,7 @@ package dev.matriarch.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.event.EventLog;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.http.control.ControlApi;
 import dev.matriarch.http.exchange.AgentAccess;
@@ -52,7 +53,8 @@ final class CompatibilityTest {
                 Map::of,
                 () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")),
                 _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()),
-                _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates"))));
+                _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates")),
+                new EventLog(_ -> {})));
 
     assertThat(rows(CALL))
         .hasSizeGreaterThan(10)

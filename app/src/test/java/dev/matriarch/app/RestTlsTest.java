@@ -3,6 +3,7 @@ package dev.matriarch.app;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.actors.event.EventLog;
 import dev.matriarch.app.tls.Authority;
 import dev.matriarch.app.tls.Expiry;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -78,7 +79,8 @@ final class RestTlsTest {
         Map::of,
         () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")),
         _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()),
-        _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates")));
+        _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates")),
+        new EventLog(_ -> {}));
   }
 
   /** The subject of the port's certificate, and the answer. */

@@ -12,6 +12,7 @@ import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Json;
 import dev.matriarch.http.page.PageOrigins;
+import dev.matriarch.http.status.EventLogJson;
 import dev.matriarch.http.status.StatusApi;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.status.Ability;
@@ -19,6 +20,7 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.net.URI;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Optional;
@@ -31,7 +33,9 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
-/** Decides what a client may do and see, and writes the audit log. */
+/**
+ * Decides what a client may do and see, and records its requests in the audit log and as events.
+ */
 final class GuardedApi {
   private static final String CONFIG = "/config";
   private static final Set<String> READING = Set.of("GET", "HEAD", "OPTIONS");
@@ -52,7 +56,7 @@ final class GuardedApi {
   private final PageOrigins origins;
   private final Semaphore bodies = new Semaphore(BODIES_MAX);
 
-  private record Call(HttpRequest request, Caller caller, RestPort port) {
+  private record Call(HttpRequest request, Caller caller, RestPort port, Instant at) {
     String method() {
       return request.method().name();
     }
@@ -78,9 +82,8 @@ final class GuardedApi {
           AuditEntry.reason(path(), query(), body));
     }
 
-    CompletionStage<Answer> refuse(Admission admission, Answer answer) {
-      entry(admission, "", "").log(answer);
-      return CompletableFuture.completedFuture(answer);
+    boolean hasCredentials() {
+      return header("Authorization").isPresent() || caller.chain().isPresent();
     }
   }
 
@@ -93,19 +96,30 @@ final class GuardedApi {
   }
 
   CompletionStage<Answer> answer(HttpRequest request, Caller caller, RestPort port) {
-    var call = new Call(request, caller, port);
+    var call = new Call(request, caller, port, Instant.now());
     if (control.handles(call.method(), call.path())) {
       return admit(call).thenCompose(it -> change(call, it));
     }
     request.discardEntityBytes(system);
+    if (call.method().equals("GET") && call.path().equals(EventLogJson.PATH)) {
+      return admit(call).thenApply(it -> eventLog(call, it));
+    }
     if (!READING.contains(call.method())) {
       return status
           .answer(call.method(), call.path(), call.query())
-          .thenCompose(it -> call.refuse(Admission.ANONYMOUS, it));
+          .thenCompose(it -> refuse(call, Admission.ANONYMOUS, it));
     }
     return status
         .answer(call.method(), call.path(), call.query())
         .thenCompose(it -> disclose(call, it));
+  }
+
+  private Answer eventLog(Call call, Admission admission) {
+    admission
+        .refusal()
+        .filter(_ -> call.hasCredentials())
+        .ifPresent(call.entry(admission, "the hidden values", "")::log);
+    return EventLogJson.answer(sources, call.query(), admission.refusal().isEmpty());
   }
 
   /** A login is checked only if it would change the response. */
@@ -115,14 +129,13 @@ final class GuardedApi {
       return admit(call)
           .thenCompose(it ->
               it.refusal()
-                  .map(refusal -> call.refuse(it, refusal))
+                  .map(refusal -> refuse(call, it, refusal))
                   .orElseGet(() ->
                       CompletableFuture.completedFuture(
                           it.isLogin() ? whole : withoutSecrets(call, whole))));
     }
     var shown = isConfig && hasOlderAgent() ? whole : withoutSecrets(call, whole);
-    if (shown.equals(whole)
-        || (call.header("Authorization").isEmpty() && call.caller().chain().isEmpty())) {
+    if (shown.equals(whole) || !call.hasCredentials()) {
       return CompletableFuture.completedFuture(shown);
     }
     return admit(call)
@@ -195,7 +208,8 @@ final class GuardedApi {
   private CompletionStage<Answer> change(Call call, Admission admission) {
     if (admission.refusal().isPresent() || !bodies.tryAcquire()) {
       call.request().discardEntityBytes(system);
-      return call.refuse(
+      return refuse(
+          call,
           admission,
           admission
               .refusal()
@@ -208,7 +222,8 @@ final class GuardedApi {
         .handle((body, failure) ->
             failure == null
                 ? execute(call, admission, body.getData().utf8String())
-                : call.refuse(
+                : refuse(
+                    call,
                     admission,
                     Answer.text(
                         400,
@@ -236,6 +251,7 @@ final class GuardedApi {
             .ifPresent(mistakes::add);
       }
       return audited(
+          call,
           call.entry(admission, edit.changes(), body),
           mistakes.isEmpty()
               ? control.answer(call.method(), CONFIG, edit.query(call.query()), edit.body())
@@ -245,7 +261,7 @@ final class GuardedApi {
     var answer = control.answer(call.method(), call.path(), call.query(), body);
     return control.isPoll(call.path(), body)
         ? answer
-        : audited(call.entry(admission, AuditEntry.subject(body), body), answer);
+        : audited(call, call.entry(admission, AuditEntry.subject(body), body), answer);
   }
 
   /** The request that requires TLS must itself prove that the operator can comply. */
@@ -266,8 +282,25 @@ final class GuardedApi {
         .filter(_ -> call.caller().tls().isEmpty());
   }
 
-  private static CompletionStage<Answer> audited(AuditEntry entry, CompletionStage<Answer> answer) {
-    return answer.whenComplete((result, failure) ->
-        entry.log(failure == null ? result : Answer.text(500, failure.toString())));
+  private CompletionStage<Answer> refuse(Call call, Admission admission, Answer answer) {
+    record(call, call.entry(admission, "", ""), answer, true);
+    return CompletableFuture.completedFuture(answer);
+  }
+
+  private CompletionStage<Answer> audited(
+      Call call, AuditEntry entry, CompletionStage<Answer> answer) {
+    return answer.whenComplete((result, failure) -> {
+      var response = failure == null ? result : Answer.text(500, failure.toString());
+      record(call, entry, response, response.status() / 100 == 4);
+    });
+  }
+
+  private void record(Call call, AuditEntry entry, Answer response, boolean isRefused) {
+    entry.log(response);
+    if (control.isChange(call.method(), call.path())) {
+      sources
+          .events()
+          .record(entry.event(call.at(), sources.identity().name(), response.status(), isRefused));
+    }
   }
 }

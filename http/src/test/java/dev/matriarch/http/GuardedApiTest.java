@@ -121,6 +121,25 @@ class GuardedApiTest {
   }
 
   @Test
+  void anEventShowsItsRequesterOnlyToALoginAndNoSecretToAnyone() throws Exception {
+    asAdmin("PATCH", "/config?reason=ticket+7%0Apassword=XX", "{\"ttl\": 21, \"note\": \"XX\"}");
+    asAdmin("POST", "/doctor", "");
+    asAdmin("POST", "/unknown", "");
+    assertThat(asAdmin("GET", "/event-log", ""))
+        .contains("\"user\": \"admin\"", "ttl=21", "ticket 7 password=(hidden)")
+        .doesNotContain("XX", "/doctor", "/unknown");
+    assertThat(get("/event-log"))
+        .contains("PATCH /config on db2 was accepted", "\"requesters_hidden\": true")
+        .doesNotContain("admin", "127.0.0.1", "ttl", "ticket");
+    requiresTls = true;
+    asAdmin("POST", "/reload", "");
+    assertThat(asAdmin("GET", "/event-log?limit=1", ""))
+        .contains("POST /reload on db2 was refused")
+        .doesNotContain("127.0.0.1", "PATCH");
+    assertThat(get("/event-log?limit=-1")).startsWith("limit must be");
+  }
+
+  @Test
   void writingBackWhatWasShownKeepsTheSecrets() throws Exception {
     var shown = SettingsChange.JSON.readTree(get("/config?format=versioned"));
     var edited = shown.path("settings").toString().replace("[", "[\"local all all peer\",");

@@ -1,6 +1,7 @@
 package dev.matriarch.http;
 
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.actors.event.EventLog;
 import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.settings.RestApiSettings.Allowlist;
@@ -138,7 +139,8 @@ public final class LiveServer implements AutoCloseable {
         Map::of,
         () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")),
         _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()),
-        _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates")));
+        _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates")),
+        new EventLog(_ -> {}));
   }
 
   public static int freePort() throws IOException {

@@ -2,6 +2,7 @@ package dev.matriarch.app.fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.event.EventLog;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.http.control.AuditEntry;
 import dev.matriarch.http.control.ControlApi;
@@ -78,7 +79,8 @@ final class RestTarget implements Target {
                 Map::of,
                 () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")),
                 _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()),
-                _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates"))));
+                _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates")),
+                new EventLog(_ -> {})));
     for (var path : PATHS) {
       asked.clear();
       var method = path.equals("/config") ? "PATCH" : "POST";

@@ -4,6 +4,7 @@ import dev.matriarch.config.settings.ScriptSettings;
 import dev.matriarch.config.yaml.CommandWords;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.protocol.callback.Hook;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +37,18 @@ public final class ScriptKeys {
         words(postgresql, "before_stop"),
         words(bootstrap, "post_bootstrap").or(() -> older),
         ReplicaMethodKeys.read(defined, postgresql),
-        defined);
+        defined,
+        onEvent(root.sectionOrEmpty("events")));
+  }
+
+  private static ScriptSettings.OnEvent onEvent(Section section) {
+    var script =
+        new ScriptSettings.OnEvent(
+            words(section, "command"),
+            section.duration(
+                "timeout", ScriptSettings.OnEvent.NONE.timeout(), Duration.ofSeconds(1)));
+    section.finish(Map.of());
+    return script;
   }
 
   static Optional<List<String>> words(Section section, String key) {

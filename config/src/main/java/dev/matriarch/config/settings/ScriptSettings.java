@@ -2,6 +2,7 @@ package dev.matriarch.config.settings;
 
 import dev.matriarch.protocol.callback.Hook;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +26,14 @@ public record ScriptSettings(
     Optional<List<String>> beforeStop,
     Optional<List<String>> postBootstrap,
     List<ReplicaMethod> replicaMethods,
-    Map<String, ReplicaMethod> definedMethods) {
+    Map<String, ReplicaMethod> definedMethods,
+    OnEvent onEvent) {
+
+  /** The section {@code events}. The dynamic configuration has no counterpart. */
+  public record OnEvent(Optional<List<String>> command, Duration timeout) {
+    public static final OnEvent NONE = new OnEvent(Optional.empty(), Duration.ofSeconds(30));
+  }
+
   public static final ScriptSettings NONE =
       new ScriptSettings(
           Map.of(),
@@ -33,7 +41,8 @@ public record ScriptSettings(
           Optional.empty(),
           Optional.empty(),
           List.of(new ReplicaMethod.Copy()),
-          Map.of());
+          Map.of(),
+          OnEvent.NONE);
 
   public ScriptSettings {
     callbacks = Map.copyOf(callbacks);
@@ -72,6 +81,7 @@ public record ScriptSettings(
         beforeStop.or(() -> Optional.ofNullable(theirs.get("before_stop"))),
         postBootstrap,
         replicaMethods,
-        definedMethods);
+        definedMethods,
+        onEvent);
   }
 }

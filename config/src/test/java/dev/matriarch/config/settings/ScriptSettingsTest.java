@@ -27,7 +27,8 @@ class ScriptSettingsTest {
         Optional.of(List.of("/m/before")),
         Optional.empty(),
         ScriptSettings.NONE.replicaMethods(),
-        Map.of());
+        Map.of(),
+        ScriptSettings.OnEvent.NONE);
   }
 
   @Test

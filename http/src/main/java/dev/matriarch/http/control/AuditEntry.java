@@ -1,9 +1,13 @@
 package dev.matriarch.http.control;
 
+import dev.matriarch.actors.event.Event;
 import dev.matriarch.config.dynamic.RequestJson;
 import dev.matriarch.config.source.Secrets;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Query;
+import dev.matriarch.protocol.condition.Severity;
+import dev.matriarch.protocol.model.NodeId;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -95,6 +99,26 @@ public record AuditEntry(
 
   public void log(Answer result) {
     LOG.info("{}", text(result));
+  }
+
+  /**
+   * The text of the response is left out, because it may quote the request's values.
+   *
+   * @param at when the request arrived, so that it precedes its effects
+   */
+  public Event event(Instant at, NodeId member, int status, boolean isRefused) {
+    var outcome = status < 400 ? "was accepted" : "failed";
+    return Event.of(
+            at,
+            isRefused ? Event.Kind.REQUEST_REFUSED : Event.Kind.REQUEST,
+            Severity.NOTE,
+            member,
+            "%s on %s %s (status %d)"
+                .formatted(request, member, isRefused ? "was refused" : outcome, status))
+        .with("user", field(who.orElse("")))
+        .with("address", from)
+        .with("request", field(subject))
+        .with("reason", reason.orElse(""));
   }
 
   /** Only the last field can contain a semicolon, so that a client cannot imitate a field. */

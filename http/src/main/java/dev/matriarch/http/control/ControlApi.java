@@ -76,6 +76,12 @@ public record ControlApi(AgentAccess sources) {
     };
   }
 
+  /** Whether an operator changes something with this request. */
+  public boolean isChange(String method, String path) {
+    return handles(method, path)
+        && !Set.of(DOCTOR, CHECK_SOURCE, LIST_BACKUPS, FAILSAFE).contains(path);
+  }
+
   /**
    * Whether a call only asks for progress. A terminal repeats it for hours, so it is not logged.
    */

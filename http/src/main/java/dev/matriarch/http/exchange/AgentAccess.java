@@ -2,6 +2,7 @@ package dev.matriarch.http.exchange;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.actors.etcd.FailsafeEndpoint;
+import dev.matriarch.actors.event.EventLog;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.password.RotationRequest;
@@ -46,7 +47,8 @@ public record AgentAccess(
     Supplier<Map<String, Instant>> certificates,
     Supplier<CompletionStage<Answer>> doctor,
     Function<RotationRequest, CompletionStage<OperatorAnswer>> rotate,
-    Function<JsonNode, CompletionStage<Answer>> certificateRequests) {
+    Function<JsonNode, CompletionStage<Answer>> certificateRequests,
+    EventLog events) {
 
   /** The etcd-related status that other members query; empty with the built-in election. */
   public Optional<StoreFacts> storeFacts() {

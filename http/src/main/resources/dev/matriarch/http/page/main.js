@@ -1,9 +1,10 @@
 // Puts the newest picture of the cluster on the page.
 import { el, show } from './dom.js';
+import { followEvents } from './events.js';
 import { Live } from './live.js';
 import { members } from './members.js';
 import { candidates, listen } from './orders.js';
-import { failovers, happened, recent } from './past.js';
+import { failovers, recent } from './past.js';
 
 const at = (id) => document.getElementById(id);
 const MARKS = { well: '✓', note: '✓', warning: '!', alarm: '✕' };
@@ -66,7 +67,6 @@ function draw(picture) {
     (picture.settings || picture.tls === 'required') && button('settings', 'Configuration …'));
   show(at('members'), ...members(picture));
   show(at('failovers'), ...failovers(picture));
-  show(at('happened'), ...happened(picture));
   show(at('facts'), ...facts(picture));
 }
 
@@ -84,3 +84,4 @@ const live = new Live(draw, (failed, known) => {
 });
 
 listen(() => newest, () => live.base);
+followEvents(at('happened'), () => newest, () => live.base);

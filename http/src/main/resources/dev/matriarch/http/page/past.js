@@ -3,7 +3,6 @@ import { el } from './dom.js';
 import { milliseconds, time } from './words.js';
 
 const SHOWN = 4;
-const HAPPENED_SHOWN = 40;
 
 const KINDS = { 'fail-over': 'Failover', 'hand-over': 'Switchover', failover: 'Failover', switchover: 'Switchover' };
 
@@ -67,17 +66,4 @@ export function recent(picture) {
   }
   const after = last.until_writable_ms === undefined ? '' : ` after ${milliseconds(last.until_writable_ms)}`;
   return `At ${time(last.at)}, ${last.to} took over from ${last.from}${after}: ${cause(last)}.`;
-}
-
-const told = new Map();
-
-/** Also what another agent told before this one, which may have looked away until then. */
-export function happened(picture) {
-  const passed = picture.failovers.filter((it) => it.at)
-    .map((it) => ({ at: new Date(it.at).toISOString(), text: `${it.to} took over from ${it.from}: ${cause(it)}` }));
-  [...picture.happened, ...passed].forEach((it) => told.set(it.at + it.text, it));
-  const newest = [...told.values()].sort((a, b) => (a.at < b.at ? 1 : -1)).slice(0, HAPPENED_SHOWN);
-  return newest.length === 0
-    ? [el('li', { class: 'quiet' }, 'No events since this page was opened.')]
-    : newest.map((it) => el('li', {}, el('time', { datetime: it.at }, time(it.at)), el('span', {}, it.text)));
 }

@@ -3,6 +3,7 @@ package dev.matriarch.http.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.etcd.FailsafeEndpoint;
+import dev.matriarch.actors.event.EventLog;
 import dev.matriarch.http.LiveServer;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.AgentAccess;
@@ -40,7 +41,8 @@ class FailsafeApiTest {
         it.certificates(),
         it.doctor(),
         _ -> CompletableFuture.completedFuture(OperatorAnswer.agentIsStarting()),
-        _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates")));
+        _ -> CompletableFuture.completedFuture(Answer.text(404, "no certificates")),
+        new EventLog(_ -> {}));
   }
 
   private String get(String path) {

@@ -55,6 +55,8 @@ class PageTest {
       browser.awaitText("#failovers", "promotion");
       browser.awaitText("#wellbeing", leader.name() + " is unreachable");
       browser.awaitText("#orders", "Switch over");
+      browser.awaitText("#happened", next.name() + " was promoted to primary");
+      browser.awaitText("#happened", "Events of %s may be missing".formatted(leader.name()));
       keep(browser, "lost");
 
       leader.start();
@@ -105,7 +107,7 @@ class PageTest {
     assertThat(browser.text("dialog .go")).isEqualTo("Apply changes");
     browser.click("dialog .go");
     browser.awaitText("#said", "The configuration was changed");
-    browser.awaitText("#happened", "The dynamic configuration was changed");
+    browser.awaitText("#happened", "PUT /config on ");
     browser.awaitText("#facts", "(ttl 7 s)");
   }
 

@@ -58,6 +58,7 @@ public enum ConditionCode {
   FOREIGN_TIMELINE(Severity.WARNING),
   BACKUP_PROBLEM(Severity.WARNING),
   RESTORE_TEST_FAILED(Severity.WARNING),
+  EVENT_COMMAND_FAILED(Severity.WARNING),
   TASK_FAILING(Severity.WARNING),
   OTHER(Severity.WARNING),
 

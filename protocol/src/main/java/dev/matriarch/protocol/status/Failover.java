@@ -117,7 +117,7 @@ public record Failover(
     return isPlanned(released, cause);
   }
 
-  static boolean isPlanned(boolean released, String cause) {
+  public static boolean isPlanned(boolean released, String cause) {
     return new Departure(released, Stream.of(cause.split(": ", 2)).skip(1).findFirst()).isPlanned();
   }
 

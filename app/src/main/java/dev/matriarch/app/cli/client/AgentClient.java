@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -80,7 +81,7 @@ public final class AgentClient implements AutoCloseable {
   public record Reply(int status, String text) {}
 
   /** One agent's response to a GET request, or the reason why it failed. */
-  private sealed interface Answer {
+  sealed interface Answer {
     record Received(JsonNode body) implements Answer {}
 
     record Failed(String why, boolean timedOut, boolean isRefusal) implements Answer {
@@ -161,12 +162,16 @@ public final class AgentClient implements AutoCloseable {
         : Optional.empty();
   }
 
-  /** Sends the login only if there is something to reveal, because it may travel in clear text. */
   private Answer configOf(URI agent) {
-    var answer = ask(agent, "/config", READ_TIMEOUT, false);
+    return reveal(agent, "/config", it -> it.toString().contains(Problem.HIDDEN));
+  }
+
+  /** Sends the login only if there is something to reveal, because it may travel in clear text. */
+  Answer reveal(URI agent, String path, Predicate<JsonNode> isRedacted) {
+    var answer = ask(agent, path, READ_TIMEOUT, false);
     return access.authorization().isPresent()
-            && body(answer).filter(it -> it.toString().contains(Problem.HIDDEN)).isPresent()
-            && ask(agent, "/config", READ_TIMEOUT, true) instanceof Answer.Received whole
+            && body(answer).filter(isRedacted).isPresent()
+            && ask(agent, path, READ_TIMEOUT, true) instanceof Answer.Received whole
         ? whole
         : answer;
   }

@@ -1,0 +1,34 @@
+package dev.matriarch.actors.event;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.util.Optional;
+
+/**
+ * An event as a line of JSON. It is ASCII, so that neither a locale nor a torn write affects its
+ * encoding.
+ */
+final class EventLine {
+  private static final JsonMapper JSON =
+      JsonMapper.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
+
+  private EventLine() {}
+
+  /** With the final newline. */
+  static String write(Event event) {
+    try {
+      return JSON.writeValueAsString(event.json()) + "\n";
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  static Optional<Event> read(String line) {
+    try {
+      return Event.parse(JSON.readTree(line));
+    } catch (JsonProcessingException _) {
+      return Optional.empty();
+    }
+  }
+}

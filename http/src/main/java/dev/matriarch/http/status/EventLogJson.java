@@ -1,0 +1,48 @@
+package dev.matriarch.http.status;
+
+import dev.matriarch.actors.event.Event;
+import dev.matriarch.http.exchange.AgentAccess;
+import dev.matriarch.http.exchange.Answer;
+import dev.matriarch.http.exchange.Query;
+import dev.matriarch.protocol.model.NodeId;
+import java.util.LinkedHashMap;
+
+/**
+ * The response to {@code GET /event-log}. Its status is never 503, by which clients recognize an
+ * older agent.
+ */
+public final class EventLogJson {
+  public static final String PATH = "/event-log";
+
+  private EventLogJson() {}
+
+  /**
+   * The newest events of this member.
+   *
+   * @param showsRequesters whether the client would be allowed to change the cluster
+   */
+  public static Answer answer(AgentAccess agent, String rawQuery, boolean showsRequesters) {
+    var limit = Query.parse(rawQuery).first("limit");
+    if (limit.filter(it -> !it.matches("[1-9]\\d{0,8}")).isPresent()) {
+      return Answer.text(400, "limit must be a positive integer of at most 9 digits");
+    }
+    var events =
+        Event.newest(agent.events().all(), limit.map(Integer::parseInt).orElse(Integer.MAX_VALUE));
+    var body = new LinkedHashMap<String, Object>();
+    body.put("member", agent.identity().name().value());
+    // With etcd, /cluster omits a member whose key has expired.
+    body.put(
+        "unreachable",
+        agent.views().get().stream()
+            .flatMap(it -> it.unreachable().keySet().stream())
+            .map(NodeId::value)
+            .toList());
+    body.put(
+        "requesters_hidden",
+        !showsRequesters && events.stream().anyMatch(it -> !it.equals(it.withoutRequester())));
+    body.put(
+        "events",
+        events.stream().map(it -> (showsRequesters ? it : it.withoutRequester()).json()).toList());
+    return Answer.json(200, body);
+  }
+}

@@ -9,6 +9,8 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -35,7 +37,10 @@ class PageTest {
 
   @Test
   void thePageShowsAFailOverAlsoWhenItsOwnAgentDies() throws IOException {
+    var announced = Files.createFile(cluster.folder().resolve("announced"));
+    Files.setPosixFilePermissions(announced, PosixFilePermissions.fromString("rw-rw-rw-"));
     for (var node : cluster.nodes()) {
+      node.edit(it -> it + "\nevents: {command: tee -a %s}\n".formatted(announced));
       node.edit("restapi:\n", "restapi:\n  authentication: {username: admin, password: 'wörd'}\n");
     }
     cluster.startAll();
@@ -66,6 +71,9 @@ class PageTest {
       keep(browser, "well");
       switchBack(browser, leader, next);
       changeASetting(browser);
+      for (var events : List.of(next.operate("events", "-f", "tsv"), Files.readString(announced))) {
+        assertThat(events).containsOnlyOnce(next.name() + " was promoted to primary").containsOnlyOnce("a <b>new</b> kernel");
+      }
       assertThat(browser.complaints())
           .filteredOn(it -> !it.contains("\"source\":\"network\""))
           .as("exceptions, and what the security policy forbids")

@@ -39,7 +39,7 @@ async function read(name, base) {
 }
 
 /** @param {string} name */
-const unreachable = (name) => `Events of ${name} may be missing: it is unreachable.`;
+const unreachable = (name) => `Events of ${name} may be missing: this page cannot reach it. If it has just started, reload the page.`;
 
 /** @param {Entry} event */
 function item(event) {

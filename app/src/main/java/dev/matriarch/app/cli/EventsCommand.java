@@ -88,14 +88,15 @@ public final class EventsCommand extends ClusterCommand {
         TargetCluster.cluster(agents, clusterName.scopes());
       }
       var read = MemberEvents.read(agents);
-      var shown = Event.newest(
-                      read.events().stream().filter(it -> !it.at().isBefore(from)).toList(),
-                      count);
-out().println(render(shown));
+      var shown =
+          Event.newest(
+              read.events().stream().filter(it -> !it.at().isBefore(from)).toList(), count);
+      out().println(render(shown));
       read.missing()
           .forEach((name, why) ->
               err().println("warning: the events of %s are missing: %s".formatted(name, why)));
-      if (read.hidesRequesters() && shown.stream().anyMatch(it -> it.get("kind").startsWith("request"))) {
+      if (read.hidesRequesters()
+          && shown.stream().anyMatch(it -> it.get("kind").startsWith("request"))) {
         err()
             .println(
                 "note: who sent a request is shown only with a login. Run the command on a member,"

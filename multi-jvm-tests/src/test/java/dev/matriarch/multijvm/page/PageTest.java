@@ -72,7 +72,9 @@ class PageTest {
       switchBack(browser, leader, next);
       changeASetting(browser);
       for (var events : List.of(next.operate("events", "-f", "tsv"), Files.readString(announced))) {
-        assertThat(events).containsOnlyOnce(next.name() + " was promoted to primary").containsOnlyOnce("a <b>new</b> kernel");
+        assertThat(events)
+            .containsOnlyOnce(next.name() + " was promoted to primary")
+            .containsOnlyOnce("a <b>new</b> kernel");
       }
       assertThat(browser.complaints())
           .filteredOn(it -> !it.contains("\"source\":\"network\""))

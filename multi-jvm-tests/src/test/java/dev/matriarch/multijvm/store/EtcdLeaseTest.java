@@ -66,7 +66,9 @@ class EtcdLeaseTest {
       old.start();
       trial.verify();
       assertThat(cluster.leader()).isNotEqualTo(old);
-      assertThat(old.operate("events", "-f", "tsv")).containsOnlyOnce("was promoted to primary on timeline %d:".formatted(cluster.timeline())).doesNotContain("are missing");
+      assertThat(old.operate("events", "-f", "tsv"))
+          .containsOnlyOnce("was promoted to primary on timeline %d:".formatted(cluster.timeline()))
+          .doesNotContain("are missing");
     }
   }
 

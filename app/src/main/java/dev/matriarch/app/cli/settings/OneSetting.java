@@ -42,7 +42,7 @@ public record OneSetting(List<String> path, Optional<Object> value) {
                 new CliFailure(
                     "the value of %s is not valid YAML. Put it in quotes: -s '%s=\"…\"'"
                         .formatted(key, key)));
-    return new OneSetting(path, json(read));
+    return new OneSetting(path, json(key, value, read));
   }
 
   /**
@@ -51,7 +51,8 @@ public record OneSetting(List<String> path, Optional<Object> value) {
    */
   public static OneSetting parameter(String name, String value) {
     return new OneSetting(
-        parameterPath(name), parse(value).map(OneSetting::json).orElse(Optional.of(value)));
+        parameterPath(name),
+        parse(value).map(it -> json(name, value, it)).orElse(Optional.of(value)));
   }
 
   private static List<String> parameterPath(String name) {
@@ -65,8 +66,11 @@ public record OneSetting(List<String> path, Optional<Object> value) {
         .map(it -> it.entries().get("value"));
   }
 
-  private static Optional<Object> json(YamlValue value) {
-    return value.toJson();
+  /** In a shell command, {@code true} and {@code false} are programs. */
+  private static Optional<Object> json(String key, String text, YamlValue value) {
+    return value
+        .toJson()
+        .map(it -> it instanceof Boolean && key.endsWith("_command") ? text.strip() : it);
   }
 
   /** Returns the settings with this change applied. A section that becomes empty is removed. */

@@ -127,4 +127,11 @@ final class SettingsTextTest {
         .containsExactly(" …", " c", " d", " e", "-f", "+F", " g", " h", " i", "-j");
     assertThat(LineDiff.of("a\n", "b\na\nb\n")).containsExactly("+b", " a", "+b");
   }
+
+  @Test
+  void trueIsAProgramInACommand() {
+    assertThat(OneSetting.parameter("archive_command", "true").value()).contains("true");
+    assertThat(OneSetting.of("postgresql.parameters.archive_command", "on").value()).contains("on");
+    assertThat(OneSetting.parameter("jit", "true").value()).contains(true);
+  }
 }

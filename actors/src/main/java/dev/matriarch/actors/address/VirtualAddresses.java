@@ -58,32 +58,44 @@ public final class VirtualAddresses implements AutoCloseable {
     configure(addresses);
   }
 
-  /** Drops the addresses that are no longer wanted. New ones wait for the next order. */
+  /**
+   * Drops the addresses that are no longer wanted; those that are replaced only once the new ones
+   * have their keepers. New ones wait for the next order.
+   */
   public synchronized void configure(List<String> addresses) {
     if (addresses.equals(configured)) {
       return;
     }
-    var next = new ArrayList<KeeperPipe>();
-    for (var pipe : pipes) {
-      if (addresses.contains(pipe.address())) {
-        next.add(pipe);
-      } else {
-        pipe.tell("drop", HostClock.now());
-        pipe.close();
-        Objects.requireNonNull(watchers.remove(pipe)).interrupt();
-        problems.report(subject(pipe), Optional.empty());
-      }
-    }
+    var next = new ArrayList<>(pipes);
     for (var address : addresses) {
-      if (!configured.contains(address)) {
+      if (pipes.stream().noneMatch(it -> it.address().equals(address))) {
         var pipe = new KeeperPipe(directory, address);
         next.add(pipe);
         watchers.put(
             pipe, RepeatedCheck.loop("watch " + subject(pipe), problems, () -> watch(pipe)));
       }
     }
+    var isReplacement = !configured.containsAll(addresses);
     configured = addresses;
     pipes = List.copyOf(next);
+    dropUnwanted(isReplacement);
+  }
+
+  private synchronized void dropUnwanted(boolean awaitsKeepers) {
+    var unwanted = pipes.stream().filter(it -> !configured.contains(it.address())).toList();
+    for (var pipe : unwanted) {
+      var standsIn =
+          awaitsKeepers
+              && pipe.probe().isEmpty()
+              && pipes.stream().anyMatch(it -> !unwanted.contains(it) && it.probe().isPresent());
+      if (!standsIn) {
+        pipes = pipes.stream().filter(it -> !it.equals(pipe)).toList();
+        pipe.tell("drop", HostClock.now());
+        pipe.close();
+        Objects.requireNonNull(watchers.remove(pipe)).interrupt();
+        problems.report(subject(pipe), Optional.empty());
+      }
+    }
   }
 
   public void perform(NodeEffect.OnAddress order) {
@@ -124,7 +136,7 @@ public final class VirtualAddresses implements AutoCloseable {
     return "virtual_ip " + pipe.address();
   }
 
-  private void tell(String line) {
+  private synchronized void tell(String line) {
     var now = HostClock.now();
     pipes.forEach(it -> it.tell(line, now));
   }
@@ -153,6 +165,7 @@ public final class VirtualAddresses implements AutoCloseable {
     var failed = 0;
     var reported = Optional.<String>empty();
     while (!Thread.currentThread().isInterrupted()) {
+      dropUnwanted(true);
       var problem = check(pipe);
       failed = problem.isPresent() ? Math.min(failed + 1, FAILED_CHECKS) : 0;
       var lasting = failed == FAILED_CHECKS ? problem : Optional.<String>empty();
@@ -205,7 +218,7 @@ public final class VirtualAddresses implements AutoCloseable {
 
   /** The last order stands: a paused cluster keeps its addresses, and a deadline ends by itself. */
   @Override
-  public void close() {
+  public synchronized void close() {
     watchers.values().forEach(BackgroundTask::interrupt);
     pipes.forEach(KeeperPipe::close);
   }

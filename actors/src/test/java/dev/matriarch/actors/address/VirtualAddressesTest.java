@@ -3,6 +3,7 @@ package dev.matriarch.actors.address;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
@@ -60,5 +61,20 @@ class VirtualAddressesTest {
 
     assertThat(Files.readString(first)).isEqualToIgnoringWhitespace("keep drop");
     assertThat(Files.readString(second)).contains("keep").doesNotContain("drop");
+  }
+
+  @Test
+  void keepsAReplacedAddressUntilTheNewOneHasItsKeeper(@TempDir Path folder) throws Exception {
+    var other = "2001:db8::a";
+    var first = Files.createFile(folder.resolve(ADDRESS));
+    try (var addresses = new VirtualAddresses(folder, List.of(ADDRESS), _ -> {}, new Problems())) {
+      addresses.configure(List.of(other));
+      addresses.perform(new NodeEffect.KeepAddress());
+      assertThat(first).content().contains("keep").doesNotContain("drop");
+
+      Files.createFile(folder.resolve(other));
+      TestHost.eventually(
+          "the old address is dropped", () -> Files.readString(first).contains("drop"));
+    }
   }
 }

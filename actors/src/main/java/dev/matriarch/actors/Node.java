@@ -56,6 +56,7 @@ public final class Node {
   public static final String OPERATOR = "operator";
   private static final String PASSWORDS = "passwords";
   private static final String WAL = "wal";
+  private static final String SETTINGS = "settings";
   private static final String CERTIFICATES = "certificates";
 
   /** Delays the warm-up of the election code, which should not compete with the agent's startup. */
@@ -208,6 +209,13 @@ public final class Node {
     host.ifPresent(it -> context.watch(context.spawn(wal.behavior(it.dataDir()), WAL)));
     supervisor =
         context.spawn(Supervisor.create(node, host, wal::of, election, publisher), "supervisor");
+    var trials =
+        new SettingsExchange(
+            self,
+            Peers.<SettingsExchange.Command>of(system, book, SETTINGS)::of,
+            host,
+            parts.view()::get);
+    context.watch(context.spawn(trials.behavior(publisher.problems()), SETTINGS));
     operator =
         context.spawn(
             Operator.create(
@@ -221,7 +229,8 @@ public final class Node {
                     host,
                     node.dynamic(),
                     scheduled,
-                    leadership.store())),
+                    leadership.store(),
+                    trials)),
             OPERATOR);
     var local = new LocalPasswords(source, parts.rotations(), host, parts.view()::get);
     passwords =

@@ -11,6 +11,7 @@ import dev.matriarch.actors.request.RecordRequests;
 import dev.matriarch.actors.request.ServerRequests;
 import dev.matriarch.actors.schedule.RestartClock;
 import dev.matriarch.actors.schedule.Schedules;
+import dev.matriarch.actors.settings.ClusterTrial;
 import dev.matriarch.actors.upgrade.PeerCall;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.HostClock;
@@ -127,7 +128,8 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       Optional<PostgresHost> host,
       DynamicSettings bootstrap,
       Latest<Optional<ScheduledRestart>> scheduled,
-      Optional<ActorRef<StoreExit.Command>> store) {}
+      Optional<ActorRef<StoreExit.Command>> store,
+      ClusterTrial.Others trials) {}
 
   private final Surroundings with;
   private final TimerScheduler<Command> timers;
@@ -174,7 +176,8 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
             with.book(),
             with.election(),
             with.view()::get,
-            context.getSystem().scheduler());
+            context.getSystem().scheduler(),
+            with.trials());
     schedules =
         new Schedules(
             with.host(),

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -89,7 +90,8 @@ class SwitchoverTest {
             Optional.of(host.postgres),
             DynamicSettingsReader.read(Map.of()).settings(),
             a.scheduled,
-            Optional.empty());
+            Optional.empty(),
+            (_, _) -> new CompletableFuture<>());
     operator = kit.spawn(Operator.create(surroundings));
     answers = kit.createTestProbe();
   }

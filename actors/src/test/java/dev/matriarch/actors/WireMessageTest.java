@@ -45,6 +45,7 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.Version;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterSet;
+import dev.matriarch.protocol.settings.ServerProfile;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.EarlyFollowers;
@@ -510,6 +511,23 @@ class WireMessageTest {
 
   private static byte[] bytes(Object message) {
     return serialization.serialize(message).get();
+  }
+
+  @Test
+  void trialsAndProfilesArriveUnchanged() {
+    var profile =
+        new ServerProfile(
+            Map.of("jit", "on"),
+            Set.of("port"),
+            List.of(new ServerProfile.Rule(1, "", 7)),
+            Set.of("192.0.2.1"),
+            Map.of("ICU", "1"));
+    assertThat(
+            List.of(
+                new SettingsExchange.Trial(1, A, "{}"),
+                new SettingsExchange.Inquiry(2, A),
+                new SettingsExchange.Reply(3, List.of("no"), Optional.of(profile))))
+        .allSatisfy(it -> assertThat(roundTrip(it)).isEqualTo(it));
   }
 
   @Test

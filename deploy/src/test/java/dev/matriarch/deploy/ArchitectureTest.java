@@ -227,7 +227,7 @@ class ArchitectureTest {
         .areTopLevelClasses()
         .should()
         .haveNameMatching(
-            ".*\\.(Node|Supervisor|Election|Members|Operator|Passwords|WireMessage"
+            ".*\\.(Node|Supervisor|Election|Members|Operator|Passwords|WireMessage|SettingsExchange"
                 + "|WalExchange|CertificateExchange|LeadershipActors|NodeShutdown|package-info)")
         .check(OURS);
   }

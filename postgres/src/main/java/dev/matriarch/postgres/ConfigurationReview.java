@@ -2,7 +2,6 @@ package dev.matriarch.postgres;
 
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.postgres.conf.ConfLocation;
-import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.RejectedHba;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
@@ -16,6 +15,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -81,6 +81,7 @@ public final class ConfigurationReview {
       throws SQLException, IOException {
     var place = ConfLocation.of(host.settings());
     var problems = new ArrayList<String>();
+    var needsTrial = restartPending;
     try (var connection = host.local().open(PgConnection.SHORT_JOB, QUERY_TIMEOUT)) {
       var errors = Sql.rows(connection, FILE_ERRORS, Sql::columns);
       errors.forEach(
@@ -93,12 +94,13 @@ public final class ConfigurationReview {
         Sql.rows(connection, IDENT_ERRORS, Sql::columns).forEach(it -> problems.add(it.getFirst()));
       }
       problems.addAll(overridden(connection, dynamic));
+      var fallbacks = new StartFallback(host).review(connection, dynamic);
+      problems.addAll(fallbacks);
+      needsTrial |= !fallbacks.isEmpty();
     }
     if (!wasRejected) {
       var failure =
-          restartPending
-              ? new StartCheck(host).ofRestart(dynamic)
-              : new StartCheck(host).invalidHba();
+          needsTrial ? new StartCheck(host).ofRestart(dynamic) : new StartCheck(host).invalidHba();
       failure.ifPresent(it -> problems.addFirst("PostgreSQL would not start again: " + it));
       problems.addAll(notWritten(dynamic, place));
     }
@@ -137,9 +139,10 @@ public final class ConfigurationReview {
     var problems = new ArrayList<String>();
     var effective = EffectiveParameters.of(dynamic, host.settings(), host.agent().scope());
     if (host.resources().tools().find() instanceof PostgresInstallation.Search.Found(var tools)) {
-      var accepted = host.files().parameters(tools, dynamic, new PgConf.ServerRole.Primary());
-      effective.keySet().stream()
-          .filter(it -> !accepted.containsKey(it))
+      var accepted = host.files().accepted(tools, dynamic);
+      host.files().configured(tools, dynamic).entrySet().stream()
+          .filter(it -> !it.getValue().equals(accepted.get(it.getKey())))
+          .map(Map.Entry::getKey)
           .map("the parameter %s is ignored: PostgreSQL rejects its name or value"::formatted)
           .forEach(problems::add);
     }

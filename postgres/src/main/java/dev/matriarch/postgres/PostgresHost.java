@@ -275,7 +275,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   private PgStart starting(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
     files().createDirectories(tools, dynamic);
-    var parameters = files().onCommandLine(tools, dynamic, role);
+    var parameters = new StartFallback(this).commandLine(tools, dynamic, role);
     return new PgStart(resources.guardian(), tools.binaries(), tools.user(), parameters);
   }
 

@@ -19,6 +19,7 @@ import dev.matriarch.postgres.conf.SettingLookup;
 import dev.matriarch.postgres.conf.StandbyLimits;
 import dev.matriarch.postgres.conf.SynchronizedSlots;
 import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.postgres.file.PgPass;
 import dev.matriarch.postgres.file.SyncSettingFile;
 import dev.matriarch.postgres.process.ArchiveCommands;
@@ -282,15 +283,16 @@ public record ServerFiles(
     return configured;
   }
 
-  /** What this PostgreSQL would not start with, a sentence each. */
-  List<String> refused(Tools tools, DynamicSettings dynamic) {
-    var version = tools.binaries().version();
-    var configured = EffectiveParameters.of(dynamic, settings, agent.scope(), version.traits());
+  /** What this PostgreSQL would not start with. */
+  List<ParameterTrial.Refusal> refused(Tools tools, DynamicSettings dynamic) {
     return new ParameterTrial(tools.binaries())
-        .refused(configured).orElse(List.of()).stream()
-            .filter(it -> dynamic.parameters().containsKey(it.name()))
-            .map(it -> "postgresql.parameters.%s: %s".formatted(it.name(), it.reason()))
-            .toList();
+        .refused(configured(tools, dynamic))
+        .orElse(List.of());
+  }
+
+  SortedMap<String, String> configured(Tools tools, DynamicSettings dynamic) {
+    return EffectiveParameters.of(
+        dynamic, settings, agent.scope(), tools.binaries().version().traits());
   }
 
   /** Checks the settings against PostgreSQL's binaries before they apply, and logs any problems. */
@@ -301,10 +303,13 @@ public record ServerFiles(
   }
 
   /** The configured parameters that PostgreSQL accepts; those added for the role need no check. */
-  private SortedMap<String, String> accepted(Tools tools, DynamicSettings dynamic) {
-    var traits = tools.binaries().version().traits();
-    var configured = EffectiveParameters.of(dynamic, settings, agent.scope(), traits);
-    return tools.accepted().of(tools.binaries(), configured);
+  SortedMap<String, String> accepted(Tools tools, DynamicSettings dynamic) {
+    return tools
+        .accepted()
+        .of(
+            tools.binaries(),
+            configured(tools, dynamic),
+            () -> ParameterText.read(ConfLocation.of(settings).main()));
   }
 
   /**

@@ -3,12 +3,16 @@ package dev.matriarch.postgres;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.HbaCheck;
 import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.conf.SettingLookup;
+import dev.matriarch.postgres.process.HbaTrial;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.process.StartTrial;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -19,6 +23,7 @@ import java.util.TreeMap;
 public record StartCheck(PostgresHost host) {
 
   private static final String SESSION_LIBRARIES = "session_preload_libraries";
+  private static final String VALIDATORS = "oauth_validator_libraries";
 
   /** Why a restart would fail; empty if no reason is known. */
   public Optional<String> ofRestart(DynamicSettings dynamic) {
@@ -63,7 +68,7 @@ public record StartCheck(PostgresHost host) {
         .failure(files.parameters(tools, dynamic, role), files.onCommandLine(tools, dynamic, role));
   }
 
-  private StartTrial trial(Tools tools) {
+  StartTrial trial(Tools tools) {
     var configuration = ConfLocation.of(host.settings()).main();
     return new StartTrial(tools.binaries(), tools.user(), host.dataDir(), configuration);
   }
@@ -85,11 +90,34 @@ public record StartCheck(PostgresHost host) {
     }
   }
 
-  /** What PostgreSQL would refuse of these settings, a sentence each. */
-  public List<String> refused(DynamicSettings dynamic) {
-    return host.resources().tools().find() instanceof PostgresInstallation.Search.Found(var tools)
-        ? host.files().refused(tools, dynamic)
-        : List.of();
+  /** The changed parameters that PostgreSQL rejects, a sentence each. */
+  public List<String> refused(DynamicSettings before, DynamicSettings after) {
+    return host.resources().tools().found().stream()
+        .flatMap(it -> host.files().refused(it, after).stream())
+        .filter(it ->
+            !Objects.equals(before.parameters().get(it.name()), after.parameters().get(it.name())))
+        .map(it -> "postgresql.parameters.%s: %s".formatted(it.name(), it.reason()))
+        .toList();
+  }
+
+  /** Why PostgreSQL would not load the changed {@code pg_hba}. */
+  public Optional<String> ofHba(DynamicSettings before, DynamicSettings after) throws IOException {
+    if (after.pgHba().isEmpty()
+        || after.pgHba().equals(before.pgHba())
+        || !host.settings().pgHba().isEmpty()
+        || !(host.resources().tools().find()
+            instanceof PostgresInstallation.Search.Found(var tools))) {
+      return Optional.empty();
+    }
+    var place = ConfLocation.of(host.settings());
+    var conf = new PgConf(place, tools.binaries().version());
+    var validators =
+        new SettingLookup(tools.binaries(), tools.user(), conf, VALIDATORS)
+            .with(host.files().accepted(tools, after))
+            .filter(it -> !it.isEmpty());
+    return new HbaTrial(tools.binaries(), tools.user(), host.dataDir(), place.directory())
+        .failure(after.pgHba(), validators.map(it -> Map.of(VALIDATORS, it)).orElse(Map.of()))
+        .map("postgresql.pg_hba: "::concat);
   }
 
   /** How a change of the settings would lock agents out, a sentence each. */

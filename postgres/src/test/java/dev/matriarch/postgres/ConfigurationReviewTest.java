@@ -7,6 +7,7 @@ import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.nio.file.Files;
 import java.util.List;
@@ -139,6 +140,35 @@ class ConfigurationReviewTest {
         .singleElement()
         .asString()
         .contains("would not start again", "\"gone\"");
+  }
+
+  @Test
+  void aRejectedValueLeavesThePreviousOneInEffect() throws Exception {
+    assertThat(configure(Map.of("work_mem", "6MB"), HBA)).isEmpty();
+    assertThat(configure(Map.of("work_mem", "6 apples"), HBA))
+        .singleElement()
+        .asString()
+        .contains("work_mem is ignored");
+    assertThat(host.dataDir().resolve("postgresql.conf")).content().contains("work_mem = '6MB'");
+  }
+
+  @Test
+  void aServerThatLacksANewLibraryStartsWithThePreviousOnes() throws Exception {
+    var changed = dynamic(Map.of("shared_preload_libraries", "gone"), HBA);
+    try {
+      restart(changed);
+      assertThat(review.problems(changed, false).toString())
+          .contains("started with the previous shared_preload_libraries", "\"gone\"");
+    } finally {
+      restart(host.dynamic());
+    }
+  }
+
+  private void restart(DynamicSettings dynamic) {
+    PgFixture.assertDone(host.postgres.stop(false));
+    PgFixture.assertDone(
+        host.postgres.startPrimary(
+            dynamic, StandbyNames.NONE, () -> HostClock.bootMillis() + 600_000, _ -> {}));
   }
 
   private List<String> configure(Map<String, String> parameters, List<String> hba)

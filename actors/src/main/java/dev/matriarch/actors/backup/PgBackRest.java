@@ -38,6 +38,8 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
   /** A large or distant repository may take any time, as long as pgBackRest is not blocked. */
   private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(3);
 
+  static final Duration TRIAL_TIMEOUT = Duration.ofSeconds(5);
+
   /** Errors in the configuration can go to standard output. */
   private static final String TO_FILE = "\"$@\" >\"$0\" || { code=$?; tail \"$0\"; exit $code; }";
 
@@ -72,6 +74,13 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
             "--no-archive-async",
             "--reset-archive-push-queue-max",
             file.toString());
+  }
+
+  /** Fails soon unless the first repository can be listed. */
+  void tryListing(List<String> options) {
+    var all = new ArrayList<>(options);
+    all.addAll(List.of("--repo=1", "--io-timeout=4"));
+    var _ = run(List.of(), "repo-ls", all, "error", TRIAL_TIMEOUT, PgCommand.Listener.NONE);
   }
 
   /** The output goes through a file, because it can be too large for the agent's heap. */

@@ -18,8 +18,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,15 +32,14 @@ final class ConsoleWork implements AutoCloseable {
    */
   private static final Duration POSTPONED_MAX = Duration.ofSeconds(5);
 
-  private static final String PAUSED_ALREADY = "already suspended/paused";
-
   private final PostgresHost host;
   private final Path socket;
   private final HoldFile holdFile;
   private final DatabasesFile file;
   private final LoginFiles loginFiles;
   private final LoginUpkeep logins;
-  private final Supplier<SortedMap<String, String>> databases;
+  private final OperatorHolds holds = new OperatorHolds();
+  private final DatabaseList databases;
   private Optional<Console> console = Optional.empty();
 
   /** Whether the console waits for the answer to PAUSE. It accepts nothing else meanwhile. */
@@ -52,6 +49,7 @@ final class ConsoleWork implements AutoCloseable {
   private Optional<String> loaded = Optional.empty();
 
   private boolean isNewLogin;
+  private boolean isOutdated;
   private boolean includesLogins;
   private Optional<Duration> reloadBy = Optional.empty();
   private Optional<Endpoint> routedTo = Optional.empty();
@@ -64,7 +62,7 @@ final class ConsoleWork implements AutoCloseable {
       Path socket,
       HoldFile holdFile,
       LoginUpkeep logins,
-      Supplier<SortedMap<String, String>> databases) {
+      DatabaseList databases) {
     this.databases = databases;
     this.host = host;
     this.socket = socket;
@@ -110,11 +108,38 @@ final class ConsoleWork implements AutoCloseable {
     }
     if (isNewLogin && primary.isPresent()) {
       isNewLogin = false;
+      databases.retryRejected();
       AuthQuery.repair(open);
       PgBouncerAdvice.of(open.settings())
           .forEach(it -> LOG.warn("PgBouncer: {}. {}", it.finding(), it.hint()));
     }
-    return target(open);
+    var found = DatabasesFile.loaded(open);
+    if (found.isPartial() && loaded.filter(found::isOf).isPresent() && databases.fallBack()) {
+      load(primary, false);
+      found = DatabasesFile.loaded(open);
+    }
+    // Until the postponed reload, a newer text is not expected to be loaded.
+    if (reloadBy.isEmpty() && primary.isPresent() && found.target().equals(primary)) {
+      isOutdated = loaded.filter(found::isOf).isEmpty();
+    }
+    if (isUnchanged && resumeCommands.isEmpty()) {
+      holds.look(open, HostClock.now());
+    }
+    return found.target();
+  }
+
+  /** What is wrong although PgBouncer may route, worded to follow its name. */
+  Optional<String> trouble() {
+    return isOutdated
+        ? Optional.of(
+            "could not reload its configuration, and would not follow a failover. Correct the error"
+                + " in its log, and reload it.")
+        : holds.found();
+  }
+
+  private static boolean hasLoaded(Console open, String text) throws IOException {
+    var found = DatabasesFile.loaded(open);
+    return !found.isPartial() && found.isOf(text);
   }
 
   private void load(Optional<Endpoint> primary, boolean canWait) throws IOException {
@@ -122,14 +147,19 @@ final class ConsoleWork implements AutoCloseable {
     loginFiles.create(user);
     var written = loginFiles.written();
     var before = file.read(user);
-    var text = primary.map(it -> DatabasesFile.text(it, databases.get(), written)).orElse(before);
+    var text =
+        primary.isPresent()
+            ? DatabasesFile.text(primary.get(), databases.replacing(before), written)
+            : before;
     if (!text.equals(before)) {
       file.write(text, user);
     }
     loaded = loaded.or(() -> Optional.of(before));
     var open = console();
     var isKnown = loaded.equals(Optional.of(text));
-    if (!isKnown || (isNewLogin && primary.isPresent() && !target(open).equals(primary))) {
+    if (!isKnown
+        || reloadBy.isPresent()
+        || (isNewLogin && primary.isPresent() && !hasLoaded(open, text))) {
       var deadline = reloadBy.orElse(HostClock.now().plus(POSTPONED_MAX));
       if (canWait
           && HostClock.now().compareTo(deadline) < 0
@@ -245,7 +275,7 @@ final class ConsoleWork implements AutoCloseable {
 
   private PoolerResult prepare(long hold, Duration deadline) throws IOException {
     // Always rejected; the message shows a pause. Version 1.18 has no SHOW STATE.
-    if (console().ask("PAUSE pgbouncer").failedWith(PAUSED_ALREADY)) {
+    if (console().ask("PAUSE pgbouncer").failedWith(OperatorHolds.PAUSED_ALREADY)) {
       return new PoolerResult.PausedByOperator();
     }
     record(new HoldFile.Content(hold, deadline, List.of("RESUME")));
@@ -267,7 +297,7 @@ final class ConsoleWork implements AutoCloseable {
       return new PoolerResult.Pending();
     }
     isPausing = false;
-    if (reply.get().failedWith(PAUSED_ALREADY)) {
+    if (reply.get().failedWith(OperatorHolds.PAUSED_ALREADY)) {
       forget();
       return new PoolerResult.PausedByOperator();
     }

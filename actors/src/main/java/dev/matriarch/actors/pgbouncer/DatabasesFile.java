@@ -12,10 +12,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /** {@code pgbouncer.ini} in the agent's directory, which the operator's file includes. */
 public record DatabasesFile(Path path) {
@@ -32,15 +34,62 @@ public record DatabasesFile(Path path) {
 
   private static final String HEAD = "; Written by Matriarch. Do not edit.\n[databases]\n";
 
+  /**
+   * The first and the last entry have the checksum of the text as their database. A reload stops at
+   * an invalid entry, keeps those before it, and may report no error.
+   */
+  private static final String BEGIN = "matriarch_begin";
+
+  private static final String END = "matriarch_end";
+
+  private static final Pattern ENTRY =
+      Pattern.compile(
+          "(?m)^(?:\"((?:[^\"]|\"\")++)\"|(\\S+)) = host='[^']*' port=\\d+"
+              + " connect_query='(?:[^']|'')*+' ?(.*)$");
+
+  /**
+   * What PgBouncer has loaded.
+   *
+   * @param target empty unless it has loaded a whole file
+   * @param checksum of the last file that it began to load
+   */
+  record Loaded(Optional<Endpoint> target, String checksum, boolean isPartial) {
+    boolean isOf(String text) {
+      return text.endsWith("dbname=%s\n".formatted(checksum));
+    }
+  }
+
   public static DatabasesFile of(AgentSettings settings) {
     return new DatabasesFile(settings.cluster().dataDir().resolve("pgbouncer.ini"));
   }
 
   /** The target that PgBouncer has loaded. */
   public static Optional<Endpoint> loadedTarget(Console console) throws IOException {
-    return console.run("SHOW DATABASES", it -> PROBE.equals(it.get("name"))).stream()
-        .findFirst()
-        .flatMap(DatabasesFile::targetOf);
+    return loaded(console).target();
+  }
+
+  static Loaded loaded(Console console) throws IOException {
+    var rows = new HashMap<String, Map<String, String>>();
+    console
+        .run("SHOW DATABASES", it -> it.getOrDefault("name", "").startsWith(PROBE))
+        .forEach(it -> rows.put(it.getOrDefault("name", ""), it));
+    var checksum = rows.getOrDefault(BEGIN, Map.of()).getOrDefault("database", "");
+    var isWhole = checksum.equals(rows.getOrDefault(END, Map.of()).getOrDefault("database", ""));
+    return new Loaded(
+        targetOf(rows.getOrDefault(PROBE, Map.of())).filter(_ -> isWhole), checksum, !isWhole);
+  }
+
+  /** The options of each database in the result of {@link #text}. */
+  static SortedMap<String, String> entries(String text) {
+    var entries = new TreeMap<String, String>();
+    ENTRY
+        .matcher(text)
+        .results()
+        .forEach(it ->
+            entries.put(
+                it.group(1) == null ? it.group(2) : it.group(1).replace("\"\"", "\""),
+                it.group(3)));
+    return entries;
   }
 
   /** The target in a row of {@code SHOW DATABASES}. */
@@ -60,7 +109,7 @@ public record DatabasesFile(Path path) {
         REFUSE_STANDBY + logins.caller().map(it -> "; " + LookupFunction.awaitedBy(it)).orElse("");
     var entries = new TreeMap<>(databases);
     entries.putIfAbsent(PROBE, databases.getOrDefault("*", ""));
-    var text = new StringBuilder(HEAD);
+    var text = new StringBuilder();
     if (!logins.text().isEmpty()) {
       text.append("; Checksum of the login settings: %08x\n".formatted(logins.text().hashCode()));
     }
@@ -68,7 +117,8 @@ public record DatabasesFile(Path path) {
         text.append(
             "%s = host='%s' port=%d connect_query='%s' %s"
                     .formatted(
-                        name.matches("\\w+|[*]") ? name : quoted(name),
+                        // PgBouncer 1.18 and 1.24 reject quoted names.
+                        name.matches("[\\w.-]+|[*]") ? name : quoted(name),
                         // The address comes from another member.
                         primary.host().replaceAll("[\\p{Cntrl}']", ""),
                         primary.port(),
@@ -76,7 +126,8 @@ public record DatabasesFile(Path path) {
                         options)
                     .strip()
                 + "\n"));
-    return text.toString();
+    var marker = " = host=/nonexistent dbname=%08x\n".formatted(text.toString().hashCode());
+    return HEAD + BEGIN + marker + text + END + marker;
   }
 
   /**

@@ -73,6 +73,15 @@ final class LoginUpkeep {
     return file.includesLogins();
   }
 
+  boolean usesLookupRole() {
+    return host.settings()
+        .lookup()
+        .filter(role ->
+            seen.values().stream()
+                .anyMatch(it -> role.username().equals(it.config().get("auth_user"))))
+        .isPresent();
+  }
+
   void forgetAll() {
     seen.clear();
     problems.report(SUBJECT, Optional.empty());

@@ -4,6 +4,7 @@ import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.config.settings.PgBouncerSettings;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.conf.PoolerAccess;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
@@ -31,6 +32,8 @@ public final class PgBouncerKeeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PgBouncerKeeper.class);
 
   private static final Duration LOGINS_EVERY = Duration.ofSeconds(1);
+  private static final Duration ADMISSION_EVERY = Duration.ofSeconds(10);
+  private static final String ADMISSION = "pgbouncer admission";
 
   private final PostgresHost host;
   private final NodeInbox inbox;
@@ -38,6 +41,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
   private final List<BackgroundTask> threads = new ArrayList<>();
   private final List<PoolerReport> reports = new ArrayList<>();
   private final LoginUpkeep logins;
+  private final RepeatedCheck admission;
   private Optional<BackgroundTask> refreshing = Optional.empty();
   private volatile Optional<NodeState> latest = Optional.empty();
   private volatile PoolerGoal goal = PoolerGoal.NONE;
@@ -48,6 +52,8 @@ public final class PgBouncerKeeper implements AutoCloseable {
     this.inbox = inbox;
     this.problems = problems;
     logins = new LoginUpkeep(host, problems, () -> latest.flatMap(LoginUpkeep.Cluster::of));
+    admission =
+        new RepeatedCheck("check that the primary admits PgBouncer", ADMISSION_EVERY, problems);
     configure(host.agent().pgBouncer());
   }
 
@@ -62,6 +68,8 @@ public final class PgBouncerKeeper implements AutoCloseable {
     threads.clear();
     reports.clear();
     logins.forgetAll();
+    var databases = new DatabaseList(host, problems, () -> settings.databases());
+    databases.withdraw();
     before.forEach(it -> problems.report("pgbouncer " + it, Optional.empty()));
     if (wanted.sockets().isEmpty()) {
       inbox.send(now -> new NodeInput.PoolersReported(now, List.of()));
@@ -74,7 +82,8 @@ public final class PgBouncerKeeper implements AutoCloseable {
       var index = threads.size();
       reports.add(PoolerState.INITIAL.report());
       threads.add(
-          RepeatedCheck.loop("control PgBouncer at " + socket, problems, () -> run(index, socket)));
+          RepeatedCheck.loop(
+              "control PgBouncer at " + socket, problems, () -> run(index, socket, databases)));
     }
   }
 
@@ -86,6 +95,29 @@ public final class PgBouncerKeeper implements AutoCloseable {
       goal = next;
       threads.forEach(BackgroundTask::unpark);
     }
+    checkAdmission(node);
+  }
+
+  private void checkAdmission(NodeState node) {
+    var primary = goal.primary().filter(_ -> !threads.isEmpty());
+    if (primary.isEmpty()) {
+      admission.suspend(Duration.ZERO);
+    } else {
+      admission.find(
+          primary,
+          HostClock.now(),
+          () ->
+              new PrimaryLogin(host)
+                  .refusal(node.dynamic(), primary.get(), logins.usesLookupRole()));
+    }
+    problems.report(
+        ADMISSION,
+        admission
+            .finding()
+            .map(it ->
+                ConditionCode.PGBOUNCER_LOCKED_OUT
+                    .of(it)
+                    .advise(PoolerAccess.advice(host.settings().connectAddress().host()))));
   }
 
   /** On a thread of its own, so that a hung disk does not delay the routing. */
@@ -96,14 +128,13 @@ public final class PgBouncerKeeper implements AutoCloseable {
     }
   }
 
-  private void run(int index, Path socket) {
+  private void run(int index, Path socket, DatabaseList databases) {
     var home = host.resources().guardian();
     var holdFile =
         new HoldFile(
             home.controlDir().resolve("pgbouncer-hold" + holdSuffix(index, socket)),
             home.program().toAbsolutePath().resolveSibling("resume-pgbouncer"));
-    try (var console =
-        new ConsoleWork(host, socket, holdFile, logins, () -> settings.databases())) {
+    try (var console = new ConsoleWork(host, socket, holdFile, logins, databases)) {
       var state = console.initialState();
       var reported = state.report();
       report(index, reported);
@@ -116,6 +147,14 @@ public final class PgBouncerKeeper implements AutoCloseable {
             var before = state;
             state = PoolerRules.after(state, work, result, HostClock.now());
             var report = state.report().with(logins.report(socket, settings.databases().values()));
+            if (problems.about(ADMISSION).isPresent()) {
+              report = report.lockedOut();
+            }
+            reportProblem(
+                socket,
+                problem(socket, state.routing())
+                    .or(() ->
+                        console.trouble().map(it -> "PgBouncer at %s %s".formatted(socket, it))));
             if (!report.equals(reported)) {
               reported = report;
               report(index, report);
@@ -140,7 +179,8 @@ public final class PgBouncerKeeper implements AutoCloseable {
   }
 
   private synchronized void reportProblem(Path socket, Optional<String> problem) {
-    if (threads.stream().anyMatch(BackgroundTask::isCurrent)) {
+    if (threads.stream().anyMatch(BackgroundTask::isCurrent)
+        && !Thread.currentThread().isInterrupted()) {
       problems.report(ConditionCode.PGBOUNCER_FAILING, "pgbouncer " + socket, problem);
     }
   }
@@ -164,12 +204,6 @@ public final class PgBouncerKeeper implements AutoCloseable {
     } else if (isResumed) {
       LOG.info("resumed PgBouncer at {}", socket);
     }
-    var problem = problem(socket, routing);
-    if (!problem.equals(problem(socket, before.routing()))
-        && !Thread.currentThread().isInterrupted()) {
-      reportProblem(socket, problem);
-      problem.ifPresent(LOG::warn);
-    }
   }
 
   private Optional<String> problem(Path socket, PoolerState.Routing routing) {
@@ -178,11 +212,12 @@ public final class PgBouncerKeeper implements AutoCloseable {
           .failure()
           .map(it -> "could not control PgBouncer at %s: %s".formatted(socket, it));
     }
+
     return routing
         .primary()
         .filter(_ -> !routing.target().equals(routing.primary()))
         .map(it ->
-            "could not point PgBouncer at %s to the primary %s. Add \"%%include %s\" to its configuration, check its log, and reload it."
+            "could not point PgBouncer at %s to the primary %s. Check its log, and that its configuration has \"%%include %s\". Then reload it."
                 .formatted(socket, it, DatabasesFile.of(host.agent()).path()));
   }
 

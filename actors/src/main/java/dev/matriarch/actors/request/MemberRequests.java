@@ -2,6 +2,7 @@ package dev.matriarch.actors.request;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.matriarch.actors.link.AddressBook;
+import dev.matriarch.config.dynamic.RoutingKeys;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.MemberPolicy;
@@ -50,6 +51,11 @@ public record MemberRequests(
     var done = new OperatorAnswer(OperatorAnswer.Result.DONE, members.toString());
     policy
         .obstacle(request)
+        .or(() ->
+            request
+                .address()
+                .flatMap(it -> RoutingKeys.clash(view.settings().routing(), it.host()))
+                .map(OperatorAnswer::notPossible))
         .or(() -> Optional.of(done).filter(_ -> request.dryRun()))
         .ifPresentOrElse(
             reply,

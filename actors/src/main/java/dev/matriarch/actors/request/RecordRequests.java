@@ -2,6 +2,7 @@ package dev.matriarch.actors.request;
 
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.link.AddressBook;
+import dev.matriarch.actors.settings.ClusterTrial;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.model.NodeId;
@@ -23,13 +24,16 @@ public record RecordRequests(
     AddressBook book,
     LeadershipRef<?> election,
     Supplier<Optional<NodeView>> view,
-    Scheduler scheduler) {
+    Scheduler scheduler,
+    ClusterTrial.Others trials) {
 
   public void configure(SettingsRequest request, Consumer<OperatorAnswer> reply) {
     view.get()
         .flatMap(NodeView::record)
         .ifPresentOrElse(
-            it -> new SettingsWork(host, election, view, scheduler).carryOut(it, request, reply),
+            it ->
+                new SettingsWork(host, election, view, scheduler, trials)
+                    .carryOut(it, request, reply),
             () -> reply.accept(OperatorAnswer.agentIsStarting()));
   }
 

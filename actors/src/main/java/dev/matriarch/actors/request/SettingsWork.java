@@ -2,6 +2,7 @@ package dev.matriarch.actors.request;
 
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.pgbouncer.LoginReview;
+import dev.matriarch.actors.settings.ClusterTrial;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.ServerTraits;
@@ -10,7 +11,6 @@ import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.config.dynamic.SettingsRisks;
 import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.StartCheck;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.process.ParameterTrial;
 import dev.matriarch.postgres.process.PgVersion;
@@ -53,7 +53,8 @@ public record SettingsWork(
     Optional<PostgresHost> host,
     LeadershipRef<?> election,
     Supplier<Optional<NodeView>> view,
-    Scheduler scheduler) {
+    Scheduler scheduler,
+    ClusterTrial.Others others) {
   private static final Logger LOG = LoggerFactory.getLogger(SettingsWork.class);
 
   /** Each further attempt follows a change by another client. */
@@ -106,6 +107,10 @@ public record SettingsWork(
                     DynamicSettingsReader.read(record.config()).settings(),
                     proposed.settings()))
             .ifPresent(it -> refused.addAll(it.refusals(members)));
+        if (refused.isEmpty()) {
+          refused.addAll(
+              new ClusterTrial(host, view, others).refusals(record.config(), proposed.config()));
+        }
         if (!refused.isEmpty()) {
           yield new OperatorAnswer(Result.WRONG, SettingsChange.Invalid.of(refused).why());
         }
@@ -213,9 +218,8 @@ public record SettingsWork(
   private List<String> refused(
       PostgresHost host, Map<String, Object> current, SettingsChange.Proposed proposed) {
     var before = DynamicSettingsReader.read(current).settings();
-    var all = new ArrayList<>(new StartCheck(host).refused(proposed.settings()));
-    all.addAll(misplaced(host, SettingsReview.foreignKeys(current, proposed.config())));
-    all.addAll(new StartCheck(host).lockouts(before, proposed.settings()));
+    var all =
+        new ArrayList<>(misplaced(host, SettingsReview.foreignKeys(current, proposed.config())));
     proposed
         .settings()
         .standbyCluster()
@@ -223,15 +227,13 @@ public record SettingsWork(
             view.get()
                 .flatMap(it -> new SourceChecks(host, it).refusal(before.standbyCluster(), source)))
         .ifPresent(all::add);
-    if (all.isEmpty()) {
-      new StartCheck(host).ofChange(before, proposed.settings()).ifPresent(all::add);
-    }
     return all;
   }
 
   private static List<String> misplaced(PostgresHost host, List<String> keys) {
-    if (!(host.resources().tools().find()
-        instanceof PostgresInstallation.Search.Found(var tools))) {
+    if (keys.isEmpty()
+        || !(host.resources().tools().find()
+            instanceof PostgresInstallation.Search.Found(var tools))) {
       return List.of();
     }
     return new ParameterTrial(tools.binaries())

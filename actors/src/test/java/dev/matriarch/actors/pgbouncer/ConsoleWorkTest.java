@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.ChildJvm;
 import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
@@ -24,10 +25,12 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -65,12 +68,27 @@ class ConsoleWorkTest {
   }
 
   private static ConsoleWork work(TestHost host, Path socket) {
+    return work(
+        host,
+        socket,
+        new DatabaseList(host.postgres, new Problems(), host.agent.pgBouncer()::databases));
+  }
+
+  private static ConsoleWork work(TestHost host, Path socket, DatabaseList databases) {
     return new ConsoleWork(
         host.postgres,
         socket,
         new HoldFile(host.root().resolve("hold"), Path.of("/bin/true")),
         new LoginUpkeep(host.postgres, new Problems(), Optional::empty),
-        () -> host.agent.pgBouncer().databases());
+        databases);
+  }
+
+  private ConsoleWork work(Map<String, String> databases, Problems problems) {
+    return closedLater(
+        work(
+            host,
+            socket,
+            new DatabaseList(host.postgres, problems, () -> new TreeMap<>(databases))));
   }
 
   private <T extends AutoCloseable> T closedLater(T resource) {
@@ -157,6 +175,106 @@ class ConsoleWorkTest {
       assertThat(work.perform(new PoolerAction.Route(next)))
           .isEqualTo(new PoolerResult.Routed(next));
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "1.24"})
+  void aRejectedEntryKeepsItsPreviousValueAndFollowsAFailover(String version) throws Exception {
+    start(version);
+    var problems = new Problems();
+    var wanted = new TreeMap<>(Map.of("my-app", "dbname=postgres"));
+    var lost = Optional.of(host.endpoint());
+    var next = Optional.of(new Endpoint("127.0.0.1", server.port));
+    assertRoutes(work(wanted, problems), lost);
+
+    wanted.putAll(Map.of("my-app", "pool_sise=40", "analytics", "pool_mode=fast"));
+    var restarted = work(wanted, problems);
+    assertRoutes(restarted, next);
+    assertThat(inTransaction("my-app").isValid(0)).isTrue();
+    assertThat(problems.all())
+        .singleElement()
+        .asString()
+        .contains("setting_rejected", "my-app", "pool_sise", "invalid pool mode");
+
+    wanted.replaceAll((_, _) -> "dbname=postgres");
+    assertRoutes(restarted, next);
+    assertThat(inTransaction("analytics").isValid(0)).isTrue();
+    assertThat(problems.all()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "1.24"})
+  void anEntryThatOnlyTheReloadRejectsIsTakenBack(String version) throws Exception {
+    start(version);
+    var problems = new Problems();
+    var list =
+        new DatabaseList(host.postgres, problems, () -> new TreeMap<>(Map.of("postgres", "")));
+    var work = closedLater(work(host, socket, list));
+    assertRoutes(work, Optional.of(host.endpoint()));
+
+    // As if it had passed the trial of another version.
+    list.replacing("").put("other", "pool_sise=40");
+    assertRoutes(work, Optional.of(new Endpoint("127.0.0.1", server.port)));
+    assertThat(inTransaction("postgres").isValid(0)).isTrue();
+    assertThat(problems.all()).singleElement().asString().contains("setting_rejected");
+  }
+
+  @Test
+  void aFailedReloadIsNoticedBeforeTheFailover() throws Exception {
+    start("1.18");
+    var file = host.root().resolve("own.ini");
+    var good = Files.readString(file);
+    Files.writeString(file, good.replace("dbname=", "dbnam="));
+    var work = work(Map.of("app", ""), new Problems());
+    var primary = Optional.of(new Endpoint("127.0.0.1", server.port));
+    assertRoutes(work, primary);
+    assertThat(work.trouble().orElseThrow()).contains("could not reload");
+
+    Files.writeString(file, good);
+    onConsole("RELOAD");
+    assertRoutes(work, primary);
+    assertThat(work.trouble()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "1.24"})
+  void aForgottenDisableOrPauseIsFound(String version) throws Exception {
+    start(version);
+    var console =
+        closedLater(
+            new Console(
+                Console.command(host.postgres.resources().tools().found().orElseThrow(), socket)));
+    var holds = new OperatorHolds();
+    onConsole("DISABLE unmanaged");
+    holds.look(console, Duration.ZERO);
+    assertThat(holds.found().orElseThrow()).contains("ENABLE \"unmanaged\"");
+    onConsole("PAUSE");
+    holds.look(console, Duration.ofMinutes(1));
+    assertThat(holds.found().orElseThrow()).contains("was paused");
+    onConsole("RESUME");
+    onConsole("ENABLE unmanaged");
+    holds.look(console, Duration.ofMinutes(2));
+    assertThat(holds.found()).isEmpty();
+  }
+
+  @Test
+  void aLockoutIsReportedOnceThePrimaryConfirmsIt() throws Exception {
+    var line = "host all all 192.0.2.0/24 scram-sha-256";
+    var dynamic =
+        DynamicSettingsReader.read(Map.of("postgresql", Map.of("pg_hba", List.of(line))))
+            .settings();
+    var login = new PrimaryLogin(host.postgres);
+    var primary = new Endpoint("127.0.0.1", server.port);
+    assertThat(login.refusal(dynamic, primary, true)).isEmpty();
+
+    Files.writeString(Path.of(server.query("SHOW hba_file")), line);
+    server.execute("SELECT pg_reload_conf()");
+    TestHost.eventually("the refusal", () -> login.refusal(dynamic, primary, true).isPresent());
+  }
+
+  private static void assertRoutes(ConsoleWork work, Optional<Endpoint> primary) {
+    assertThat(work.perform(new PoolerAction.Route(primary)))
+        .isEqualTo(new PoolerResult.Routed(primary));
   }
 
   @Test

@@ -90,7 +90,7 @@ final class PooledServer implements AutoCloseable {
             socket,
             new HoldFile(root.resolve("hold"), Path.of("/bin/true")),
             logins,
-            () -> agent.pgBouncer().databases());
+            new DatabaseList(postgres, new Problems(), () -> agent.pgBouncer().databases()));
     var _ = work.perform(new PoolerAction.Route(Optional.empty()));
     Files.writeString(
         root.resolve("userlist.txt"), "\"look'up\" \"secret\"\n\"monitor\" \"secret\"\n");

@@ -1,7 +1,7 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.actors.address.AddressTrial;
 import java.util.List;
-import java.util.Optional;
 
 /** Runs a keeper for each virtual IP address, and no others. */
 record AddressSetup(HostPlan plan) {
@@ -21,7 +21,7 @@ record AddressSetup(HostPlan plan) {
     for (var address : addresses) {
       var family = address.contains(":") ? "-6" : "-4";
       var problem =
-          problem(
+          AddressTrial.problem(
               HostPlan.ask("ip", "-o", family, "route", "show", "match", address).orElse(""),
               HostPlan.ask("ip", "-o", family, "route", "show", "via", address).orElse(""),
               HostPlan.ask("ip", "-o", family, "address", "show", "to", address).orElse(""));
@@ -32,19 +32,6 @@ record AddressSetup(HostPlan plan) {
                       .formatted(address, it)),
           () -> plan.enable(unit(address)));
     }
-  }
-
-  /** Judges what {@code ip} shows: the routes to the address, those through it, and the address. */
-  static Optional<String> problem(String routesTo, String routesThrough, String assigned) {
-    if (!routesThrough.isEmpty()) {
-      return Optional.of("is a gateway");
-    }
-    if (!assigned.isEmpty() && !assigned.contains("preferred_lft 0sec")) {
-      return Optional.of("belongs to this host");
-    }
-    return routesTo.lines().anyMatch(it -> it.matches("\\S+/\\d+ dev .*"))
-        ? Optional.empty()
-        : Optional.of("is in no subnet of this host");
   }
 
   private static String unit(String address) {

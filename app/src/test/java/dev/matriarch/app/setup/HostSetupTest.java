@@ -3,6 +3,7 @@ package dev.matriarch.app.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.matriarch.actors.address.AddressTrial;
 import dev.matriarch.actors.pgbouncer.AuthQuery;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
@@ -216,11 +217,11 @@ class HostSetupTest {
   void onlyAnUnusedAddressOfALocalSubnetGetsAKeeper() {
     var local = "192.0.2.0/24 dev eth0 proto kernel";
 
-    assertThat(AddressSetup.problem(local, "", "")).isEmpty();
-    assertThat(AddressSetup.problem(local, "", "valid_lft 2sec preferred_lft 0sec")).isEmpty();
-    assertThat(AddressSetup.problem(local, "", "preferred_lft forever"))
+    assertThat(AddressTrial.problem(local, "", "")).isEmpty();
+    assertThat(AddressTrial.problem(local, "", "valid_lft 2sec preferred_lft 0sec")).isEmpty();
+    assertThat(AddressTrial.problem(local, "", "preferred_lft forever"))
         .contains("belongs to this host");
-    assertThat(AddressSetup.problem(local, "default dev eth0", "")).contains("is a gateway");
-    assertThat(AddressSetup.problem("default via 192.0.2.1 dev eth0", "", "")).isPresent();
+    assertThat(AddressTrial.problem(local, "default dev eth0", "")).contains("is a gateway");
+    assertThat(AddressTrial.problem("default via 192.0.2.1 dev eth0", "", "")).isPresent();
   }
 }

@@ -105,6 +105,23 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
     return problems;
   }
 
+  /** Whether the change reaches another program than the agent. Pausing and resuming do not. */
+  public boolean needsTrial() {
+    return !programsPart(before).equals(programsPart(after));
+  }
+
+  private static List<Object> programsPart(DynamicSettings it) {
+    return List.of(
+        it.parameters(),
+        it.pgHba(),
+        it.backup(),
+        it.routing(),
+        it.standbyCluster(),
+        it.security(),
+        it.usePgRewind(),
+        it.slots().copying());
+  }
+
   /** Whether root has something to do on each host after the change. */
   public boolean needsRoot() {
     return !rootsPart(before).equals(rootsPart(after));

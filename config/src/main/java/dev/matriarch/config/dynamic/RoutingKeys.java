@@ -97,6 +97,14 @@ public final class RoutingKeys {
     return listening.contains("*") || listening.contains(address.contains(":") ? "::" : "0.0.0.0");
   }
 
+  /** Why a member cannot have this address. */
+  public static Optional<String> clash(RoutingSettings routing, String host) {
+    return routing.virtualIps().stream()
+        .filter(it -> ListenAddress.literal(it).equals(ListenAddress.literal(host)))
+        .findFirst()
+        .map("%s is the virtual IP address. Specify the member's own address."::formatted);
+  }
+
   private static Optional<Path> socket(String text) {
     return Optional.of(text)
         .filter(it -> it.matches("[\\w./@+-]{1,107}"))

@@ -144,4 +144,12 @@ class SharedKeysTest {
     assertThat(adding.unusableAddresses(List.of(), "192.0.2.1").toString())
         .contains("does not listen");
   }
+
+  @Test
+  void aMemberCannotHaveTheVirtualIp() {
+    var routing =
+        DynamicSettingsReader.read(Map.of("virtual_ip", "2001:db8::9")).settings().routing();
+    assertThat(RoutingKeys.clash(routing, "2001:DB8:0::9")).isPresent();
+    assertThat(RoutingKeys.clash(routing, "node4")).isEmpty();
+  }
 }

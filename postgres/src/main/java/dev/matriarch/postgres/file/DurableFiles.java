@@ -31,7 +31,7 @@ public final class DurableFiles {
   }
 
   /** Makes a new file, mode 0600; fails if there is one. The caller syncs the directory. */
-  static void createPrivate(Path file, String text) throws IOException {
+  public static void createPrivate(Path file, String text) throws IOException {
     var mode = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
     var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     uninterrupted(() -> {

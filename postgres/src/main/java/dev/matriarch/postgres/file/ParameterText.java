@@ -1,6 +1,10 @@
 package dev.matriarch.postgres.file;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /** Parameters as lines of a configuration file of PostgreSQL. */
@@ -8,7 +12,25 @@ public final class ParameterText {
   private static final Pattern NAME =
       Pattern.compile("[A-Za-z_][A-Za-z0-9_$]*(\\.[A-Za-z_][A-Za-z0-9_$]*)*");
 
+  private static final Pattern LINE = Pattern.compile("(?m)^([a-z_][\\w.]*) = '([^\\\\\\n]*)'$");
+
   private ParameterText() {}
+
+  /**
+   * The lines that {@link #of} has written, except those with escapes; none if the file is
+   * unreadable.
+   */
+  public static SortedMap<String, String> read(Path file) {
+    try {
+      var settings = new TreeMap<String, String>();
+      LINE.matcher(Files.readString(file))
+          .results()
+          .forEach(it -> settings.put(it.group(1), it.group(2).replace("''", "'")));
+      return settings;
+    } catch (IOException _) {
+      return new TreeMap<>();
+    }
+  }
 
   public static String of(SortedMap<String, String> settings) {
     var text = new StringBuilder();

@@ -6,16 +6,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Filters out the parameters that PostgreSQL rejects. The result is cached, because clients may be
- * waiting for a start. The check is repeated when the parameters or the binary change.
+ * Replaces the parameters that PostgreSQL rejects by their previous values, or omits them. The
+ * result is cached, because clients may be waiting for a start. The check is repeated when the
+ * parameters or the binary change.
  */
 public final class AcceptedParameters {
   private static final Logger LOG = LoggerFactory.getLogger(AcceptedParameters.class);
@@ -23,40 +26,64 @@ public final class AcceptedParameters {
   private record Question(
       PgBinaries binaries, Optional<FileTime> installed, SortedMap<String, String> parameters) {}
 
-  private record Answer(Question question, List<Refusal> refused) {}
+  private record Answer(Question question, List<Refusal> refused, Map<String, String> previous) {}
 
   private final ReentrantLock asking = new ReentrantLock();
   private Optional<Answer> last = Optional.empty();
 
-  public SortedMap<String, String> of(PgBinaries binaries, SortedMap<String, String> parameters) {
+  /** {@code written} supplies the values that the server's configuration has now. */
+  public SortedMap<String, String> of(
+      PgBinaries binaries,
+      SortedMap<String, String> parameters,
+      Supplier<Map<String, String>> written) {
     var accepted = new TreeMap<>(parameters);
-    refused(new Question(binaries, installed(binaries), parameters))
-        .forEach(it -> accepted.remove(it.name()));
+    answer(new Question(binaries, installed(binaries), parameters), written)
+        .ifPresent(answer ->
+            answer.refused().stream()
+                .filter(it ->
+                    answer.question().parameters().equals(parameters)
+                        || it.value().equals(parameters.get(it.name())))
+                .forEach(
+                    it -> accepted.compute(it.name(), (name, _) -> answer.previous().get(name))));
     return accepted;
   }
 
-  private List<Refusal> refused(Question question) {
+  /** The last answer stands if the check fails to run. */
+  private Optional<Answer> answer(Question question, Supplier<Map<String, String>> written) {
     asking.lock();
     try {
-      var known = last.filter(it -> it.question().equals(question));
-      if (known.isPresent()) {
-        return known.get().refused();
+      if (last.filter(it -> it.question().equals(question)).isEmpty()) {
+        var before = last.map(Answer::refused).orElseGet(List::of);
+        var trial = new ParameterTrial(question.binaries());
+        trial
+            .refused(question.parameters())
+            .ifPresent(refused -> {
+              refused.stream()
+                  .filter(it -> !before.contains(it))
+                  .forEach(it -> LOG.warn(it.sentence(question.binaries().version())));
+              last =
+                  Optional.of(
+                      new Answer(
+                          question,
+                          refused,
+                          refused.isEmpty() ? Map.of() : previous(trial, refused, written.get())));
+            });
       }
-      var before = last.map(Answer::refused).orElseGet(List::of);
-      var refused = new ParameterTrial(question.binaries()).refused(question.parameters());
-      if (refused.isEmpty()) {
-        return before.stream()
-            .filter(it -> it.value().equals(question.parameters().get(it.name())))
-            .toList();
-      }
-      refused.get().stream()
-          .filter(it -> !before.contains(it))
-          .forEach(it -> LOG.warn(it.sentence(question.binaries().version())));
-      last = Optional.of(new Answer(question, refused.get()));
-      return refused.get();
+      return last;
     } finally {
       asking.unlock();
     }
+  }
+
+  /** They are tried too, because they may have been written for another version. */
+  private static Map<String, String> previous(
+      ParameterTrial trial, List<Refusal> refused, Map<String, String> written) {
+    var values = new TreeMap<>(written);
+    values.keySet().retainAll(refused.stream().map(Refusal::name).toList());
+    if (!values.isEmpty()) {
+      trial.refused(values).orElse(refused).forEach(it -> values.remove(it.name()));
+    }
+    return values;
   }
 
   private static Optional<FileTime> installed(PgBinaries binaries) {

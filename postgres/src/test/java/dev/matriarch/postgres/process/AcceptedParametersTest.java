@@ -39,23 +39,25 @@ class AcceptedParametersTest {
   void theProgramIsAskedAgainOnlyWhenTheSettingsOrTheProgramAreNew() throws IOException {
     var binaries = counted();
 
-    assertThat(accepted.of(binaries, new TreeMap<>(WRONG))).containsOnly(Map.entry("port", "5433"));
+    assertThat(accepted.of(binaries, new TreeMap<>(WRONG), Map::of))
+        .containsOnly(Map.entry("port", "5433"));
     var first = runs();
-    assertThat(accepted.of(binaries, new TreeMap<>(WRONG))).hasSize(1);
+    assertThat(accepted.of(binaries, new TreeMap<>(WRONG), Map::of)).hasSize(1);
     assertThat(runs()).as("a start after a crash does not wait").isEqualTo(first);
 
     Files.setLastModifiedTime(directory.resolve("postgres"), FileTime.fromMillis(1));
-    assertThat(accepted.of(binaries, new TreeMap<>(WRONG))).hasSize(1);
+    assertThat(accepted.of(binaries, new TreeMap<>(WRONG), Map::of)).hasSize(1);
     assertThat(runs()).as("another version may know it").isEqualTo(2 * first);
 
     var program = directory.resolve("postgres");
     Files.move(program, directory.resolve("aside"));
-    assertThat(accepted.of(binaries, new TreeMap<>(Map.of("work_mem", "8M", "port", "5434"))))
+    assertThat(
+            accepted.of(binaries, new TreeMap<>(Map.of("work_mem", "8M", "port", "5434")), Map::of))
         .as("it does not answer, and has refused that before")
         .containsOnlyKeys("port");
     Files.move(directory.resolve("aside"), program);
 
     var right = Map.of("work_mem", "8MB", "port", "5433");
-    assertThat(accepted.of(binaries, new TreeMap<>(right))).isEqualTo(right);
+    assertThat(accepted.of(binaries, new TreeMap<>(right), Map::of)).isEqualTo(right);
   }
 }

@@ -26,6 +26,8 @@ public enum ConditionCode {
 
   // Causes of lost redundancy.
   CONFIGURATION_PROBLEM(Severity.WARNING),
+  SETTING_REJECTED(Severity.WARNING),
+  MEMBERS_DIFFER(Severity.WARNING),
   ARCHIVE_FAILING(Severity.WARNING),
   SLOT_RETAINS_WAL(Severity.WARNING),
   DISK_LOW(Severity.WARNING),
@@ -48,6 +50,7 @@ public enum ConditionCode {
   // Failures of other services, often as a consequence.
   VIRTUAL_IP_FAILING(Severity.WARNING),
   PGBOUNCER_FAILING(Severity.WARNING),
+  PGBOUNCER_LOCKED_OUT(Severity.WARNING),
   PGBOUNCER_LOGINS(Severity.WARNING),
   REWIND_LOGIN_REFUSED(Severity.WARNING),
   REPLICATION_TLS(Severity.WARNING),

@@ -63,8 +63,8 @@ public record DynamicSettings(
     Security security,
     int hostPercent) {
 
-  /** Rises with keys that every member must understand. Each agent reports it. */
-  public static final int VERSION = 2;
+  /** Rises with keys and messages that an older agent would ignore. Each agent reports it. */
+  public static final int VERSION = 3;
 
   public DynamicSettings with(SlotSettings other) {
     return new DynamicSettings(

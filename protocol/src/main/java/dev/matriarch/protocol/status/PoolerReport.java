@@ -25,8 +25,15 @@ public record PoolerReport(State state, long hold, Optional<Logins> logins) {
     return new PoolerReport(state, hold, known);
   }
 
+  /** For a process that the primary does not admit. The leader must still learn of its pause. */
+  public PoolerReport lockedOut() {
+    return holds() ? this : new PoolerReport(State.UNAVAILABLE, hold, logins);
+  }
+
   public enum State {
-    /** Its console does not answer, or it does not route to the last known primary. */
+    /**
+     * Its console does not answer, or it does not route or cannot log in to the last known primary.
+     */
     UNAVAILABLE,
     OPEN,
     /** A pause is prepared or requested, but transactions may still be running. */

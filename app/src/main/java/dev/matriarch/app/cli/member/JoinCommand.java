@@ -7,8 +7,10 @@ import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.setup.JoiningFolder;
 import dev.matriarch.app.setup.Member;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.yaml.Findings;
+import dev.matriarch.postgres.conf.PoolerAccess;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +54,9 @@ abstract class JoinCommand extends HostCommand {
     }
     var change = new MemberChange(agents, kind, member.name(), Optional.of(address(member, own)));
     var members = change.check();
+    if (!member.isWitness()) {
+      requirePooledLogins(member, agents, own);
+    }
     var file =
         new DerivedConfiguration(source().read(new Findings()).orElseThrow(), own, member, members);
     file.setPlacement(itsSite, last.path("tags"));
@@ -123,5 +128,23 @@ abstract class JoinCommand extends HostCommand {
             String.join("\n", needs).indent(5),
             folder.copyCommand(),
             install.formatted(member.name()));
+  }
+
+  private static void requirePooledLogins(Member member, AgentClient agents, AgentSettings own) {
+    var dynamic = DynamicSettingsReader.read(TargetCluster.settings(agents, List.of())).settings();
+    var refused =
+        own.postgresql()
+            .filter(it -> it.pgHba().isEmpty() && !dynamic.pgHba().isEmpty())
+            .filter(_ -> !EffectiveRouting.of(own, dynamic).pgBouncer().sockets().isEmpty())
+            .flatMap(it ->
+                new PoolerAccess(String.join("\n", dynamic.pgHba()), it)
+                    .refusedRole(member.host()));
+    if (refused.isPresent()) {
+      throw new CliFailure(
+          "%s. %s Then repeat this command."
+              .formatted(
+                  PoolerAccess.text(refused.get(), member.host()),
+                  PoolerAccess.advice(member.host())));
+    }
   }
 }

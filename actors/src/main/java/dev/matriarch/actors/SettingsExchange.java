@@ -1,0 +1,206 @@
+package dev.matriarch.actors;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
+import dev.matriarch.actors.settings.ClusterTrial;
+import dev.matriarch.actors.settings.LeaderComparison;
+import dev.matriarch.actors.settings.MemberTrial;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.SettingsChange;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.ProfileQuery;
+import dev.matriarch.postgres.os.BackgroundTask;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.ServerProfile;
+import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.status.NodeView;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries the trials of configuration changes between agents, and the leader's {@link
+ * ServerProfile}.
+ */
+public final class SettingsExchange implements ClusterTrial.Others {
+  private static final Logger LOG = LoggerFactory.getLogger(SettingsExchange.class);
+  private static final Duration TICK = Duration.ofSeconds(5);
+  private static final Duration COMPARE_EVERY = Duration.ofSeconds(14);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  /** A server can have thousands of databases. */
+  private static final Duration COMPARISON_LIMIT = Duration.ofMinutes(5);
+
+  /** Limits the size of an answer. */
+  private static final int REFUSALS_MAX = 20;
+
+  /** The messages of this actor. */
+  public sealed interface Command {}
+
+  /** Asks for a trial of the whole dynamic configuration {@code json}. */
+  public record Trial(long id, NodeId from, String json) implements Command, WireMessage {}
+
+  /** Asks for the profile. */
+  public record Inquiry(long id, NodeId from) implements Command, WireMessage {}
+
+  /** Without the profile that was asked for, {@code refusals} has the reason. */
+  public record Reply(long id, List<String> refusals, Optional<ServerProfile> profile)
+      implements Command, WireMessage {}
+
+  private record Tick() implements Command {}
+
+  private final NodeId self;
+  private final Function<NodeId, Optional<ActorRef<Command>>> peers;
+  private final Optional<PostgresHost> host;
+  private final Supplier<Optional<NodeView>> view;
+  private final Map<Long, CompletableFuture<Reply>> pending = new ConcurrentHashMap<>();
+
+  /** An answer to an earlier agent must not match a request of this one. */
+  private final AtomicLong nextId = new AtomicLong(HostClock.bootNanos());
+
+  SettingsExchange(
+      NodeId self,
+      Function<NodeId, Optional<ActorRef<Command>>> peers,
+      Optional<PostgresHost> host,
+      Supplier<Optional<NodeView>> view) {
+    this.self = self;
+    this.peers = peers;
+    this.host = host;
+    this.view = view;
+  }
+
+  Behavior<Command> behavior(Problems problems) {
+    var comparison = host.map(it -> new LeaderComparison(it, problems));
+    var check =
+        new RepeatedCheck(
+            "compare PostgreSQL with the leader's", COMPARE_EVERY, COMPARISON_LIMIT, problems);
+    // On a hung disk, the requests of one member must not take ever more threads.
+    var inquiries = new HashMap<NodeId, BackgroundTask>();
+    return Behaviors.withTimers(timers -> {
+      timers.startTimerWithFixedDelay(new Tick(), TICK);
+      return Behaviors.receiveMessage(command -> {
+        switch (command) {
+          case Trial(var id, var from, var json) ->
+              BackgroundTask.start(
+                  "settings-trial",
+                  () -> send(from, new Reply(id, refusals(json), Optional.empty())));
+          case Inquiry(var id, var from) ->
+              inquiries.compute(
+                  from,
+                  (_, last) ->
+                      last != null && last.isAlive()
+                          ? last
+                          : BackgroundTask.start("server-profile", () -> send(from, profile(id))));
+          case Reply reply ->
+              Optional.ofNullable(pending.get(reply.id())).ifPresent(it -> it.complete(reply));
+          // A new difference is confirmed at the next tick.
+          case Tick() ->
+              comparison.ifPresent(
+                  it -> check.run(it.differences(), HostClock.now(), () -> compare(it)));
+        }
+        return Behaviors.same();
+      });
+    });
+  }
+
+  @Override
+  public CompletableFuture<List<String>> tryOut(NodeId member, Map<String, Object> config) {
+    return CompletableFuture.supplyAsync(
+        () ->
+            ask(member, id -> new Trial(id, self, SettingsChange.text(config)))
+                .orElseThrow()
+                .refusals(),
+        BackgroundTask.executor("settings-trial"));
+  }
+
+  private List<String> refusals(String json) {
+    try {
+      Map<String, Object> config = SettingsChange.JSON.readValue(json, new TypeReference<>() {});
+      return new MemberTrial(
+              host.orElseThrow(), settings(), DynamicSettingsReader.read(config).settings(), false)
+          .refusals().stream().limit(REFUSALS_MAX).map(DisplayText::shortened).toList();
+    } catch (IOException | RuntimeException e) {
+      LOG.warn("could not try a change of the dynamic configuration", e);
+      return List.of();
+    }
+  }
+
+  private Reply profile(long id) {
+    try {
+      return new Reply(
+          id, List.of(), Optional.of(new ProfileQuery(host.orElseThrow()).read(settings())));
+    } catch (SQLException e) {
+      return new Reply(id, List.of(String.valueOf(e.getMessage())), Optional.empty());
+    }
+  }
+
+  /** The last result stands if the leader's agent is silent, which other conditions report. */
+  void compare(LeaderComparison comparison) throws IOException, SQLException {
+    var known = view.get();
+    var leader = known.flatMap(LeaderComparison::comparableLeader);
+    if (leader.isEmpty()) {
+      comparison.forget();
+      return;
+    }
+    var reply = ask(leader.get(), id -> new Inquiry(id, self));
+    if (reply.isPresent()) {
+      var profile =
+          reply
+              .get()
+              .profile()
+              .orElseThrow(() ->
+                  new IOException(leader.get() + ": " + String.join("; ", reply.get().refusals())));
+      comparison.compare(
+          profile, settings(), known.orElseThrow().self().tags().mayLead(), HostClock.now());
+    }
+  }
+
+  private DynamicSettings settings() {
+    return view.get().orElseThrow().settings();
+  }
+
+  /** Blocks; empty without an answer. With etcd the agents may not know each other's addresses. */
+  private Optional<Reply> ask(NodeId member, Function<Long, Command> request) {
+    if (peers.apply(member).isEmpty()) {
+      return Optional.empty();
+    }
+    var id = nextId.incrementAndGet();
+    var reply = new CompletableFuture<Reply>();
+    pending.put(id, reply);
+    try {
+      send(member, request.apply(id));
+      return Optional.of(reply.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      return Optional.empty();
+    } catch (ExecutionException | TimeoutException _) {
+      return Optional.empty();
+    } finally {
+      pending.remove(id);
+    }
+  }
+
+  private void send(NodeId member, Command message) {
+    peers.apply(member).ifPresent(it -> it.tell(message));
+  }
+}

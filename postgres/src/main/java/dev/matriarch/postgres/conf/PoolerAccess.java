@@ -1,0 +1,82 @@
+package dev.matriarch.postgres.conf;
+
+import dev.matriarch.config.settings.PostgresSettings;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Whether {@code pg_hba} lines admit a member's PgBouncer. PostgreSQL sees the member's address,
+ * for the lookup role and for every pooled client. The agent adds no lines for them, because only
+ * the operator can decide which applications may log in.
+ */
+public final class PoolerAccess {
+  /** Stands for the roles and databases that no line names. */
+  public static final String ANY = "matriarch check";
+
+  private final List<HbaRule> rules;
+  private final PostgresSettings settings;
+
+  public PoolerAccess(String hba, PostgresSettings settings) {
+    rules = HbaRule.records(hba).stream().flatMap(it -> HbaRule.parse(it).stream()).toList();
+    this.settings = settings;
+  }
+
+  /**
+   * The lookup role, or {@link #ANY} for all applications, if it certainly cannot log in to any
+   * database from this host.
+   */
+  public Optional<String> refusedRole(String host) {
+    List<InetAddress> addresses;
+    try {
+      addresses = List.of(InetAddress.getAllByName(host));
+    } catch (UnknownHostException _) {
+      return Optional.empty();
+    }
+    var admitsApplication =
+        names(HbaRule::users)
+            .filter(it -> !settings.clusterRoles().contains(it))
+            .anyMatch(it -> mayAdmit(it, addresses));
+    return admitsApplication
+        ? settings.lookup().map(it -> it.username()).filter(it -> !mayAdmit(it, addresses))
+        : Optional.of(ANY);
+  }
+
+  /** For the result of {@link #refusedRole}. */
+  public static String text(String role, String host) {
+    return "pg_hba does not admit %s from %s, so no client can log in through its PgBouncer"
+        .formatted(role.equals(ANY) ? "any application" : "the role " + role, host);
+  }
+
+  public static String advice(String host) {
+    var prefix = HbaRule.literal(host).map(it -> "/" + it.getAddress().length * Byte.SIZE);
+    return "Add a line such as \"host all all %s%s scram-sha-256\" to postgresql.pg_hba; use hostssl with TLS."
+        .formatted(host, prefix.orElse(""));
+  }
+
+  private Stream<String> names(Function<HbaRule, List<String>> field) {
+    return Stream.concat(Stream.of(ANY), rules.stream().flatMap(it -> field.apply(it).stream()))
+        .filter(it -> !it.equals("replication"))
+        .map(HbaRule::unquoted)
+        .distinct();
+  }
+
+  private boolean mayAdmit(String role, List<InetAddress> addresses) {
+    return Stream.concat(names(HbaRule::databases), Stream.of(role))
+        .anyMatch(database ->
+            addresses.stream()
+                .anyMatch(from ->
+                    mayAdmit(database, role, from, true) || mayAdmit(database, role, from, false)));
+  }
+
+  private boolean mayAdmit(String database, String role, InetAddress from, boolean isEncrypted) {
+    var attempt =
+        new HbaRule.Attempt(Optional.of(database), role, Optional.of(from), false, isEncrypted);
+    return rules.stream()
+        .takeWhile(it -> !it.isReject() || it.matches(attempt) != HbaRule.Match.YES)
+        .anyMatch(it -> !it.isReject() && it.matches(attempt) != HbaRule.Match.NO);
+  }
+}

@@ -235,7 +235,11 @@ public final class Node {
     var local = new LocalPasswords(source, parts.rotations(), host, parts.view()::get);
     passwords =
         context.spawn(
-            Passwords.create(local, parts.certificates(), Peers.of(system, book, PASSWORDS)),
+            Passwords.create(
+                local,
+                parts.certificates(),
+                Peers.of(system, book, PASSWORDS),
+                publisher.problems()),
             PASSWORDS);
     parts
         .certificates()

@@ -1,11 +1,13 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.actors.certificate.CertificateStore;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.password.LocalPasswords;
 import dev.matriarch.actors.password.PasswordUpkeep;
 import dev.matriarch.actors.password.Receipt;
 import dev.matriarch.actors.password.RotationRun;
+import dev.matriarch.actors.password.RotationWatch;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
@@ -47,7 +49,14 @@ public final class Passwords {
   private static final Duration LOOK_EVERY = Duration.ofMillis(500);
   private static final Duration OFFER_TIMEOUT = Duration.ofSeconds(15);
   private static final Duration OFFER_AGAIN = Duration.ofSeconds(2);
-  private static final Duration ROTATION_TIMEOUT = Duration.ofSeconds(90);
+
+  /** The REST API closes a connection that has been idle for 60 s. */
+  private static final Duration ROTATION_TIMEOUT = Duration.ofSeconds(55);
+
+  private static final OperatorAnswer LEADER_LOST =
+      new OperatorAnswer(
+          OperatorAnswer.Result.UNKNOWN,
+          "the leader was lost during the rotation. Run the command again to complete it.");
 
   /** The messages of this actor. */
   public sealed interface Command {}
@@ -87,21 +96,30 @@ public final class Passwords {
   private final Map<UUID, CompletableFuture<OperatorAnswer>> requests = new ConcurrentHashMap<>();
   private final Map<NodeId, Confirmed> confirmed = new ConcurrentHashMap<>();
   private final Map<NodeId, Duration> nextOffer = new HashMap<>();
+  private final RotationWatch watch;
+  private Optional<NodeId> forwardedTo = Optional.empty();
   private Optional<BackgroundTask> rotating = Optional.empty();
 
   private Passwords(
-      LocalPasswords local, Optional<CertificateStore> certificates, Peers<Command> peers) {
+      LocalPasswords local,
+      Optional<CertificateStore> certificates,
+      Peers<Command> peers,
+      Problems problems) {
     this.local = local;
     this.certificates = certificates;
+    watch = new RotationWatch(problems);
     self = local.settings().get().name();
     this.peers = unsupported(local.settings().get()).isEmpty() ? peers : Peers.of(Map.of());
     upkeep = local.host().map(it -> new PasswordUpkeep(local, it));
   }
 
   static Behavior<Command> create(
-      LocalPasswords local, Optional<CertificateStore> certificates, Peers<Command> peers) {
+      LocalPasswords local,
+      Optional<CertificateStore> certificates,
+      Peers<Command> peers,
+      Problems problems) {
     return Behaviors.withTimers(timers -> {
-      var actor = new Passwords(local, certificates, peers);
+      var actor = new Passwords(local, certificates, peers, problems);
       if (!local.store().get().equals(Rotations.NONE)) {
         timers.startSingleTimer(new Look(), Duration.ZERO);
       }
@@ -148,12 +166,7 @@ public final class Passwords {
               });
       case Answered(var id, var answer) ->
           Optional.ofNullable(requests.get(id)).ifPresent(it -> it.complete(answer));
-      case Look() ->
-          local
-              .view()
-              .get()
-              .filter(_ -> !local.store().get().equals(Rotations.NONE))
-              .ifPresent(this::look);
+      case Look() -> local.view().get().ifPresent(this::look);
     }
   }
 
@@ -187,6 +200,7 @@ public final class Passwords {
     } else if (leader.get().equals(self)) {
       rotate(request, reply);
     } else {
+      forwardedTo = leader;
       var silence =
           new OperatorAnswer(
               OperatorAnswer.Result.UNKNOWN,
@@ -215,6 +229,13 @@ public final class Passwords {
   }
 
   private void look(NodeView view) {
+    if (!view.leader().equals(forwardedTo)) {
+      requests.values().forEach(it -> it.complete(LEADER_LOST));
+    }
+    if (local.store().get().equals(Rotations.NONE)) {
+      return;
+    }
+    watch.look(local.settings().get(), local.store().get(), HostClock.now());
     upkeep.ifPresent(it -> it.look(view));
     upkeep.ifPresent(it -> it.disconnect(revocations().orElse(Set.of()), view));
     var now = HostClock.now();

@@ -495,7 +495,8 @@ class WireMessageTest {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        Optional.of(List.of(ConditionCode.DISK_LOW.of("is low on space").advise("Add some"))));
+        Optional.of(List.of(ConditionCode.DISK_LOW.of("is low on space").advise("Add some"))),
+        Optional.empty());
   }
 
   private static MemberStatus emptyStatus() {

@@ -30,7 +30,8 @@ final class ConfigurationFindings {
             .lines()
             .map(it ->
                 isValid || it.startsWith(WARNING)
-                    ? Check.CONFIGURATION.warning(it.replaceFirst("^" + WARNING, ""), hint)
+                    ? Check.CONFIGURATION.warning(
+                        it.replaceFirst("^" + WARNING, ""), it.contains(". Run `") ? "" : hint)
                     : Check.CONFIGURATION.error(it, hint))
             .toList();
     return findings.isEmpty() ? List.of(Check.CONFIGURATION.ok(source + " is valid")) : findings;

@@ -164,7 +164,8 @@ final class DoctorCommand extends ClusterCommand {
               .beforeStart(account(), Duration.ofSeconds(listenSeconds));
       if (Files.exists(Agent.voterFile(settings))) {
         findings.add(
-            Check.AGENT.warning(
+            Check.AGENT.found(
+                agents.isEmpty() ? Finding.Status.ERROR : Finding.Status.WARNING,
                 "the agent has run on this host before, but is not responding",
                 "Check the agent's log, and `systemctl status matriarch` or its container."));
       }

@@ -27,6 +27,7 @@ import dev.matriarch.protocol.settings.Security;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.DiskSpace;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.FailoverPhase;
@@ -368,7 +369,9 @@ public final class Views {
         "stay",
         writePath,
         failovers,
-        Optional.empty());
+        Optional.empty(),
+        Map.of(),
+        List.of(new DiskSpace("data", 3L << 30, 8L << 30)));
   }
 
   public Optional<NodeSnapshot> picture() {
@@ -498,6 +501,7 @@ public final class Views {
         slots.filter(_ -> node.equals(self)),
         Optional.empty(),
         poolers.filter(_ -> node.equals(self)),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty());
   }

@@ -1,22 +1,23 @@
 package dev.matriarch.actors.backup;
 
+import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.file.ArchiveQueue;
 import dev.matriarch.postgres.sql.Archiver;
+import dev.matriarch.protocol.backup.BackupText;
+import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.status.BackupReport.ArchiverFailure;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Detects that the primary's archiver does not get past a file. */
 final class ArchiverWatch {
-  private static final Logger LOG = LoggerFactory.getLogger(ArchiverWatch.class);
   private static final Duration EVERY = Duration.ofSeconds(2);
 
   /** A command that hangs, or is empty, leaves no failure in {@code pg_stat_archiver}. */
@@ -24,42 +25,45 @@ final class ArchiverWatch {
 
   private final PostgresHost host;
   private final Runnable recovered;
-  private Optional<ArchiverFailure> waiting = Optional.empty();
+  private final Problems problems;
+  private final RepeatedCheck checks;
+  private volatile Optional<ArchiverFailure> waiting = Optional.empty();
   private volatile Optional<ArchiverFailure> failure = Optional.empty();
 
-  ArchiverWatch(PostgresHost host, Runnable recovered) {
+  ArchiverWatch(PostgresHost host, Problems problems, Runnable recovered) {
     this.host = host;
+    this.problems = problems;
     this.recovered = recovered;
+    checks = new RepeatedCheck("check the archiver", EVERY, problems);
   }
 
-  Optional<ArchiverFailure> failure() {
-    return failure;
-  }
-
-  /** Ends when the thread is interrupted. */
-  void run() throws InterruptedException {
-    while (true) {
-      try {
-        check(Instant.now().getEpochSecond());
-      } catch (IOException | UncheckedIOException | SQLException e) {
-        LOG.debug("could not check the WAL archiver", e);
-      }
-      Thread.sleep(EVERY);
+  /** Does not block. A primary that misses a probe keeps its failure. */
+  Optional<ArchiverFailure> look(NodeState node, boolean archives, Duration now) {
+    if (!archives || !node.holdsLease() || node.followsSource()) {
+      checks.suspend(now);
+      waiting = Optional.empty();
+      failure = Optional.empty();
+    } else if (node.servesAsLeader() && !node.awaitsFirstStandby(now)) {
+      checks.run(now, () -> check(Instant.now().getEpochSecond()));
     }
+    var known = failure;
+    problems.report(ConditionCode.ARCHIVE_FAILING, "archiver", known.map(BackupText::problem));
+    return known;
   }
 
   private void check(long now) throws IOException, SQLException {
     var next = new ArchiveQueue(host.dataDir()).next();
-    if (!next.equals(waiting.map(ArchiverFailure::file))) {
+    var before = waiting;
+    if (!next.equals(before.map(ArchiverFailure::file))) {
       waiting = next.map(it -> new ArchiverFailure(it, now));
       if (failure.isPresent()) {
         failure = Optional.empty();
         recovered.run();
       }
-    } else if (waiting.isPresent()
+    } else if (before.isPresent()
         && failure.isEmpty()
-        && (now - waiting.get().since() >= STALLED_AFTER.toSeconds() || isFailing())) {
-      failure = waiting;
+        && (now - before.get().since() >= STALLED_AFTER.toSeconds() || isFailing())) {
+      failure = before;
     }
   }
 

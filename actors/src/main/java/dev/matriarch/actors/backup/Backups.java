@@ -23,13 +23,13 @@ import java.util.Optional;
  * supervisor; no method blocks.
  */
 public final class Backups {
-  private record Watches(
-      RepositoryWatch repository, ArchiverWatch archiver, List<BackgroundTask> threads) {}
+  private record Watches(RepositoryWatch repository, BackgroundTask task) {}
 
   private final PostgresHost host;
   private final Problems problems;
   private final PgBackRestFile file;
-  private Optional<Watches> watches = Optional.empty();
+  private final ArchiverWatch archiver;
+  private volatile Optional<Watches> watches = Optional.empty();
   private Optional<BackupJob> job = Optional.empty();
   private int problemCount;
   private Instant serverStartedAt = Instant.EPOCH;
@@ -40,10 +40,18 @@ public final class Backups {
     this.host = host;
     this.problems = problems;
     file = new PgBackRestFile(host, problems);
+    // An archiver can also recover by dropping WAL, as with archive-push-queue-max.
+    archiver =
+        new ArchiverWatch(
+            host, problems, () -> watches.ifPresent(it -> it.repository().checkSoon()));
   }
 
-  /** Called after each decision. Returns what to publish. */
-  public Optional<BackupReport> look(NodeState node, Duration now) {
+  /**
+   * Called after each decision. Returns what to publish.
+   *
+   * @param archives whether WAL is archived, perhaps by another tool
+   */
+  public Optional<BackupReport> look(NodeState node, boolean archives, Duration now) {
     file.look(node, now);
     if (!node.holdsLease()) {
       job.ifPresent(it -> it.cancel(node.self() + " is no longer the leader"));
@@ -58,7 +66,7 @@ public final class Backups {
     var report =
         new BackupReport(
             watches.flatMap(it -> it.repository().known()),
-            watches.flatMap(it -> it.archiver().failure()),
+            archiver.look(node, archives || watches.isPresent(), now),
             job.map(BackupJob::report));
     show(settings.map(it -> BackupText.problems(report, it, Instant.now())).orElse(List.of()));
     return Optional.of(report).filter(_ -> watches.isPresent() || job.isPresent());
@@ -166,22 +174,16 @@ public final class Backups {
     stopWatching();
     var repository = new RepositoryWatch(new PgBackRest(host, settings.stanza()), subject);
     repository.advance(primary.flushed());
-    // An archiver can also recover by dropping WAL, as with archive-push-queue-max.
-    var archiver = new ArchiverWatch(host, repository::checkSoon);
-    var threads = List.of(begin("repository", repository::run), begin("archiver", archiver::run));
-    watches = Optional.of(new Watches(repository, archiver, threads));
+    var task = RepeatedCheck.loop("watch the repository", problems, repository::run);
+    watches = Optional.of(new Watches(repository, task));
     return watches.get();
-  }
-
-  private BackgroundTask begin(String name, RepeatedCheck.Work loop) {
-    return RepeatedCheck.loop("watch the " + name, problems, loop);
   }
 
   private void stopWatching() {
     job.filter(BackupJob::isAutomatic)
         .ifPresent(it -> it.cancel("the backup settings or the data have changed"));
     attempts = 0;
-    watches.ifPresent(it -> it.threads().forEach(BackgroundTask::interrupt));
+    watches.ifPresent(it -> it.task().interrupt());
     watches = Optional.empty();
   }
 

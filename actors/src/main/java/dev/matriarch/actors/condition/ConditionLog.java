@@ -26,12 +26,16 @@ public final class ConditionLog {
   /** A switchover or restart takes less, and so does the gap between two failing attempts. */
   private static final Duration SETTLED_AFTER = Duration.ofSeconds(5);
 
+  /** The hosts of a cluster do not boot at the same moment. */
+  private static final Duration STARTUP = Duration.ofSeconds(30);
+
   /** The times are on the host's clock since boot. */
   private record Seen(Condition condition, Duration first, Duration last) {}
 
   private final Map<Condition.Key, Seen> open = new LinkedHashMap<>();
   private final Map<Condition.Key, ConditionChange> begun = new HashMap<>();
   private Consumer<ConditionChange> listener = _ -> {};
+  private Optional<Duration> quietUntil = Optional.empty();
 
   /** Call it before the first {@link #look}. The listener must not block. */
   public void onChange(Consumer<ConditionChange> next) {
@@ -41,6 +45,8 @@ public final class ConditionLog {
   /** Returns since when each condition holds, in epoch seconds. */
   public Map<Condition.Key, Long> look(
       NodeView view, List<Condition> current, Duration now, Instant clock) {
+    var isHealthy = current.stream().allMatch(it -> it.severity() == Severity.NOTE);
+    quietUntil = Optional.of(isHealthy ? now : quietUntil.orElse(now.plus(STARTUP)));
     var since = new HashMap<Condition.Key, Long>();
     for (var condition : current) {
       var key = condition.key();
@@ -56,6 +62,7 @@ public final class ConditionLog {
       open.put(key, seen);
       since.put(key, began);
       if (condition.severity() != Severity.NOTE
+          && now.compareTo(quietUntil.get()) >= 0
           && isSettled(seen.first(), now)
           && !begun.containsKey(key)) {
         var change = new ConditionChange(seen.condition(), true, isOwn(condition, view));

@@ -4,7 +4,6 @@ import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.explain.Explanation;
-import dev.matriarch.protocol.explain.OlderPatroni;
 import dev.matriarch.protocol.explain.Outage;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade;
@@ -41,7 +40,6 @@ public final class Journal {
   private static final Duration LONG_WAIT = Duration.ofSeconds(3);
 
   private final LeaderLines leaders = new LeaderLines();
-  private final MemberLines members = new MemberLines();
 
   /** The lines that were logged since a leader was last known. */
   private final Set<String> loggedLines = new HashSet<>();
@@ -56,12 +54,6 @@ public final class Journal {
 
   /** Whether a majority has responded since this member became the leader. */
   private boolean answered;
-
-  /** A member that only restarts causes no warning on the others. */
-  private final Lasting narrow = new Lasting(BEFORE_FIRST);
-
-  /** The last warning about an older Patroni on another member. */
-  private Optional<String> warning = Optional.empty();
 
   private Optional<Decision> last = Optional.empty();
   private Optional<ClusterRecord> record = Optional.empty();
@@ -139,14 +131,13 @@ public final class Journal {
     return node.leader().isPresent();
   }
 
-  /** Logs the conditions that are new, or have lasted long enough. */
+  /** Logs the waits and election states that are new, or have lasted long enough. */
   public void look(NodeState node, NodeView view, Duration now) {
     if (hasLeader(node)) {
       loggedLines.clear();
     }
     replacement(node).ifPresent(LOG::warn);
     longWait(node, now).ifPresent(Journal::write);
-    members.news(view, now).forEach(Journal::write);
     news(node, view, now).forEach(LOG::warn);
   }
 
@@ -189,32 +180,15 @@ public final class Journal {
     var enough = majority.filter(Majority::isThere).isPresent();
     answered = node.holdsLease() && (answered || enough);
     var isLost = lost.isNews(answered && !enough, now);
-    var isNarrow =
-        narrow.isNews(hasLeader(node) && majority.filter(Majority::isNarrow).isPresent(), now);
     return Stream.of(
             majority
                 .filter(_ -> isLost)
                 .map(it ->
                     "no quorum (%s members reachable): the primary stops when its lease ends, unless they reconnect"
                         .formatted(it)),
-            majority
-                .filter(_ -> isNarrow)
-                .map(it ->
-                    "only %s members are reachable: if one more fails, quorum is lost and the primary stops"
-                        .formatted(it)),
-            leaderless(node, view, now),
-            aboutOthers(node, view))
+            leaderless(node, view, now))
         .flatMap(Optional::stream)
         .toList();
-  }
-
-  private Optional<String> aboutOthers(NodeState node, NodeView view) {
-    var before = warning;
-    warning =
-        node.holdsLease()
-            ? OlderPatroni.warning(view, node.dynamic().synchronous().mode())
-            : Optional.empty();
-    return warning.filter(_ -> !warning.equals(before));
   }
 
   private Optional<String> leaderless(NodeState node, NodeView view, Duration now) {

@@ -20,8 +20,4 @@ final class Lasting {
     logged = lasts;
     return news;
   }
-
-  boolean wasLogged() {
-    return logged;
-  }
 }

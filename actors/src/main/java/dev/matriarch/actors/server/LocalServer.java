@@ -24,6 +24,7 @@ import dev.matriarch.actors.upkeep.RewindLoginWatch;
 import dev.matriarch.actors.upkeep.StallWatch;
 import dev.matriarch.actors.upkeep.StreamTlsWatch;
 import dev.matriarch.actors.upkeep.SyncKeeper;
+import dev.matriarch.actors.upkeep.VolumeWatch;
 import dev.matriarch.actors.upkeep.WalReceiverRetry;
 import dev.matriarch.actors.upkeep.WriteAttempts;
 import dev.matriarch.config.dynamic.EffectiveRouting;
@@ -66,10 +67,16 @@ public final class LocalServer {
       Rebuilding.Amount copied,
       Optional<Rehearsal> rehearsal,
       Optional<ArchiveBacklog> archiveBacklog,
-      Optional<BackupReport> backup) {
+      Optional<BackupReport> backup,
+      VolumeWatch.Found files) {
     public static final Upkeep NONE =
         new Upkeep(
-            false, Rebuilding.Amount.UNKNOWN, Optional.empty(), Optional.empty(), Optional.empty());
+            false,
+            Rebuilding.Amount.UNKNOWN,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            VolumeWatch.Found.NONE);
   }
 
   private final PostgresHost host;
@@ -96,6 +103,7 @@ public final class LocalServer {
   private final ConfigurationWatch configuration;
   private final PgBouncerKeeper pgBouncer;
   private final StallWatch stalls;
+  private final VolumeWatch disks;
   private final VirtualAddresses addresses;
 
   public LocalServer(
@@ -134,6 +142,7 @@ public final class LocalServer {
     archive = new ArchiveWatch(host, problems, foreignTimelines);
     archiveAccess = new ArchiveAccessWatch(host, problems);
     backups = new Backups(host, problems);
+    disks = new VolumeWatch(host, problems);
     configuration = new ConfigurationWatch(host, problems);
     pgBouncer = new PgBouncerKeeper(host, inbox, problems);
     addresses =
@@ -286,7 +295,7 @@ public final class LocalServer {
     streamTls.look(node, now);
     stalls.look(node, now);
     operations.turn(node, now);
-    var backup = backups.look(node, now);
+    var backup = backups.look(node, archive.backlog().isPresent(), now);
     var tests = Objects.requireNonNull(host.resources().restoreTests().get());
     problems.report(
         ConditionCode.RESTORE_TEST_FAILED,
@@ -304,6 +313,7 @@ public final class LocalServer {
         operations.copied(),
         Optional.of(rehearsals.look(node, now)),
         archive.backlog(),
-        BackupReport.of(backup, tests, recoveryNote.look(node)));
+        BackupReport.of(backup, tests, recoveryNote.look(node)),
+        disks.look(now));
   }
 }

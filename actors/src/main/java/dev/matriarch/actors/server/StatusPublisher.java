@@ -14,6 +14,7 @@ import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.explain.ClusterConditions;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.formation.FormationView;
+import dev.matriarch.protocol.lifecycle.BlockedCommits;
 import dev.matriarch.protocol.lifecycle.MemberReport;
 import dev.matriarch.protocol.lifecycle.WriteRules;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -146,6 +147,7 @@ public final class StatusPublisher {
             failovers.heartbeats().replacedAlive(),
             Stream.of(
                     problems.all().stream(),
+                    BlockedCommits.of(node).stream(),
                     EffectiveTags.of(agent, node.dynamic())
                         .problem()
                         .map(ConditionCode.CONFIGURATION_PROBLEM::of)
@@ -159,7 +161,8 @@ public final class StatusPublisher {
                 .flatMap(it -> it)
                 .toList(),
             upkeep.archiveBacklog(),
-            upkeep.backup());
+            upkeep.backup(),
+            upkeep.files().serverLog());
     var status = MemberReport.of(node, details, now);
     if (!toldMembers.equals(Optional.of(status))) {
       toldMembers = Optional.of(status);
@@ -195,7 +198,8 @@ public final class StatusPublisher {
             WriteRules.status(node, now),
             failovers,
             store.get(),
-            since);
+            since,
+            upkeep.files().disks());
     published.set(Optional.of(view));
     if (now.compareTo(judgeAt) >= 0) {
       judgeAt = now.plus(JUDGE_EVERY);

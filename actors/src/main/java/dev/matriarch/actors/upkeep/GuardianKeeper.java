@@ -31,6 +31,7 @@ public final class GuardianKeeper {
   private Optional<Duration> startDeadline = Optional.empty();
 
   private boolean exitIsExpected;
+  private boolean isPaused;
 
   /** Reconnects to a guardian that an earlier agent has left. */
   public GuardianKeeper(
@@ -71,6 +72,7 @@ public final class GuardianKeeper {
   }
 
   public void decided(NodeState node) {
+    isPaused = node.isPaused();
     exitIsExpected = !node.work().isIdle() || (exitIsExpected && !link.postmasterRuns());
     startDeadline =
         node.lease() instanceof LeaseView.Mine(_, var until, _)
@@ -141,6 +143,8 @@ public final class GuardianKeeper {
       LOG.debug("PostgreSQL (process {}) has exited", pid);
     } else if (byGuardian) {
       LOG.warn("the guardian stopped PostgreSQL (process {}): the leader lease has expired", pid);
+    } else if (isPaused) {
+      LOG.info("PostgreSQL (process {}) has exited while the cluster is paused", pid);
     } else {
       LOG.warn("PostgreSQL (process {}) has exited unexpectedly", pid);
     }

@@ -22,10 +22,8 @@ import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.Silence;
 import dev.matriarch.protocol.status.WritePathStatus;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,7 +53,6 @@ class JournalTest {
 
   private final DrivenNode node = TestSystem.node(ME, Set.of(ME, B, C), Map.of());
   private final Journal journal = new Journal();
-  private final SortedMap<NodeId, Silence> unreachable = new TreeMap<>();
   private Duration now = Duration.ofHours(1);
 
   private List<String> after(Duration time) {
@@ -75,7 +72,7 @@ class JournalTest {
         Optional.empty(),
         Optional.empty(),
         heard,
-        unreachable,
+        new TreeMap<>(),
         List.of(ME, B, C),
         node.state.lease().known(),
         Optional.empty(),
@@ -152,28 +149,7 @@ class JournalTest {
   }
 
   @Test
-  void aMemberThatStaysUnreachableIsAWarningAndItsReturnIsLogged() {
-    var members = new MemberLines();
-    node.lease(new LeaseView.Theirs(B, RECORD));
-    hears(B, C);
-    unreachable.put(C, new Silence(Instant.EPOCH, Optional.of(Statuses.of(C))));
-
-    assertThat(members.news(view(), now)).isEmpty();
-    assertThat(members.news(view(), now.plusSeconds(3)))
-        .containsExactly(Line.warning("member c is unreachable"));
-    assertThat(members.news(view(), now.plusSeconds(60))).isEmpty();
-    unreachable.clear();
-    assertThat(members.news(view(), now.plusSeconds(61)))
-        .containsExactly(Line.info("member c is reachable again"));
-
-    unreachable.put(C, new Silence(Instant.EPOCH, Optional.of(Statuses.of(C))));
-    assertThat(members.news(view(), now.plusSeconds(62))).isEmpty();
-    unreachable.clear();
-    assertThat(members.news(view(), now.plusSeconds(66))).as("its agent restarted").isEmpty();
-  }
-
-  @Test
-  void aLeaderSaysWhatTheNextLossWouldDoAndWhatItDid() {
+  void aLeaderLogsTheLossOfItsQuorum() {
     node.lease(new LeaseView.Mine(new Ballot(6, ME, new StoreId("a")), now.plusSeconds(5), RECORD));
     node.present(Set.of(ME)); // just elected
     assertThat(after(Duration.ofSeconds(1))).isEmpty();
@@ -181,10 +157,6 @@ class JournalTest {
     assertThat(after(Duration.ZERO)).isEmpty();
     node.present(Set.of(ME, B));
     assertThat(after(Duration.ZERO)).isEmpty();
-    assertThat(after(Duration.ofSeconds(2)))
-        .containsExactly(
-            "only 2 of 3 members are reachable: if one more fails, quorum is lost and the primary"
-                + " stops");
     assertThat(after(Duration.ofSeconds(2))).isEmpty();
     node.present(Set.of(ME));
     assertThat(after(Duration.ofSeconds(2))).as("late answers are no news").isEmpty();
@@ -193,39 +165,6 @@ class JournalTest {
             "no quorum (1 of 3 members reachable): the primary stops when its lease ends, unless"
                 + " they reconnect");
     assertThat(after(Duration.ofSeconds(2))).isEmpty();
-  }
-
-  /** These members publish as few fields, and as low a version, as older Patroni releases. */
-  @Test
-  void aLeaderWarnsOnceOfMembersThatDoNotKnowTheMode() {
-    leads("quorum");
-    hears(B);
-    assertThat(after(Duration.ZERO))
-        .singleElement()
-        .asString()
-        .startsWith("Patroni before 4.0 treats synchronous_mode quorum as off");
-    assertThat(after(Duration.ofMinutes(2))).isEmpty();
-    leads("on");
-    assertThat(after(Duration.ZERO)).isEmpty();
-  }
-
-  /** Leads with a lease in etcd. */
-  private void leads(String mode) {
-    var record =
-        new ClusterRecord(
-            6,
-            Optional.of(ME),
-            Optional.of(ME),
-            3,
-            new VoterSet(new TreeMap<>()),
-            Optional.empty(),
-            Optional.empty(),
-            List.of(),
-            5_000,
-            Optional.of("7001"),
-            Map.of("synchronous_mode", mode));
-    var ballot = new Ballot(6, ME, new StoreId("store"));
-    node.lease(new LeaseView.Mine(ballot, now.plusSeconds(5), record));
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.matriarch.app.cli;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.cli.table.ConditionLines;
 import dev.matriarch.app.cli.table.FormatOption;
 import dev.matriarch.app.cli.table.MemberListing;
 import dev.matriarch.app.cli.table.OutputFormat;
@@ -63,7 +64,7 @@ public final class ListCommand extends ClusterCommand {
     var text = new StringBuilder(table.render(format.get(), MemberListing.title(cluster)));
     if (format.get() == OutputFormat.PRETTY) {
       if (dialect().isPatroni()) {
-        MemberListing.warnings(cluster).forEach(err()::println);
+        ConditionLines.of(cluster, dialect()).forEach(err()::println);
       }
       MemberListing.footer(cluster, dialect()).forEach(line -> text.append('\n').append(line));
     }

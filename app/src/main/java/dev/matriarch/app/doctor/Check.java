@@ -52,7 +52,7 @@ public enum Check {
     return found(security.equals(Security.OFF) ? Status.NOTE : Status.WARNING, text, hint);
   }
 
-  Finding found(Status status, String text, String hint) {
+  public Finding found(Status status, String text, String hint) {
     return new Finding("", name().toLowerCase(Locale.ROOT), status, text, hint);
   }
 }

@@ -100,7 +100,7 @@ public final class ClusterChecks {
     try {
       var explanation = agents.client().explanation();
       agents.cluster().members().stream()
-          .filter(it -> !it.leads() && !it.isWitness())
+          .filter(it -> !it.leads() && !it.isWitness() && !it.isUnreachable())
           .filter(it -> !checkedLocally.equals(Optional.of(it.name())))
           .forEach(it -> findings.add(takeover(it, explanation).about(it.name())));
     } catch (CliFailure e) {
@@ -138,7 +138,7 @@ public final class ClusterChecks {
   }
 
   /**
-   * The problems that one agent would show in the web UI.
+   * The conditions that one agent sees.
    *
    * @param wellbeing the health section of its overview
    */
@@ -151,7 +151,7 @@ public final class ClusterChecks {
                 Check.CLUSTER
                     .found(
                         status(it.path("weight").asText()),
-                        it.path("text").asText(),
+                        "%s (%s)".formatted(it.path("text").asText(), it.path("code").asText()),
                         it.path("advice").asText(SEE_EXPLAIN))
                     .about(it.path("member").asText()))
             .toList();

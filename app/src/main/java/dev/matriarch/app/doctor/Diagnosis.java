@@ -7,6 +7,7 @@ import dev.matriarch.app.cli.table.Table;
 import dev.matriarch.app.doctor.Finding.Status;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
@@ -20,7 +21,19 @@ public record Diagnosis(List<Finding> findings) {
 
   /** Removes duplicates, because several agents report the same cluster-wide findings. */
   public Diagnosis {
-    findings = findings.stream().distinct().sorted(Comparator.comparing(Finding::member)).toList();
+    var seen = new HashSet<Finding>();
+    findings = findings.stream().filter(it -> seen.add(withoutAmounts(it))).toList();
+  }
+
+  /** The agents see a condition at different moments. */
+  private static Finding withoutAmounts(Finding it) {
+    var text = isCondition(it) ? it.text().replaceAll("\\b\\d+\\b", "") : it.text();
+    return new Finding(it.member(), it.check(), it.status(), text, it.hint());
+  }
+
+  /** Conditions are printed first, in the order in which they were reported: causes first. */
+  private static boolean isCondition(Finding it) {
+    return it.check().equalsIgnoreCase(Check.CLUSTER.name());
   }
 
   /**
@@ -44,7 +57,13 @@ public record Diagnosis(List<Finding> findings) {
   public String render(OutputFormat format, boolean verbose) {
     return format == OutputFormat.PRETTY
         ? text(verbose)
-        : new Table(COLUMNS, findings.stream().map(Diagnosis::row).toList(), true)
+        : new Table(
+                COLUMNS,
+                findings.stream()
+                    .sorted(Comparator.comparing(Finding::member))
+                    .map(Diagnosis::row)
+                    .toList(),
+                true)
             .render(format, "");
   }
 
@@ -61,7 +80,11 @@ public record Diagnosis(List<Finding> findings) {
   private String text(boolean verbose) {
     var lines = new ArrayList<String>();
     findings.stream()
-        .collect(Collectors.groupingBy(Finding::member, TreeMap::new, Collectors.toList()))
+        .collect(
+            Collectors.groupingBy(
+                (Finding it) -> isCondition(it) ? "" : it.member(),
+                TreeMap::new,
+                Collectors.toList()))
         .forEach((member, own) -> {
           lines.add(member.isEmpty() ? "Cluster" : "Member " + member);
           var passed = passed(own);
@@ -70,7 +93,7 @@ public record Diagnosis(List<Finding> findings) {
           }
           own.stream()
               .filter(it -> verbose || it.status() != Status.OK)
-              .sorted(Comparator.comparing(Finding::status))
+              .sorted(Comparator.comparing(it -> isCondition(it) ? Status.OK : it.status()))
               .forEach(it -> {
                 lines.add("  %-8s %s: %s".formatted(it.status().text(), it.check(), it.text()));
                 if (!it.hint().isEmpty()) {

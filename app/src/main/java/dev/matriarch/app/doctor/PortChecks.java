@@ -16,6 +16,8 @@ import java.net.UnknownHostException;
 import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,8 +34,25 @@ final class PortChecks {
 
   private PortChecks() {}
 
+  /** A member none of whose ports can be reached gets one finding, which buries no others. */
   static List<Finding> outgoing(List<Peer> peers) {
-    return Concurrently.map(peers, PortChecks::connect);
+    var results = Concurrently.map(peers, PortChecks::connect);
+    var byHost = new LinkedHashMap<String, List<Finding>>();
+    for (var i = 0; i < peers.size(); i++) {
+      var peer = peers.get(i);
+      var host = peer.service() == Peer.Service.ETCD ? peer.toString() : peer.name();
+      byHost.computeIfAbsent(host, _ -> new ArrayList<>()).add(results.get(i));
+    }
+    return byHost.values().stream().flatMap(it -> merged(it).stream()).toList();
+  }
+
+  private static List<Finding> merged(List<Finding> ports) {
+    if (ports.size() == 1 || ports.stream().anyMatch(it -> it.status() == Status.OK)) {
+      return ports;
+    }
+    var worst = Collections.max(ports, Comparator.comparing(Finding::status));
+    return List.of(
+        PORTS.found(worst.status(), worst.text() + "; its other ports fail too", worst.hint()));
   }
 
   /**

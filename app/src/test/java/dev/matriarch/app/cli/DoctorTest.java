@@ -170,6 +170,13 @@ final class DoctorTest {
   }
 
   @Test
+  void aClusterWhoseAgentsAreAllGoneIsAnError() throws IOException {
+    Files.createFile(Files.createDirectory(folder.resolve("state")).resolve("voter.json"));
+    assertThat(errors(doctor(file("a", "", ""), "-f", "json")))
+        .anyMatch(it -> it.contains("is not responding"));
+  }
+
+  @Test
   void anInvalidOrMissingFileIsAnError() throws IOException {
     assertThat(errors(doctor(file("a", "listen: [x]", ""), "-f", "json")))
         .singleElement()
@@ -209,8 +216,7 @@ final class DoctorTest {
         new HashMap<>(
             Map.of(
                 "/cluster",
-                "{'scope': 'main', 'members': [{'name': 'a', 'role': 'leader'}, {'name': 'b',"
-                    + " 'voting': false}]}",
+                "{'scope': 'main', 'members': [{'name': 'a', 'role': 'leader'}, {'name': 'b'}]}",
                 "/patroni",
                 "{%s 'patroni': {'scope': 'main', 'name': '%s'}}".formatted(status, name),
                 "/explain",
@@ -222,6 +228,19 @@ final class DoctorTest {
   }
 
   @Test
+  void conditionsAreShownOnceAndInTheOrderOfTheAgents() throws IOException {
+    var findings =
+        "{'member': 'b', 'check': 'cluster', 'status': 'error', 'finding': 'the cause, for 3 s'},"
+            + " {'member': 'a', 'check': 'cluster', 'status': 'warning', 'finding': 'its effect'}";
+    try (var a = agent("a", "", findings);
+        var b = agent("b", "", findings.replace('3', '4'))) {
+      assertThat(doctor(file("b", "", ""), "--url", b.url(), "--url", a.url()).out())
+          .containsOnlyOnce("the cause")
+          .containsSubsequence("the cause", "its effect");
+    }
+  }
+
+  @Test
   void aMemberThatIsCutOffDoesNotSpeakForTheCluster() throws IOException {
     var alarm = "{'check': 'cluster', 'status': 'error', 'finding': 'The cluster has no leader'}";
     try (var a = agent("a", "", "");
@@ -230,9 +249,6 @@ final class DoctorTest {
           .contains(
               "b knows no leader, although a is the leader", "key differs between the members")
           .doesNotContain("The cluster has no leader");
-      assertThat(Invoked.run("list", "--url", a.url()).out())
-          .contains("b: has no vote")
-          .doesNotContain("a: has no vote");
     }
   }
 }

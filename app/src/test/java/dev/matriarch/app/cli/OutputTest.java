@@ -209,45 +209,40 @@ final class OutputTest {
 
   @Test
   void whatIsWrongOrTakesLongIsSaidBelowTheTable() throws IOException {
+    var since = LocalDateTime.of(2026, 3, 1, 10, 20, 2).atZone(ZoneId.systemDefault()).toInstant();
     var cluster =
         """
-        {"scope": "main", "members": [
-          {"name": "db1", "role": "ROLE", "state": "running", "host": "10.0.0.1",
-           "trouble": "no commit has succeeded for 10 s"},
-          {"name": "db2", "role": "replica", "state": "not heard", "since": "SINCE"},
-          {"name": "db3", "role": "replica", "state": "creating replica", "host": "10.0.0.3",
-           "progress": {"from": "db1", "because": "no data", "copied_bytes": 1283457024,
-                        "total_bytes": 5133828096, "percent": 25}}]}\
-        """;
-    var local = LocalDateTime.of(2026, 3, 1, 10, 20, 2);
-    var since = local.atZone(ZoneId.systemDefault()).toInstant().toString();
-    for (var role : List.of("leader", "replica")) {
-      var said = cluster.replace("ROLE", role).replace("SINCE", since);
-      try (var agents = RecordedAgent.start(Map.of("/cluster", said))) {
-        var shown = Invoked.run("list", "--url", agents.url()).out();
-        assertThat(shown)
-            .containsPattern("\\| db2 +\\| +\\| Replica \\| unreachable +\\|")
-            .endsWith(
-                """
-                 db1: no commit has succeeded for 10 s
-                 db2: unreachable since 2026-03-01 10:20:02
-                 db3: creating replica from db1, 1224 of 4896 MB (25 %); reason: no data
-                 LAST
-                """
-                    .replace(
-                        "LAST",
-                        role.equals("leader")
-                            ? "2 of 3 members are reachable: if one more agent stops, quorum is"
-                                + " lost and the primary stops"
-                            : "The cluster has no leader. Run `matriarch explain` for the"
-                                + " reason."));
-        assertThat(Invoked.run("topology", "--url", agents.url()).out())
-            .contains("unreachable since");
-        assertThat(Invoked.run("list", "-f", "tsv", "--url", agents.url()).out())
-            .contains("not heard");
-        assertThat(Invoked.run("version", "main", "--url", agents.url()).out())
-            .contains("db2: unreachable");
-      }
+        {"scope": "main", "system_identifier": "7001", "members": [
+          {"name": "db1", "role": "leader", "state": "running", "host": "10.0.0.1",
+           "trouble": "no commit"},
+          {"name": "db2", "role": "replica", "state": "not heard"}],
+         "if_leader_lost": {"text": "no failover"},
+         "conditions": [
+          {"code": "commits_failing", "severity": "alarm", "text": "db1: no\\r\\ncommit",
+           "advice": "Check its disk", "since": "%s"},
+          {"code": "no_failover_candidate", "severity": "warning", "text": "no failover"}]}\
+        """
+            .formatted(since);
+    try (var agents = RecordedAgent.start(Map.of("/cluster", cluster))) {
+      assertThat(Invoked.run("list", "--url", agents.url()).out())
+          .contains("main (7001)")
+          .containsPattern("\\| db2 +\\| +\\| Replica \\| unreachable +\\|")
+          .endsWith(
+              """
+              -+
+               ALARM commits_failing: db1: no commit (since 2026-03-01 10:20:02)
+                 Hint: Check its disk
+               WARNING no_failover_candidate: no failover
+              """);
+      assertThat(Invoked.run("topology", "--url", agents.url()).out()).contains("commits_failing");
+      assertThat(Invoked.run("list", "-f", "tsv", "--url", agents.url()).out())
+          .contains("not heard");
+      assertThat(Invoked.run("version", "main", "--url", agents.url()).out())
+          .contains("db2: unreachable");
+    }
+    try (var older = RecordedAgent.start(Map.of("/cluster", cluster.replace("conditions", "x")))) {
+      assertThat(Invoked.run("list", "--url", older.url()).out())
+          .endsWith(" db1: no commit\n no failover\n");
     }
   }
 

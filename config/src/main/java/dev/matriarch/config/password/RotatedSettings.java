@@ -10,6 +10,7 @@ import dev.matriarch.protocol.password.LookupLogins;
 import dev.matriarch.protocol.password.RotationSteps;
 import dev.matriarch.protocol.password.Rotations;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -23,19 +24,25 @@ public final class RotatedSettings {
   public static AgentSettings load(AgentSettings settings, Consumer<String> warn) {
     try {
       var rotations = RotationFile.in(settings.cluster().dataDir()).read();
-      logins(settings)
-          .forEach((account, login) -> {
-            if (RotationSteps.unfinished(rotations.of(account), login.password()).isPresent()) {
-              warn.accept(
-                  "the rotation of the %1$s password has not finished. Run `matriarch password rotate %1$s`."
-                      .formatted(account.text()));
-            }
-          });
+      unfinished(settings, rotations).forEach(warn);
       return of(settings, rotations);
     } catch (IOException e) {
       warn.accept(String.valueOf(e.getMessage()));
       return settings;
     }
+  }
+
+  /** A message for each rotation that is in progress or was interrupted. */
+  public static List<String> unfinished(AgentSettings settings, Rotations rotations) {
+    return logins(settings).entrySet().stream()
+        .filter(it ->
+            RotationSteps.unfinished(rotations.of(it.getKey()), it.getValue().password())
+                .isPresent())
+        .map(it -> it.getKey().text())
+        .map(it ->
+            "the rotation of the %1$s password has not finished. Run `matriarch password rotate %1$s`."
+                .formatted(it))
+        .toList();
   }
 
   /** The accounts that have a password on this member. */

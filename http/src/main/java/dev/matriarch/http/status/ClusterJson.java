@@ -59,6 +59,12 @@ final class ClusterJson {
     if (snapshot.view().settings().security().verifyServers()) {
       cluster.put("sslmode", "verify-full");
     }
+    cluster.put("conditions", snapshot.conditions().stream().map(ConditionJson::of).toList());
+    snapshot
+        .view()
+        .record()
+        .flatMap(ClusterRecord::systemIdentifier)
+        .ifPresent(it -> cluster.put("system_identifier", it));
     cluster.put("scope", snapshot.view().scope());
     return cluster;
   }

@@ -75,6 +75,7 @@ final class Metrics {
     snapshot.map(NodeSnapshot::view).ifPresent(metrics::addSlots);
     snapshot.map(NodeSnapshot::view).ifPresent(metrics::addBackups);
     metrics.addCertificates(certificates);
+    snapshot.ifPresent(it -> HealthMetrics.add(it, metrics.text));
     return metrics.text.page();
   }
 

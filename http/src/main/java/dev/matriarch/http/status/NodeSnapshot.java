@@ -1,7 +1,9 @@
 package dev.matriarch.http.status;
 
 import dev.matriarch.config.dynamic.SynchronousKeys;
+import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.election.state.ElectionTiming;
+import dev.matriarch.protocol.explain.ClusterConditions;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.explain.LeaderLoss;
 import dev.matriarch.protocol.model.Lsn;
@@ -14,6 +16,7 @@ import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Progress;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -164,6 +167,10 @@ public record NodeSnapshot(NodeView view, Duration now, Progress own) {
         view.record()
             .map(record -> SynchronousKeys.policy(record.config()))
             .orElseGet(() -> view.settings().synchronous()));
+  }
+
+  List<Condition> conditions() {
+    return ClusterConditions.of(view, limits(), now);
   }
 
   Optional<LeaderLoss> leaderLoss() {

@@ -5,6 +5,7 @@ import { Live } from './live.js';
 import { members } from './members.js';
 import { candidates, listen } from './orders.js';
 import { failovers, recent } from './past.js';
+import { time } from './words.js';
 
 const at = (id) => document.getElementById(id);
 const MARKS = { well: '✓', note: '✓', warning: '!', alarm: '✕' };
@@ -23,7 +24,8 @@ function wellbeing(picture) {
       backup && el('p', { class: 'backup' }, `${backup}.`),
       concerns.some((it) => it.text !== forecast?.text) && el('ul', { class: 'concerns' },
         concerns.filter((it) => it.text !== forecast?.text).map((it) =>
-          el('li', { class: it.weight }, el('b', {}, `${it.text}.`), ' ', it.advice ?? '')))),
+          el('li', { class: it.weight }, el('b', {}, `${it.text}.`), ' ', it.advice ?? '', ' ',
+            it.code && el('small', {}, it.since ? `(${it.code}, since ${time(it.since)})` : `(${it.code})`))))),
   ];
 }
 

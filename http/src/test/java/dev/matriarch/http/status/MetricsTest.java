@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class MetricsTest {
   private static final Pattern SAMPLE =
-      Pattern.compile("([a-z_]+)\\{scope=\"main\",name=\"db2\"} (-?[0-9]+(\\.[0-9]+)?)");
+      Pattern.compile("([a-z_]+)\\{scope=\"main\",name=\"db2\"[^}]*} (-?[0-9]+(\\.[0-9]+)?)");
 
   private static final Set<String> COUNTERS =
       Set.of(
@@ -60,6 +60,9 @@ class MetricsTest {
             "patroni_is_paused",
             "patroni_postgres_state",
             "patroni_failover_priority",
+            "matriarch_condition",
+            "matriarch_disk_free_bytes",
+            "matriarch_disk_size_bytes",
             "matriarch_term",
             "matriarch_lease_remaining_seconds",
             "matriarch_commits_failing_seconds",

@@ -401,7 +401,7 @@ class StatusApiTest {
     assertThat(body("/cluster", Views.leader())).contains("not heard", "stopped");
     assertThat(body("/compatible/cluster", Views.leader()))
         .contains("running")
-        .doesNotContain("not heard", "stopped");
+        .doesNotContain("not heard", "\"stopped\"");
     for (var path : List.of("/config", "/liveness", "/primary", "/replica")) {
       assertThat(get("/compatible" + path, Views.leader())).isEqualTo(get(path, Views.leader()));
     }

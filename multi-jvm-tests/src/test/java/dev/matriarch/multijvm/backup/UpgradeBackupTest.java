@@ -56,7 +56,7 @@ class UpgradeBackupTest extends WithPgBackRest {
     var standby = cluster.others(leader).getFirst();
     await(
         "the upgrade to be listed",
-        () -> standby.operate("list").contains(leader + ": is running `matriarch upgrade`"));
+        () -> standby.operate("list").contains(leader + " is running `matriarch upgrade`"));
     assertThat(leader.operate("upgrade")).contains("Success", "Take a full backup");
     assertThat(shared.resolve("repo/archive/main/15-2")).isNotEmptyDirectory();
     assertThat(cluster.awaitHealthy().operate("list")).doesNotContain("gap", "is running `");

@@ -56,15 +56,15 @@ public final class BackupText {
                 .map(why -> "reports a failed restore test on %s: %s".formatted(it.member(), why)));
   }
 
+  /** A sentence whose subject, the leader, is left out. */
+  public static String problem(BackupReport.ArchiverFailure failure) {
+    return "has been unable to archive WAL file %s since %s. PostgreSQL's log has the output of archive_command"
+        .formatted(failure.file(), Instant.ofEpochSecond(failure.since()));
+  }
+
   /** Sentences whose subject, the leader, is left out. */
   public static List<String> problems(BackupReport report, BackupSettings settings, Instant now) {
     var problems = new ArrayList<String>();
-    report
-        .archiver()
-        .ifPresent(it ->
-            problems.add(
-                "has been unable to archive WAL file %s since %s. PostgreSQL's log has the output of archive_command"
-                    .formatted(it.file(), Instant.ofEpochSecond(it.since()))));
     if (report.repository().isEmpty()) {
       return problems;
     }

@@ -7,14 +7,15 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.slot.SlotOverview;
+import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Procedure;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.SlotReport;
-import dev.matriarch.protocol.sync.SyncSetting;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -25,6 +26,13 @@ final class MemberConditions {
 
   private static final long INACTIVE_SLOT_MAX_BYTES = 1L << 30;
   private static final long LAG_MAX_BYTES = 256L << 20;
+  private static final Set<ConditionCode> EXPLAINED_BY_LOG =
+      Set.of(
+          ConditionCode.COMMITS_FAILING,
+          ConditionCode.OPERATION_FAILED,
+          ConditionCode.SOURCE_NOT_REPLICATING,
+          ConditionCode.ARCHIVE_FAILING,
+          ConditionCode.NOT_REPLICATING);
 
   private final ExplanationFacts cluster;
   private final MemberStatus status;
@@ -45,12 +53,21 @@ final class MemberConditions {
       all.leader();
     } else if (status.postgres().isPresent()) {
       all.follower();
-      all.rehearsal();
+      all.promotion();
     }
     all.disk();
     all.slots();
     all.agent();
-    return all.found;
+    return all.found.stream().map(all::withLog).toList();
+  }
+
+  private Condition withLog(Condition condition) {
+    return status
+        .serverLog()
+        .filter(_ -> EXPLAINED_BY_LOG.stream().anyMatch(condition::has))
+        .map("PostgreSQL's log is "::concat)
+        .map(log -> condition.advise(log + condition.advice().map(". "::concat).orElse("")))
+        .orElse(condition);
   }
 
   private void leader() {
@@ -74,15 +91,6 @@ final class MemberConditions {
               megabytes > 0
                   ? "%s: it has %d MB of WAL left to replay".formatted(text, megabytes)
                   : text));
-    }
-    if (ExplanationFacts.isPrimary(status)
-        && !cluster.view().pause()
-        && !cluster.limits().synchronous().requiresTwoSites()
-        && cluster.limits().synchronous().settingFor(cluster.set()) instanceof SyncSetting.Held) {
-      add(
-          ConditionCode.COMMITS_BLOCKED
-              .of("has no synchronous standby, so commits wait in strict mode")
-              .advise("Start or repair a standby"));
     }
   }
 
@@ -147,7 +155,12 @@ final class MemberConditions {
                     work.because())));
   }
 
-  private void rehearsal() {
+  private void promotion() {
+    status
+        .ability()
+        .flatMap(Ability::obstacle)
+        .filter(_ -> status.streams() && status.tags().mayLead())
+        .ifPresent(it -> add(ConditionCode.CANNOT_BE_PROMOTED.of("cannot be promoted: " + it)));
     var failure = status.rehearsal().flatMap(Rehearsal::failure);
     if (failure.isPresent()) {
       add(

@@ -5,33 +5,18 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * Detects members that run Patroni before 4.0 in quorum mode. They treat that mode as {@code off},
  * and promote themselves without checking that they have all commits.
  */
-public final class OlderPatroni {
+final class OlderPatroni {
   /** The first major version of Patroni that supports quorum mode. */
   private static final int KNOWS_QUORUM = 4;
 
   static final String ADVICE = "Set synchronous_mode to on, or replace the Patroni agent";
 
   private OlderPatroni() {}
-
-  /** The warning for the leader's log, or empty if no member is affected. */
-  public static Optional<String> warning(NodeView view, SyncMode mode) {
-    var affected =
-        view.members().values().stream()
-            .filter(it -> isAffected(view, mode, it))
-            .map(it -> "%s (%s)".formatted(it.node(), it.version()))
-            .collect(Collectors.joining(", "));
-    return Optional.of(affected)
-        .filter(it -> !it.isEmpty())
-        .map(it ->
-            "Patroni before 4.0 treats synchronous_mode quorum as off, so promoting these members can lose acknowledged commits: %s. %s."
-                .formatted(it, ADVICE));
-  }
 
   /** Describes the risk, if {@code member} is affected. */
   static Optional<String> risk(ExplanationFacts cluster, MemberStatus member) {

@@ -62,7 +62,8 @@ public final class MemberReport {
       Optional<String> replacedAlive,
       List<Condition> conditions,
       Optional<ArchiveBacklog> archiveBacklog,
-      Optional<BackupReport> backup) {}
+      Optional<BackupReport> backup,
+      Optional<String> serverLog) {}
 
   public static MemberStatus of(NodeState node, Agent agent, Duration now) {
     var status = node.postgres().status();
@@ -125,7 +126,8 @@ public final class MemberReport {
         node.publishedHold(),
         Optional.of(node.clients().poolers()).filter(it -> !it.isEmpty()),
         node.replacement().procedure().map(Procedure::command),
-        Optional.of(conditions));
+        Optional.of(conditions),
+        agent.serverLog());
   }
 
   private static List<Condition> conditions(NodeState node, Agent agent) {

@@ -60,6 +60,7 @@ import java.util.Set;
  * @param poolers only if the agent controls a PgBouncer
  * @param procedure the {@link Procedure#command} that the agent is running
  * @param conditions what only this member can know about itself
+ * @param serverLog the path of PostgreSQL's log
  */
 public record MemberStatus(
     NodeId node,
@@ -100,7 +101,8 @@ public record MemberStatus(
     Optional<Hold> hold,
     Optional<List<PoolerReport>> poolers,
     Optional<String> procedure,
-    Optional<List<Condition>> conditions) {
+    Optional<List<Condition>> conditions,
+    Optional<String> serverLog) {
 
   /** The replication state of a delayed replica that replays what it holds before it connects. */
   public static final String WAITING = "waiting";

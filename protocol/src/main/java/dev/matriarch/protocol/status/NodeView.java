@@ -38,6 +38,7 @@ import java.util.TreeSet;
  * @param failovers the failovers that this node won
  * @param store the state of etcd; empty with the built-in election
  * @param conditionsSince when this agent first saw each condition, in epoch seconds
+ * @param disks those of the local PostgreSQL
  */
 public record NodeView(
     String scope,
@@ -58,9 +59,10 @@ public record NodeView(
     WritePathStatus writePath,
     FailoverLog failovers,
     Optional<StoreReport> store,
-    Map<Condition.Key, Long> conditionsSince) {
+    Map<Condition.Key, Long> conditionsSince,
+    List<DiskSpace> disks) {
 
-  /** A view without the times of its conditions. */
+  /** A view without disks and the times of its conditions. */
   public NodeView(
       String scope,
       MemberStatus self,
@@ -99,7 +101,8 @@ public record NodeView(
         writePath,
         failovers,
         store,
-        Map.of());
+        Map.of(),
+        List.of());
   }
 
   public NodeView withLeaseUntil(Duration until) {
@@ -122,7 +125,8 @@ public record NodeView(
         writePath,
         failovers,
         store,
-        conditionsSince);
+        conditionsSince,
+        disks);
   }
 
   /** All configured, reachable or voting members. */

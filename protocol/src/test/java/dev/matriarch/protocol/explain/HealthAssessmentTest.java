@@ -8,6 +8,7 @@ import static dev.matriarch.protocol.explain.Members.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.model.Lsn;
@@ -120,6 +121,47 @@ class HealthAssessmentTest {
         Optional.empty(),
         false,
         Optional.empty());
+  }
+
+  @Test
+  void aPromotionShowsItsRemainingReplayBeforeTheStandbysThatWaitForIt() {
+    var promoting = new One(A).end(200L << 20);
+    promoting.toReplay = 105L << 20;
+    assertThat(texts(healthy().hears(promoting).hears(new One(B).broken())))
+        .startsWith(
+            "a is the leader, but does not accept writes yet: it has 105 MB of WAL left to replay",
+            "b is not streaming");
+  }
+
+  @Test
+  void theReportsOfOlderAndNewerAgentsAreShown() {
+    var older = new One(B);
+    older.problems = Optional.of(List.of("old"));
+    var newer = new One(C);
+    newer.problems = Optional.of(List.of("new"));
+    newer.conditions =
+        Optional.of(
+            List.of(
+                new Condition(
+                    "later",
+                    Severity.ALARM,
+                    Optional.empty(),
+                    "",
+                    "new",
+                    Optional.empty(),
+                    Optional.empty())));
+    var all = of(healthy().hears(older).hears(newer));
+    assertThat(all.concerns())
+        .extracting(it -> it.code() + " " + it.text())
+        .containsExactly("other b: old", "later c: new");
+    assertThat(all.weight()).contains(Severity.ALARM);
+  }
+
+  @Test
+  void aLostMemberComesBeforeWhatItPutsAtRisk() {
+    assertThat(of(healthy().silent(C)).concerns())
+        .extracting(Condition::code)
+        .containsExactly("member_unreachable", "quorum_at_risk", "no_failover_candidate");
   }
 
   @Test

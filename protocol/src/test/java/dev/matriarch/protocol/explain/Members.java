@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.explain;
 
+import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -137,7 +138,7 @@ public final class Members {
     return this;
   }
 
-  Members silent(NodeId node) {
+  public Members silent(NodeId node) {
     heard.remove(node);
     return this;
   }
@@ -147,7 +148,7 @@ public final class Members {
     return this;
   }
 
-  Members leader(Optional<NodeId> node) {
+  public Members leader(Optional<NodeId> node) {
     leader = node;
     return this;
   }
@@ -199,6 +200,9 @@ public final class Members {
     Optional<String> system = Optional.of(SYSTEM);
     Tags tags = Tags.NONE;
     long incarnation = 1;
+    long toReplay;
+    Optional<List<String>> problems = Optional.empty();
+    Optional<List<Condition>> conditions = Optional.empty();
     Optional<Ability> ability = Optional.of(Ability.FREE);
     Optional<String> trouble = Optional.empty();
     String version = "0.1.0";
@@ -303,7 +307,7 @@ public final class Members {
           end.map(_ -> timeline),
           lsn.filter(_ -> primary),
           lsn.filter(_ -> !primary),
-          lsn.filter(_ -> !primary),
+          end.map(it -> new Lsn(it - toReplay)).filter(_ -> !primary),
           streams ? Optional.of("streaming") : Optional.empty(),
           system,
           Optional.of(SYSTEM),
@@ -324,13 +328,14 @@ public final class Members {
           Optional.empty(),
           rehearsal,
           Optional.empty(),
+          problems,
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),
-          Optional.empty(),
+          conditions,
           Optional.empty());
     }
   }

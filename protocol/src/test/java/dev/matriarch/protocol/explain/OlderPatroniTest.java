@@ -7,11 +7,13 @@ import static dev.matriarch.protocol.explain.Members.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -39,25 +41,20 @@ class OlderPatroniTest {
         100, new SyncPolicy(mode, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD));
   }
 
-  @Test
-  void whoeverTakesQuorumForOffIsNamed() {
-    assertThat(OlderPatroni.warning(mixed().view(), SyncMode.QUORUM))
-        .contains(
-            "Patroni before 4.0 treats synchronous_mode quorum as off, so promoting these members"
-                + " can lose acknowledged commits: b (3.0.2). Set synchronous_mode to on, or"
-                + " replace the Patroni agent.");
-    assertThat(OlderPatroni.warning(mixed().view(), SyncMode.PRIORITY)).isEmpty();
-    assertThat(OlderPatroni.warning(mixed().view(), SyncMode.OFF)).isEmpty();
+  private static List<Condition> warnings(Members members) {
+    return ClusterConditions.of(members.view(), limits(SyncMode.QUORUM), NOW).stream()
+        .filter(it -> it.has(ConditionCode.OLDER_PATRONI))
+        .toList();
   }
 
   @Test
   void agentsOfOursKnowTheMode() {
     var ours = mixed().hears(new One(B));
-    assertThat(OlderPatroni.warning(ours.view(), SyncMode.QUORUM)).isEmpty();
+    assertThat(warnings(ours)).isEmpty();
     var unreadable = mixed().hears(new One(B).patroni(""));
-    assertThat(OlderPatroni.warning(unreadable.view(), SyncMode.QUORUM)).isEmpty();
+    assertThat(warnings(unreadable)).isEmpty();
     var elected = healthy().hears(new One(B).patroni("0.1.0"));
-    assertThat(OlderPatroni.warning(elected.view(), SyncMode.QUORUM)).isEmpty();
+    assertThat(warnings(elected)).isEmpty();
   }
 
   @Test

@@ -100,6 +100,7 @@ class OperationResultRulesTest {
             Optional.empty(),
             List.of(),
             Optional.empty(),
+            Optional.empty(),
             Optional.empty());
     assertThat(MemberReport.of(node.state, agent, node.now).rebuilding())
         .contains(new Rebuilding(false, B, why, copied));

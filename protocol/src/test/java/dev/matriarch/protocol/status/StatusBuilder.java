@@ -184,6 +184,7 @@ public final class StatusBuilder {
         Optional.empty(),
         poolers,
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 }

@@ -103,6 +103,7 @@ final class StatusReport {
             Optional.empty(),
             List.of(),
             archiveBacklog,
+            Optional.empty(),
             Optional.empty());
     return MemberReport.of(node, details, host.now());
   }

@@ -420,6 +420,9 @@ public final class AgentClient implements AutoCloseable {
       return "unknown host";
     }
 
+    if (String.valueOf(failure.getMessage()).contains("received no bytes")) {
+      return "the connection was closed without a response";
+    }
     if (failure instanceof SSLHandshakeException) {
       return "TLS handshake failed: %s. Set ctl.cacert to the CA certificate, or use --insecure"
           .formatted(failure.getMessage());

@@ -15,7 +15,7 @@ import java.util.stream.StreamSupport;
  * @param systemId PostgreSQL's system identifier; absent until the cluster is initialized
  * @param ifLeaderLost a sentence on which member would take over and what would be lost; absent
  *     without a leader, or from an older agent
- * @param siteWarning why commits do not reach two sites although they should
+ * @param conditions an array, causes first; missing from an older agent and from Patroni
  * @param verifiesServers whether {@code security.verify_servers} is on
  */
 public record ClusterReport(
@@ -25,7 +25,7 @@ public record ClusterReport(
     boolean paused,
     Optional<PlannedSwitchover> switchover,
     Optional<String> ifLeaderLost,
-    Optional<String> siteWarning,
+    JsonNode conditions,
     boolean verifiesServers) {
 
   /**
@@ -130,7 +130,7 @@ public record ClusterReport(
                       : "Sites: " + String.join(", ", sites) + "."));
     }
     return new ClusterReport(
-        scope, systemId, there, paused, switchover, ifLeaderLost, siteWarning, verifiesServers);
+        scope, systemId, there, paused, switchover, ifLeaderLost, conditions, verifiesServers);
   }
 
   public Optional<Member> leader() {
@@ -156,7 +156,7 @@ public record ClusterReport(
     var planned = cluster.path("scheduled_switchover");
     return new ClusterReport(
         cluster.path("scope").asText(""),
-        systemId,
+        systemId.or(() -> name(cluster, "system_identifier")),
         members,
         cluster.path("pause").asBoolean(),
         planned.isObject()
@@ -165,8 +165,7 @@ public record ClusterReport(
                     planned.path("at").asText(""), name(planned, "from"), name(planned, "to")))
             : Optional.empty(),
         name(cluster.path("if_leader_lost"), "text"),
-        name(cluster.path("cross_site"), "because")
-            .filter(_ -> !cluster.at("/cross_site/holds").asBoolean()),
+        cluster.path("conditions"),
         cluster.has("sslmode"));
   }
 

@@ -226,39 +226,19 @@ public final class MemberListing {
         });
     // Scripts read the last line, and search the output for names of members.
     if (!dialect.isPatroni()) {
-      lines.addAll(warnings(cluster));
+      lines.addAll(ConditionLines.of(cluster, dialect));
       for (var field : List.of("/backup/recovered", "/backup/text")) {
         cluster
             .leader()
             .map(it -> it.json().at(field).textValue())
             .ifPresent(it -> lines.add(" " + it));
       }
-      cluster.ifLeaderLost().ifPresent(it -> lines.add(" " + it));
+      cluster
+          .ifLeaderLost()
+          .filter(it -> !cluster.conditions().findValuesAsText("text").contains(it))
+          .ifPresent(it -> lines.add(" " + it));
     }
     return lines;
-  }
-
-  /** Problems and long-running operations; empty in a healthy cluster. */
-  public static List<String> warnings(ClusterReport cluster) {
-    var lines = new ArrayList<String>();
-    cluster.members().stream()
-        .flatMap(member -> MemberNotes.of(member).stream())
-        .forEach(note -> lines.add(" " + note));
-    cluster.siteWarning().ifPresent(it -> lines.add(" " + it));
-    lines.addAll(attendance(cluster.members()));
-    return lines;
-  }
-
-  private static List<String> attendance(List<Member> members) {
-    if (!members.isEmpty() && members.stream().noneMatch(Member::leads)) {
-      return List.of(" The cluster has no leader. Run `matriarch explain` for the reason.");
-    }
-    var heard = members.stream().filter(it -> !it.isUnreachable()).count();
-    return heard < members.size() && heard == members.size() / 2 + 1
-        ? List.of(
-            " %d of %d members are reachable: if one more agent stops, quorum is lost and the primary stops"
-                .formatted(heard, members.size()))
-        : List.of();
   }
 
   public static String title(ClusterReport cluster) {

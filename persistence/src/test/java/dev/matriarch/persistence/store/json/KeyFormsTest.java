@@ -239,7 +239,8 @@ class KeyFormsTest {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        Optional.of(List.of(ConditionCode.DISK_LOW.of("is low on space").advise("Add some"))));
+        Optional.of(List.of(ConditionCode.DISK_LOW.of("is low on space").advise("Add some"))),
+        Optional.empty());
   }
 
   // --- the cluster's keys

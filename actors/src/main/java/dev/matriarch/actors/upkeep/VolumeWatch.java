@@ -1,0 +1,68 @@
+package dev.matriarch.actors.upkeep;
+
+import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.file.ServerLogTail;
+import dev.matriarch.protocol.status.DiskSpace;
+import java.io.File;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Measures PostgreSQL's disks, and finds its log. Used by the supervisor only. */
+public final class VolumeWatch {
+  private static final Duration EVERY = Duration.ofSeconds(5);
+
+  /** The result of the last run. */
+  public record Found(List<DiskSpace> disks, Optional<String> serverLog) {
+    public static final Found NONE = new Found(List.of(), Optional.empty());
+  }
+
+  private final PostgresHost host;
+  private final Problems problems;
+  private final RepeatedCheck checks;
+  private volatile Found found = Found.NONE;
+
+  public VolumeWatch(PostgresHost host, Problems problems) {
+    this.host = host;
+    this.problems = problems;
+    checks = new RepeatedCheck("measure the free disk space", EVERY, problems);
+  }
+
+  /** Does not block. */
+  public Found look(Duration now) {
+    checks.run(now, this::check);
+    return found;
+  }
+
+  private void check() {
+    var log = new ServerLogTail(host.resources().guardian().serverLog(), host.dataDir()).current();
+    var disks = measure(host.dataDir().toFile());
+    found = new Found(disks, Optional.of(log.toString()));
+    problems.report("disk space", DiskSpace.shortage(disks));
+  }
+
+  private static List<DiskSpace> measure(File data) {
+    var tablespaces =
+        Stream.ofNullable(new File(data, "pg_tblspc").listFiles())
+            .flatMap(Arrays::stream)
+            .sorted()
+            .map(it -> space("tablespace " + it.getName(), it));
+    return Stream.concat(
+            Stream.of(space("data", data), space("wal", new File(data, "pg_wal"))), tablespaces)
+        .flatMap(Optional::stream)
+        .toList();
+  }
+
+  /** Empty if the directory does not exist, as before a clone. */
+  private static Optional<DiskSpace> space(String volume, File directory) {
+    var total = directory.getTotalSpace();
+    var used = total - directory.getFreeSpace();
+    var free = directory.getUsableSpace();
+    return Optional.of(new DiskSpace(volume, free, used + free))
+        .filter(_ -> total > 0 && directory.exists());
+  }
+}

@@ -3,6 +3,42 @@
 groups:
   - name: matriarch
     rules:
+      - alert: MatriarchClusterDown
+        # Under another job name than "matriarch", a cluster is remembered for a day.
+        expr: >-
+          (max by (job, scope) (last_over_time(matriarch_term[1d])) unless on (scope) matriarch_term)
+          or on (job) max by (job) (up{job="matriarch"}) == 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ or $labels.scope $labels.job }}: no agent answers"
+          manual: operation/troubleshooting.md#member-unreachable
+      - alert: MatriarchAgentDown
+        expr: up{job="matriarch"} == 0 or (up == 0 and on (job, instance) last_over_time(matriarch_term[1d]))
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "the agent at {{ $labels.instance }} does not answer"
+          manual: operation/troubleshooting.md#member-unreachable
+      - alert: MatriarchCondition
+        # An agent that has lost a leader which others know does not speak for the cluster.
+        expr: >-
+          max by (scope, code, member, severity) (matriarch_condition{severity!="note"}
+          unless on (scope, name) (patroni_cluster_unlocked == 1 and on (scope) patroni_cluster_unlocked == 0))
+        for: 15s
+        labels:
+          severity: '{{ if eq $labels.severity "alarm" }}critical{{ else }}warning{{ end }}'
+        annotations:
+          summary: "{{ $labels.scope }}: {{ $labels.code }}{{ with $labels.member }} on {{ . }}{{ end }}; run matriarch list for details"
+          manual: reference/conditions.md#codes
+      - alert: MatriarchDiskFilling
+        # A disk that is already nearly full is the condition disk_low.
+        expr: matriarch_disk_free_bytes < 0.4 * matriarch_disk_size_bytes and predict_linear(matriarch_disk_free_bytes[1h], 6 * 3600) < 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: the {{ $labels.volume }} volume of {{ $labels.name }} will be full within 6 hours"
+          manual: operation/troubleshooting.md#disk-full
       - alert: MatriarchNoPrimary
         expr: max by (scope) (patroni_primary) < 1 unless max by (scope) (patroni_standby_leader) == 1
         for: 10s

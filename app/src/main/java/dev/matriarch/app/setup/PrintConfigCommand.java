@@ -73,6 +73,10 @@ public final class PrintConfigCommand extends ClusterCommand {
     var text =
         new StringBuilder(
             """
+            global: {scrape_interval: 5s, evaluation_interval: 5s}
+            alerting:
+              alertmanagers:      # without an Alertmanager, alerts notify nobody
+                - static_configs: [{targets: ['localhost:9093']}]
             rule_files: [/etc/prometheus/matriarch-alerts.yml]      # a copy of alerts.yml
             scrape_configs:
               - job_name: matriarch

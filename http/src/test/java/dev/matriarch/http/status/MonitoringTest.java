@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.http.Views;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.status.PoolerReport;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -86,12 +88,42 @@ class MonitoringTest {
   }
 
   @Test
+  void theManualListsEachConditionWithItsSeverityInTheOrderOfDisplay() throws IOException {
+    var rows =
+        Pattern.compile("(?m)^\\| `(\\w+)` \\| (\\w+) \\| \\S")
+            .matcher(text(DOCS.resolve("reference/conditions.md")))
+            .results()
+            .map(it -> it.group(1) + " " + it.group(2));
+    assertThat(rows)
+        .containsExactlyElementsOf(
+            Stream.of(ConditionCode.values())
+                .map(it -> it.text() + " " + it.of("").severity().text())
+                .toList());
+  }
+
+  @Test
+  void theMetricTheRestApiAndTheOverviewShowTheSameCondition() {
+    var snapshot = Views.replica().trouble("no such file").picture().orElseThrow();
+    var member = snapshot.view().self().node();
+    assertThat(Metrics.page(Views.IDENTITY, Optional.of(snapshot)))
+        .containsOnlyOnce(
+            "code=\"not_replicating\",severity=\"warning\",member=\"%s\"} 1".formatted(member));
+    var overview =
+        new ObjectMapper()
+            .valueToTree(Overview.of(Views.IDENTITY, snapshot.view(), snapshot.now()));
+    assertThat(overview.at("/cluster/conditions").findValuesAsText("text"))
+        .contains(member + ": no such file")
+        .isEqualTo(overview.at("/wellbeing/concerns").findValuesAsText("text"));
+  }
+
+  @Test
   void prometheusTakesTheAlertsAndTheyFireWhenTheyShould() throws Exception {
     promtool("check", "rules", SHIPPED.resolve("alerts.yml").toString());
     promtool(
         "test",
         "rules",
         "src/test/resources/monitoring/alerts-test.yml",
+        "src/test/resources/monitoring/condition-alerts-test.yml",
         "src/test/resources/monitoring/restore-alerts-test.yml");
   }
 

@@ -85,11 +85,10 @@ class SharedSettingsTest {
     var directory = cluster.directory("prometheus");
     UncheckedFiles.write(
         directory.resolve("prometheus.yml"),
-        "global: {scrape_interval: 2s}\n"
-            + node.operate("print-config", "prometheus")
-                .replace(
-                    "/etc/prometheus/matriarch-",
-                    Distribution.program().resolve("../../monitoring").normalize() + "/"));
+        node.operate("print-config", "prometheus")
+            .replace(
+                "/etc/prometheus/matriarch-",
+                Distribution.program().resolve("../../monitoring").normalize() + "/"));
     var port = FreePorts.next();
     var api = new Rest(new Place("127.0.0.1", port, port, port, Optional.empty()));
     try (var _ =

@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.actors.etcd.LeadershipSource;
+import dev.matriarch.actors.event.EventRecorder;
 import dev.matriarch.actors.leadership.ElectionWarmUp;
 import dev.matriarch.actors.leadership.LeadershipListeners;
 import dev.matriarch.actors.link.AddressBook;
@@ -55,6 +56,7 @@ public final class Node {
   public static final String OPERATOR = "operator";
   private static final String PASSWORDS = "passwords";
   private static final String WAL = "wal";
+  private static final String SETTINGS = "settings";
   private static final String CERTIFICATES = "certificates";
 
   /** Delays the warm-up of the election code, which should not compete with the agent's startup. */
@@ -122,7 +124,8 @@ public final class Node {
       String version,
       Latest<Optional<NodeView>> view,
       Latest<Ending> ending,
-      Optional<LeadershipSource> store) {}
+      Optional<LeadershipSource> store,
+      EventRecorder events) {}
 
   private final ActorContext<Command> context;
   private final Parts parts;
@@ -186,6 +189,9 @@ public final class Node {
             access.report(),
             parts.view(),
             scheduled);
+    publisher.conditions().onChange(parts.events()::changed);
+    var _ =
+        context.spawn(parts.events().behavior(parts.view()::get, publisher.problems()), "events");
     var node =
         Supervisor.MACHINE.started(
             new LocalMember(
@@ -203,6 +209,13 @@ public final class Node {
     host.ifPresent(it -> context.watch(context.spawn(wal.behavior(it.dataDir()), WAL)));
     supervisor =
         context.spawn(Supervisor.create(node, host, wal::of, election, publisher), "supervisor");
+    var trials =
+        new SettingsExchange(
+            self,
+            Peers.<SettingsExchange.Command>of(system, book, SETTINGS)::of,
+            host,
+            parts.view()::get);
+    context.watch(context.spawn(trials.behavior(publisher.problems()), SETTINGS));
     operator =
         context.spawn(
             Operator.create(
@@ -216,12 +229,17 @@ public final class Node {
                     host,
                     node.dynamic(),
                     scheduled,
-                    leadership.store())),
+                    leadership.store(),
+                    trials)),
             OPERATOR);
     var local = new LocalPasswords(source, parts.rotations(), host, parts.view()::get);
     passwords =
         context.spawn(
-            Passwords.create(local, parts.certificates(), Peers.of(system, book, PASSWORDS)),
+            Passwords.create(
+                local,
+                parts.certificates(),
+                Peers.of(system, book, PASSWORDS),
+                publisher.problems()),
             PASSWORDS);
     parts
         .certificates()

@@ -1,12 +1,15 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.actors.certificate.CertificateStore;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.password.LocalPasswords;
 import dev.matriarch.actors.password.PasswordUpkeep;
 import dev.matriarch.actors.password.Receipt;
 import dev.matriarch.actors.password.RotationRun;
+import dev.matriarch.actors.password.RotationWatch;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.certificate.CertificateLedger;
@@ -46,7 +49,14 @@ public final class Passwords {
   private static final Duration LOOK_EVERY = Duration.ofMillis(500);
   private static final Duration OFFER_TIMEOUT = Duration.ofSeconds(15);
   private static final Duration OFFER_AGAIN = Duration.ofSeconds(2);
-  private static final Duration ROTATION_TIMEOUT = Duration.ofSeconds(90);
+
+  /** The REST API closes a connection that has been idle for 60 s. */
+  private static final Duration ROTATION_TIMEOUT = Duration.ofSeconds(55);
+
+  private static final OperatorAnswer LEADER_LOST =
+      new OperatorAnswer(
+          OperatorAnswer.Result.UNKNOWN,
+          "the leader was lost during the rotation. Run the command again to complete it.");
 
   /** The messages of this actor. */
   public sealed interface Command {}
@@ -86,21 +96,30 @@ public final class Passwords {
   private final Map<UUID, CompletableFuture<OperatorAnswer>> requests = new ConcurrentHashMap<>();
   private final Map<NodeId, Confirmed> confirmed = new ConcurrentHashMap<>();
   private final Map<NodeId, Duration> nextOffer = new HashMap<>();
-  private Optional<Thread> rotating = Optional.empty();
+  private final RotationWatch watch;
+  private Optional<NodeId> forwardedTo = Optional.empty();
+  private Optional<BackgroundTask> rotating = Optional.empty();
 
   private Passwords(
-      LocalPasswords local, Optional<CertificateStore> certificates, Peers<Command> peers) {
+      LocalPasswords local,
+      Optional<CertificateStore> certificates,
+      Peers<Command> peers,
+      Problems problems) {
     this.local = local;
     this.certificates = certificates;
+    watch = new RotationWatch(problems);
     self = local.settings().get().name();
     this.peers = unsupported(local.settings().get()).isEmpty() ? peers : Peers.of(Map.of());
     upkeep = local.host().map(it -> new PasswordUpkeep(local, it));
   }
 
   static Behavior<Command> create(
-      LocalPasswords local, Optional<CertificateStore> certificates, Peers<Command> peers) {
+      LocalPasswords local,
+      Optional<CertificateStore> certificates,
+      Peers<Command> peers,
+      Problems problems) {
     return Behaviors.withTimers(timers -> {
-      var actor = new Passwords(local, certificates, peers);
+      var actor = new Passwords(local, certificates, peers, problems);
       if (!local.store().get().equals(Rotations.NONE)) {
         timers.startSingleTimer(new Look(), Duration.ZERO);
       }
@@ -116,7 +135,7 @@ public final class Passwords {
           .onSignal(
               PostStop.class,
               _ -> {
-                actor.rotating.ifPresent(Thread::interrupt);
+                actor.rotating.ifPresent(BackgroundTask::interrupt);
                 return Behaviors.same();
               })
           .build();
@@ -132,11 +151,13 @@ public final class Passwords {
           peers
               .of(from)
               .ifPresent(to ->
-                  Thread.startVirtualThread(() -> {
-                    revoke(revocations);
-                    certificates.ifPresent(CertificateStore::save);
-                    to.tell(new Received(id, local.receive(rotations, planned), revocations()));
-                  }));
+                  BackgroundTask.start(
+                      "passwords",
+                      () -> {
+                        revoke(revocations);
+                        certificates.ifPresent(CertificateStore::save);
+                        to.tell(new Received(id, local.receive(rotations, planned), revocations()));
+                      }));
       case Received(var id, var receipt, var revocations) ->
           Optional.ofNullable(offers.get(id))
               .ifPresent(it -> {
@@ -145,12 +166,7 @@ public final class Passwords {
               });
       case Answered(var id, var answer) ->
           Optional.ofNullable(requests.get(id)).ifPresent(it -> it.complete(answer));
-      case Look() ->
-          local
-              .view()
-              .get()
-              .filter(_ -> !local.store().get().equals(Rotations.NONE))
-              .ifPresent(this::look);
+      case Look() -> local.view().get().ifPresent(this::look);
     }
   }
 
@@ -184,6 +200,7 @@ public final class Passwords {
     } else if (leader.get().equals(self)) {
       rotate(request, reply);
     } else {
+      forwardedTo = leader;
       var silence =
           new OperatorAnswer(
               OperatorAnswer.Result.UNKNOWN,
@@ -197,7 +214,7 @@ public final class Passwords {
   }
 
   private void rotate(RotationRequest request, Consumer<OperatorAnswer> reply) {
-    if (rotating.filter(Thread::isAlive).isPresent()) {
+    if (rotating.filter(BackgroundTask::isAlive).isPresent()) {
       reply.accept(
           new OperatorAnswer(OperatorAnswer.Result.BUSY, "another rotation is in progress."));
       return;
@@ -212,6 +229,13 @@ public final class Passwords {
   }
 
   private void look(NodeView view) {
+    if (!view.leader().equals(forwardedTo)) {
+      requests.values().forEach(it -> it.complete(LEADER_LOST));
+    }
+    if (local.store().get().equals(Rotations.NONE)) {
+      return;
+    }
+    watch.look(local.settings().get(), local.store().get(), HostClock.now());
     upkeep.ifPresent(it -> it.look(view));
     upkeep.ifPresent(it -> it.disconnect(revocations().orElse(Set.of()), view));
     var now = HostClock.now();

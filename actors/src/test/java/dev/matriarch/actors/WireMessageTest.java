@@ -12,6 +12,7 @@ import dev.matriarch.config.dynamic.JsonSize;
 import dev.matriarch.config.password.RotationFile;
 import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.postgres.wal.WalBytes;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.election.state.Candidacy;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.lifecycle.Statuses;
@@ -44,6 +45,7 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.Version;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterSet;
+import dev.matriarch.protocol.settings.ServerProfile;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.EarlyFollowers;
@@ -492,6 +494,8 @@ class WireMessageTest {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
+        Optional.of(List.of(ConditionCode.DISK_LOW.of("is low on space").advise("Add some"))),
         Optional.empty());
   }
 
@@ -508,6 +512,23 @@ class WireMessageTest {
 
   private static byte[] bytes(Object message) {
     return serialization.serialize(message).get();
+  }
+
+  @Test
+  void trialsAndProfilesArriveUnchanged() {
+    var profile =
+        new ServerProfile(
+            Map.of("jit", "on"),
+            Set.of("port"),
+            List.of(new ServerProfile.Rule(1, "", 7)),
+            Set.of("192.0.2.1"),
+            Map.of("ICU", "1"));
+    assertThat(
+            List.of(
+                new SettingsExchange.Trial(1, A, "{}"),
+                new SettingsExchange.Inquiry(2, A),
+                new SettingsExchange.Reply(3, List.of("no"), Optional.of(profile))))
+        .allSatisfy(it -> assertThat(roundTrip(it)).isEqualTo(it));
   }
 
   @Test

@@ -227,7 +227,7 @@ class ArchitectureTest {
         .areTopLevelClasses()
         .should()
         .haveNameMatching(
-            ".*\\.(Node|Supervisor|Election|Members|Operator|Passwords|WireMessage"
+            ".*\\.(Node|Supervisor|Election|Members|Operator|Passwords|WireMessage|SettingsExchange"
                 + "|WalExchange|CertificateExchange|LeadershipActors|NodeShutdown|package-info)")
         .check(OURS);
   }
@@ -287,6 +287,19 @@ class ArchitectureTest {
         type.getMethods().stream().filter(it -> it.getModifiers().contains(JavaModifier.ABSTRACT));
     return type.getPackageName().matches("java\\.util\\.(function|concurrent)")
         || (type.isInterface() && !type.reflect().isSealed() && abstractMethods.count() == 1);
+  }
+
+  /** Starting a thread can fail at any time, so the agent's work is a BackgroundTask. */
+  @Test
+  void onlyTheRunnerAndCommandsStartThreads() {
+    onlyCalledBy(
+        "Thread\\.(<init>|of.*|start.*)|Executors\\.new.*|(.*PoolExecutor|ForkJoinPool)\\.<init>",
+        String.join(
+            "|",
+            "postgres\\.os\\.Workers",
+            "postgres\\.os\\.Priority", // together with a process
+            "link\\.TicklessScheduler|.*\\.FileDurableStateStore", // once, with the actor system
+            "(app\\.cli|app\\.simulate|testkit)\\..*|.*\\.EtcdStore"));
   }
 
   @Test

@@ -1,9 +1,12 @@
 package dev.matriarch.actors.address;
 
-import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.postgres.guardian.GuardianClock;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import java.net.InetAddress;
@@ -40,7 +43,7 @@ public final class VirtualAddresses implements AutoCloseable {
   private final Path directory;
   private final NodeInbox inbox;
   private final Problems problems;
-  private final Map<KeeperPipe, Thread> watchers = new HashMap<>();
+  private final Map<KeeperPipe, BackgroundTask> watchers = new HashMap<>();
   private final CompletableFuture<GuardianClock> clock = new CompletableFuture<>();
   private volatile List<KeeperPipe> pipes = List.of();
   private List<String> configured = List.of();
@@ -55,31 +58,44 @@ public final class VirtualAddresses implements AutoCloseable {
     configure(addresses);
   }
 
-  /** Drops the addresses that are no longer wanted. New ones wait for the next order. */
+  /**
+   * Drops the addresses that are no longer wanted; those that are replaced only once the new ones
+   * have their keepers. New ones wait for the next order.
+   */
   public synchronized void configure(List<String> addresses) {
     if (addresses.equals(configured)) {
       return;
     }
-    var next = new ArrayList<KeeperPipe>();
-    for (var pipe : pipes) {
-      if (addresses.contains(pipe.address())) {
+    var next = new ArrayList<>(pipes);
+    for (var address : addresses) {
+      if (pipes.stream().noneMatch(it -> it.address().equals(address))) {
+        var pipe = new KeeperPipe(directory, address);
         next.add(pipe);
-      } else {
+        watchers.put(
+            pipe, RepeatedCheck.loop("watch " + subject(pipe), problems, () -> watch(pipe)));
+      }
+    }
+    var isReplacement = !configured.containsAll(addresses);
+    configured = addresses;
+    pipes = List.copyOf(next);
+    dropUnwanted(isReplacement);
+  }
+
+  private synchronized void dropUnwanted(boolean awaitsKeepers) {
+    var unwanted = pipes.stream().filter(it -> !configured.contains(it.address())).toList();
+    for (var pipe : unwanted) {
+      var standsIn =
+          awaitsKeepers
+              && pipe.probe().isEmpty()
+              && pipes.stream().anyMatch(it -> !unwanted.contains(it) && it.probe().isPresent());
+      if (!standsIn) {
+        pipes = pipes.stream().filter(it -> !it.equals(pipe)).toList();
         pipe.tell("drop", HostClock.now());
         pipe.close();
         Objects.requireNonNull(watchers.remove(pipe)).interrupt();
         problems.report(subject(pipe), Optional.empty());
       }
     }
-    for (var address : addresses) {
-      if (!configured.contains(address)) {
-        var pipe = new KeeperPipe(directory, address);
-        next.add(pipe);
-        watchers.put(pipe, Thread.ofVirtual().name("virtual-ip").start(() -> watch(pipe)));
-      }
-    }
-    configured = addresses;
-    pipes = List.copyOf(next);
   }
 
   public void perform(NodeEffect.OnAddress order) {
@@ -98,7 +114,7 @@ public final class VirtualAddresses implements AutoCloseable {
       }
       case NodeEffect.DropAddress() -> tell("drop");
       case NodeEffect.AwaitAddressGone(var since) ->
-          Thread.ofVirtual().name("virtual-ip-gone").start(() -> awaitGone(since));
+          BackgroundTask.start("virtual-ip-gone", () -> awaitGone(since));
     }
   }
 
@@ -120,7 +136,7 @@ public final class VirtualAddresses implements AutoCloseable {
     return "virtual_ip " + pipe.address();
   }
 
-  private void tell(String line) {
+  private synchronized void tell(String line) {
     var now = HostClock.now();
     pipes.forEach(it -> it.tell(line, now));
   }
@@ -149,6 +165,7 @@ public final class VirtualAddresses implements AutoCloseable {
     var failed = 0;
     var reported = Optional.<String>empty();
     while (!Thread.currentThread().isInterrupted()) {
+      dropUnwanted(true);
       var problem = check(pipe);
       failed = problem.isPresent() ? Math.min(failed + 1, FAILED_CHECKS) : 0;
       var lasting = failed == FAILED_CHECKS ? problem : Optional.<String>empty();
@@ -164,7 +181,7 @@ public final class VirtualAddresses implements AutoCloseable {
 
   private synchronized void report(KeeperPipe pipe, Optional<String> problem) {
     if (pipes.contains(pipe)) {
-      problems.report(subject(pipe), problem);
+      problems.report(ConditionCode.VIRTUAL_IP_FAILING, subject(pipe), problem);
     }
   }
 
@@ -201,8 +218,8 @@ public final class VirtualAddresses implements AutoCloseable {
 
   /** The last order stands: a paused cluster keeps its addresses, and a deadline ends by itself. */
   @Override
-  public void close() {
-    watchers.values().forEach(Thread::interrupt);
+  public synchronized void close() {
+    watchers.values().forEach(BackgroundTask::interrupt);
     pipes.forEach(KeeperPipe::close);
   }
 }

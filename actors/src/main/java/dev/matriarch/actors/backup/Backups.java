@@ -1,10 +1,13 @@
 package dev.matriarch.actors.backup;
 
-import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.backup.FirstBackup;
 import dev.matriarch.protocol.backup.StanzaMismatch;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.BackupRequest;
@@ -20,17 +23,13 @@ import java.util.Optional;
  * supervisor; no method blocks.
  */
 public final class Backups {
-  private record Watches(
-      RepositoryWatch repository, ArchiverWatch archiver, List<Thread> threads) {}
-
-  private interface Loop {
-    void run() throws InterruptedException;
-  }
+  private record Watches(RepositoryWatch repository, BackgroundTask task) {}
 
   private final PostgresHost host;
   private final Problems problems;
   private final PgBackRestFile file;
-  private Optional<Watches> watches = Optional.empty();
+  private final ArchiverWatch archiver;
+  private volatile Optional<Watches> watches = Optional.empty();
   private Optional<BackupJob> job = Optional.empty();
   private int problemCount;
   private Instant serverStartedAt = Instant.EPOCH;
@@ -41,10 +40,18 @@ public final class Backups {
     this.host = host;
     this.problems = problems;
     file = new PgBackRestFile(host, problems);
+    // An archiver can also recover by dropping WAL, as with archive-push-queue-max.
+    archiver =
+        new ArchiverWatch(
+            host, problems, () -> watches.ifPresent(it -> it.repository().checkSoon()));
   }
 
-  /** Called after each decision. Returns what to publish. */
-  public Optional<BackupReport> look(NodeState node, Duration now) {
+  /**
+   * Called after each decision. Returns what to publish.
+   *
+   * @param archives whether WAL is archived, perhaps by another tool
+   */
+  public Optional<BackupReport> look(NodeState node, boolean archives, Duration now) {
     file.look(node, now);
     if (!node.holdsLease()) {
       job.ifPresent(it -> it.cancel(node.self() + " is no longer the leader"));
@@ -59,7 +66,7 @@ public final class Backups {
     var report =
         new BackupReport(
             watches.flatMap(it -> it.repository().known()),
-            watches.flatMap(it -> it.archiver().failure()),
+            archiver.look(node, archives || watches.isPresent(), now),
             job.map(BackupJob::report));
     show(settings.map(it -> BackupText.problems(report, it, Instant.now())).orElse(List.of()));
     return Optional.of(report).filter(_ -> watches.isPresent() || job.isPresent());
@@ -167,38 +174,23 @@ public final class Backups {
     stopWatching();
     var repository = new RepositoryWatch(new PgBackRest(host, settings.stanza()), subject);
     repository.advance(primary.flushed());
-    // An archiver can also recover by dropping WAL, as with archive-push-queue-max.
-    var archiver = new ArchiverWatch(host, repository::checkSoon);
-    var threads = List.of(begin("repository", repository::run), begin("archiver", archiver::run));
-    watches = Optional.of(new Watches(repository, archiver, threads));
+    var task = RepeatedCheck.loop("watch the repository", problems, repository::run);
+    watches = Optional.of(new Watches(repository, task));
     return watches.get();
-  }
-
-  /** On a hung disk a virtual thread would hold one of the few carriers. */
-  private static Thread begin(String name, Loop loop) {
-    return Thread.ofPlatform()
-        .daemon()
-        .name(name)
-        .start(() -> {
-          try {
-            loop.run();
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
   }
 
   private void stopWatching() {
     job.filter(BackupJob::isAutomatic)
         .ifPresent(it -> it.cancel("the backup settings or the data have changed"));
     attempts = 0;
-    watches.ifPresent(it -> it.threads().forEach(Thread::interrupt));
+    watches.ifPresent(it -> it.task().interrupt());
     watches = Optional.empty();
   }
 
   private void show(List<String> current) {
     for (var i = 0; i < Math.max(problemCount, current.size()); i++) {
-      problems.report("backup " + i, current.stream().skip(i).findFirst());
+      problems.report(
+          ConditionCode.BACKUP_PROBLEM, "backup " + i, current.stream().skip(i).findFirst());
     }
     problemCount = current.size();
   }

@@ -1,11 +1,12 @@
 package dev.matriarch.actors.pgbouncer;
 
-import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.conf.PoolerHba;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.sql.LookupFunction;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.pooler.CatalogAccess;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -72,6 +73,15 @@ final class LoginUpkeep {
     return file.includesLogins();
   }
 
+  boolean usesLookupRole() {
+    return host.settings()
+        .lookup()
+        .filter(role ->
+            seen.values().stream()
+                .anyMatch(it -> role.username().equals(it.config().get("auth_user"))))
+        .isPresent();
+  }
+
   void forgetAll() {
     seen.clear();
     problems.report(SUBJECT, Optional.empty());
@@ -122,7 +132,7 @@ final class LoginUpkeep {
       if (problems.about(SUBJECT).isEmpty()) {
         LOG.warn("{}", problem);
       }
-      problems.report(SUBJECT, Optional.of(problem));
+      problems.report(ConditionCode.PGBOUNCER_LOGINS, SUBJECT, Optional.of(problem));
     }
   }
 }

@@ -4,6 +4,7 @@ import dev.matriarch.actors.address.KeeperPipe;
 import dev.matriarch.actors.address.VirtualAddresses;
 import dev.matriarch.actors.backup.ArchiveAccessWatch;
 import dev.matriarch.actors.backup.Backups;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.operation.CheckpointBeforeStop;
 import dev.matriarch.actors.operation.CurrentOperation;
 import dev.matriarch.actors.operation.Operations;
@@ -18,16 +19,17 @@ import dev.matriarch.actors.upkeep.ForeignTimelines;
 import dev.matriarch.actors.upkeep.GuardianKeeper;
 import dev.matriarch.actors.upkeep.JobReport;
 import dev.matriarch.actors.upkeep.PrimaryChores;
-import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.actors.upkeep.RehearsalWatch;
 import dev.matriarch.actors.upkeep.RewindLoginWatch;
 import dev.matriarch.actors.upkeep.StallWatch;
 import dev.matriarch.actors.upkeep.StreamTlsWatch;
 import dev.matriarch.actors.upkeep.SyncKeeper;
+import dev.matriarch.actors.upkeep.VolumeWatch;
 import dev.matriarch.actors.upkeep.WalReceiverRetry;
 import dev.matriarch.actors.upkeep.WriteAttempts;
 import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.os.ProcessId;
@@ -35,6 +37,7 @@ import dev.matriarch.postgres.sql.ArrivingWal;
 import dev.matriarch.postgres.sql.OldestTransactions;
 import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.backup.BackupText;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -48,7 +51,6 @@ import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -64,17 +66,17 @@ public final class LocalServer {
       boolean ready,
       Rebuilding.Amount copied,
       Optional<Rehearsal> rehearsal,
-      List<String> problems,
       Optional<ArchiveBacklog> archiveBacklog,
-      Optional<BackupReport> backup) {
+      Optional<BackupReport> backup,
+      VolumeWatch.Found files) {
     public static final Upkeep NONE =
         new Upkeep(
             false,
             Rebuilding.Amount.UNKNOWN,
             Optional.empty(),
-            List.of(),
             Optional.empty(),
-            Optional.empty());
+            Optional.empty(),
+            VolumeWatch.Found.NONE);
   }
 
   private final PostgresHost host;
@@ -91,7 +93,7 @@ public final class LocalServer {
   private final RehearsalWatch rehearsals;
   private final RewindLoginWatch rewindLogin;
   private final StreamTlsWatch streamTls;
-  private final Problems problems = new Problems();
+  private final Problems problems;
   private final ConfigurationBackup configurationBackup;
   private final RecoveryNote recoveryNote;
   private final ForeignTimelines foreignTimelines;
@@ -101,6 +103,7 @@ public final class LocalServer {
   private final ConfigurationWatch configuration;
   private final PgBouncerKeeper pgBouncer;
   private final StallWatch stalls;
+  private final VolumeWatch disks;
   private final VirtualAddresses addresses;
 
   public LocalServer(
@@ -109,10 +112,12 @@ public final class LocalServer {
       Function<NodeId, WalBytes> walOf,
       NodeInbox inbox,
       Consumer<JobReport> reports,
+      Problems problems,
       NodeState node,
       Duration now) {
     this.host = host;
     this.inbox = inbox;
+    this.problems = problems;
     guardian = new GuardianKeeper(host, reports, node, now);
     probe =
         context.spawn(
@@ -129,14 +134,15 @@ public final class LocalServer {
     streamTls = new StreamTlsWatch(host, problems);
     sync = new SyncKeeper(host, reports);
     writes = new WriteAttempts(host, inbox);
-    stalls = new StallWatch(host, inbox);
+    stalls = new StallWatch(host, inbox, problems);
     chores = new PrimaryChores(host, inbox, reports, problems, now);
     configurationBackup = new ConfigurationBackup(host, problems);
     recoveryNote = new RecoveryNote(host.dataDir());
     foreignTimelines = new ForeignTimelines(host, problems);
     archive = new ArchiveWatch(host, problems, foreignTimelines);
-    archiveAccess = new ArchiveAccessWatch(host);
+    archiveAccess = new ArchiveAccessWatch(host, problems);
     backups = new Backups(host, problems);
+    disks = new VolumeWatch(host, problems);
     configuration = new ConfigurationWatch(host, problems);
     pgBouncer = new PgBouncerKeeper(host, inbox, problems);
     addresses =
@@ -234,7 +240,7 @@ public final class LocalServer {
       case NodeEffect.Cancel() -> current.cancel();
       case NodeEffect.MayFollow(var allowed) -> current.answer(allowed);
       case NodeEffect.StopNow(var immediate) ->
-          Thread.ofVirtual().name("stop-now").start(() -> host.stop(immediate));
+          BackgroundTask.start("stop-now", () -> host.stop(immediate));
       case NodeEffect.Adopt(var postmaster, var deadline) ->
           guardian.adopt(ProcessId.of(postmaster), deadline);
       case NodeEffect.RunCheckpoint() -> CheckpointBeforeStop.begin(host, inbox);
@@ -289,14 +295,15 @@ public final class LocalServer {
     streamTls.look(node, now);
     stalls.look(node, now);
     operations.turn(node, now);
-    var backup = backups.look(node, now);
+    var backup = backups.look(node, archive.backlog().isPresent(), now);
     var tests = Objects.requireNonNull(host.resources().restoreTests().get());
     problems.report(
+        ConditionCode.RESTORE_TEST_FAILED,
         "restore test",
         BackupText.failedTest(tests)
             .filter(_ -> node.holdsLease() && node.dynamic().backup().isPresent()));
     configurationBackup.look(node, backup, now);
-    foreignTimelines.look(node);
+    foreignTimelines.look(node, now);
     archive.look(node, now);
     archiveAccess.look(node, now);
     configuration.look(node, now);
@@ -305,8 +312,8 @@ public final class LocalServer {
         chores.isReady(),
         operations.copied(),
         Optional.of(rehearsals.look(node, now)),
-        problems.with(node.failures()),
         archive.backlog(),
-        BackupReport.of(backup, tests, recoveryNote.look(node)));
+        BackupReport.of(backup, tests, recoveryNote.look(node)),
+        disks.look(now));
   }
 }

@@ -1,8 +1,11 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.RewindLogin;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -22,12 +25,12 @@ public final class RewindLoginWatch {
   private final PostgresHost host;
   private final Problems problems;
   private final AtomicBoolean refusedBefore = new AtomicBoolean();
-  private Optional<Thread> running = Optional.empty();
-  private Duration nextAt = Duration.ZERO;
+  private final RepeatedCheck logins;
 
   public RewindLoginWatch(PostgresHost host, Problems problems) {
     this.host = host;
     this.problems = problems;
+    logins = new RepeatedCheck("check the rewind login", EVERY, problems);
   }
 
   /** Called after each decision. */
@@ -37,13 +40,10 @@ public final class RewindLoginWatch {
             .filter(it -> it.ready() && !node.holdsLease() && node.postgres().standby().isPresent())
             .flatMap(MemberStatus::postgres);
     if (leader.isEmpty() || !host.settings().rewinds(node.dynamic())) {
-      nextAt = now.plus(EVERY);
+      logins.suspend(now.plus(EVERY));
       report(Optional.empty());
-    } else if (now.compareTo(nextAt) >= 0 && running.filter(Thread::isAlive).isEmpty()) {
-      nextAt = now.plus(EVERY);
-      running =
-          Optional.of(
-              Thread.ofVirtual().name(SUBJECT).start(() -> check(leader.get(), node.dynamic())));
+    } else {
+      logins.run(now, () -> check(leader.get(), node.dynamic()));
     }
   }
 
@@ -55,6 +55,9 @@ public final class RewindLoginWatch {
   /** One refusal is not reported: an operator may be changing the password. */
   private void report(Optional<String> refusal) {
     var isRepeated = refusedBefore.getAndSet(refusal.isPresent());
-    problems.report(SUBJECT, refusal.filter(_ -> isRepeated).map("cannot use pg_rewind: "::concat));
+    problems.report(
+        ConditionCode.REWIND_LOGIN_REFUSED,
+        SUBJECT,
+        refusal.filter(_ -> isRepeated).map("cannot use pg_rewind: "::concat));
   }
 }

@@ -2,12 +2,12 @@ package dev.matriarch.actors.address;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import dev.matriarch.protocol.lifecycle.state.server.Failures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ class VirtualAddressesTest {
 
       addresses.expect(true);
       assertThat(inputs.poll(1, TimeUnit.MINUTES)).isInstanceOf(NodeInput.Changed.class);
-      assertThat(problems.with(Failures.NONE).toString()).contains(ADDRESS, "no majority grants");
+      assertThat(problems.all().toString()).contains(ADDRESS, "no majority grants");
     } finally {
       keeper.destroy();
     }
@@ -61,5 +61,20 @@ class VirtualAddressesTest {
 
     assertThat(Files.readString(first)).isEqualToIgnoringWhitespace("keep drop");
     assertThat(Files.readString(second)).contains("keep").doesNotContain("drop");
+  }
+
+  @Test
+  void keepsAReplacedAddressUntilTheNewOneHasItsKeeper(@TempDir Path folder) throws Exception {
+    var other = "2001:db8::a";
+    var first = Files.createFile(folder.resolve(ADDRESS));
+    try (var addresses = new VirtualAddresses(folder, List.of(ADDRESS), _ -> {}, new Problems())) {
+      addresses.configure(List.of(other));
+      addresses.perform(new NodeEffect.KeepAddress());
+      assertThat(first).content().contains("keep").doesNotContain("drop");
+
+      Files.createFile(folder.resolve(other));
+      TestHost.eventually(
+          "the old address is dropped", () -> Files.readString(first).contains("drop"));
+    }
   }
 }

@@ -1,9 +1,11 @@
 // Puts the newest picture of the cluster on the page.
 import { el, show } from './dom.js';
+import { followEvents } from './events.js';
 import { Live } from './live.js';
 import { members } from './members.js';
 import { candidates, listen } from './orders.js';
-import { failovers, happened, recent } from './past.js';
+import { failovers, recent } from './past.js';
+import { time } from './words.js';
 
 const at = (id) => document.getElementById(id);
 const MARKS = { well: '✓', note: '✓', warning: '!', alarm: '✕' };
@@ -22,7 +24,8 @@ function wellbeing(picture) {
       backup && el('p', { class: 'backup' }, `${backup}.`),
       concerns.some((it) => it.text !== forecast?.text) && el('ul', { class: 'concerns' },
         concerns.filter((it) => it.text !== forecast?.text).map((it) =>
-          el('li', { class: it.weight }, el('b', {}, `${it.text}.`), ' ', it.advice ?? '')))),
+          el('li', { class: it.weight }, el('b', {}, `${it.text}.`), ' ', it.advice ?? '', ' ',
+            it.code && el('small', {}, it.since ? `(${it.code}, since ${time(it.since)})` : `(${it.code})`))))),
   ];
 }
 
@@ -66,7 +69,6 @@ function draw(picture) {
     (picture.settings || picture.tls === 'required') && button('settings', 'Configuration …'));
   show(at('members'), ...members(picture));
   show(at('failovers'), ...failovers(picture));
-  show(at('happened'), ...happened(picture));
   show(at('facts'), ...facts(picture));
 }
 
@@ -84,3 +86,4 @@ const live = new Live(draw, (failed, known) => {
 });
 
 listen(() => newest, () => live.base);
+followEvents(at('happened'), () => newest, () => live.base);

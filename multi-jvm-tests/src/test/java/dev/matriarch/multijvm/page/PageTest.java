@@ -9,6 +9,8 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -35,7 +37,10 @@ class PageTest {
 
   @Test
   void thePageShowsAFailOverAlsoWhenItsOwnAgentDies() throws IOException {
+    var announced = Files.createFile(cluster.folder().resolve("announced"));
+    Files.setPosixFilePermissions(announced, PosixFilePermissions.fromString("rw-rw-rw-"));
     for (var node : cluster.nodes()) {
+      node.edit(it -> it + "\nevents: {command: tee -a %s}\n".formatted(announced));
       node.edit("restapi:\n", "restapi:\n  authentication: {username: admin, password: 'wörd'}\n");
     }
     cluster.startAll();
@@ -55,6 +60,8 @@ class PageTest {
       browser.awaitText("#failovers", "promotion");
       browser.awaitText("#wellbeing", leader.name() + " is unreachable");
       browser.awaitText("#orders", "Switch over");
+      browser.awaitText("#happened", next.name() + " was promoted to primary");
+      browser.awaitText("#happened", "Events of %s may be missing".formatted(leader.name()));
       keep(browser, "lost");
 
       leader.start();
@@ -64,6 +71,11 @@ class PageTest {
       keep(browser, "well");
       switchBack(browser, leader, next);
       changeASetting(browser);
+      for (var events : List.of(next.operate("events", "-f", "tsv"), Files.readString(announced))) {
+        assertThat(events)
+            .containsOnlyOnce(next.name() + " was promoted to primary")
+            .containsOnlyOnce("a <b>new</b> kernel");
+      }
       assertThat(browser.complaints())
           .filteredOn(it -> !it.contains("\"source\":\"network\""))
           .as("exceptions, and what the security policy forbids")
@@ -105,7 +117,7 @@ class PageTest {
     assertThat(browser.text("dialog .go")).isEqualTo("Apply changes");
     browser.click("dialog .go");
     browser.awaitText("#said", "The configuration was changed");
-    browser.awaitText("#happened", "The dynamic configuration was changed");
+    browser.awaitText("#happened", "PUT /config on ");
     browser.awaitText("#facts", "(ttl 7 s)");
   }
 

@@ -183,6 +183,8 @@ public final class StatusBuilder {
         slots,
         Optional.empty(),
         poolers,
+        Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 }

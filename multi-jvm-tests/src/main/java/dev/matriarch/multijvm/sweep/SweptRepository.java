@@ -11,10 +11,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The pgBackRest repository of a {@link SweptCluster}. */
-record SweptRepository(TestCluster cluster, Path directory) {
+/** The pgBackRest repository of a cluster whose agents manage the backups. */
+public record SweptRepository(TestCluster cluster, Path directory) {
   /** Configures the members, which must not have started. */
-  static SweptRepository of(TestCluster cluster) {
+  public static SweptRepository of(TestCluster cluster) {
     var directory = cluster.directory("repository");
     var included = cluster.directory("conf.d");
     UncheckedFiles.write(
@@ -33,7 +33,7 @@ record SweptRepository(TestCluster cluster, Path directory) {
     return new SweptRepository(cluster, directory);
   }
 
-  void awaitFirstBackup() {
+  public void awaitFirstBackup() {
     Await.until(
         "the first backup",
         Bounds.RECOVERY,

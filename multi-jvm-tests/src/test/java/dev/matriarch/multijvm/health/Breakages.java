@@ -1,0 +1,262 @@
+package dev.matriarch.multijvm.health;
+
+import static dev.matriarch.multijvm.health.Breakage.Effect.CONGESTION;
+import static dev.matriarch.multijvm.health.Breakage.Effect.OUTAGE;
+import static dev.matriarch.multijvm.health.Breakage.Effect.PRIMARY_STAYS;
+import static dev.matriarch.multijvm.health.Breakage.Effect.WRITES_RESUME;
+import static dev.matriarch.multijvm.health.Breakage.cured;
+import static dev.matriarch.multijvm.health.Breakage.reported;
+
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.NodeFile;
+import dev.matriarch.multijvm.health.Client.Service;
+import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.testkit.Target;
+import dev.matriarch.testkit.WriteLog;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+
+/** The cases of {@link HealthTest}, in the order in which they run. */
+final class Breakages {
+  /** Longer than the lease. */
+  private static final Duration THREAD_SHORTAGE = Duration.ofSeconds(18);
+
+  static final List<Breakage> ALL =
+      List.of(
+          reported(
+              "agent-database-dropped",
+              "login_refused",
+              PRIMARY_STAYS,
+              Breakages::dropAgentDatabase),
+          cured(
+              "all-shared-memory-removed",
+              WRITES_RESUME,
+              it -> {
+                it.watched.cluster().nodes().forEach(it::removeSharedMemory);
+                it.awaitClient(it.watched.direct(it.primary), Service.NOTHING);
+              }),
+          cured("leader-without-threads", PRIMARY_STAYS, Breakages::denyThreads),
+          reported(
+              "connections-exhausted", "overloaded", CONGESTION, Breakages::exhaustConnections),
+          reported(
+              "primary-port-closed",
+              "(primary|standby)_unreachable",
+              WRITES_RESUME,
+              it -> {
+                it.drop(it.primary, "tcp dport 5432");
+                // Meanwhile no client uses the PgBouncer on the primary's host.
+                it.watched
+                    .cluster()
+                    .awaitPrimary(List.of(it.standby, it.bystander), Comparison.LIMIT);
+              }),
+          reported(
+              "replay-paused",
+              "not_replicating",
+              PRIMARY_STAYS,
+              it -> {
+                it.execute(it.standby, "SELECT pg_wal_replay_pause()");
+                it.repairBy(() -> it.execute(it.standby, "SELECT pg_wal_replay_resume()"));
+              }),
+          reported(
+              "standby-library-missing",
+              "logins_failing",
+              PRIMARY_STAYS,
+              it -> it.alterSystem(it.standby, "session_preload_libraries", "missing")),
+          reported(
+              "standby-cut-from-primary",
+              "not_replicating",
+              PRIMARY_STAYS,
+              it ->
+                  it.drop(
+                      it.primary,
+                      "ip saddr %s tcp dport 5432".formatted(it.standby.place().host()))),
+          reported(
+              "all-agents-killed",
+              "MatriarchClusterDown|list failed|not responding",
+              OUTAGE,
+              it -> it.watched.cluster().nodes().forEach(JvmNode::killAgent)),
+          cured(
+              "synchronous-standby-unknown",
+              PRIMARY_STAYS,
+              it -> it.alterSystem(it.primary, "synchronous_standby_names", "ghost")),
+          cured("lookup-role-locked", PRIMARY_STAYS, it -> lockRole(it, "pgbouncer_lookup")),
+          reported(
+              "pgbouncer-suspended",
+              "pgbouncer_failing",
+              PRIMARY_STAYS,
+              it -> it.suspend(it.standby, "pgbouncer .*")),
+          reported(
+              "repository-unwritable",
+              "archive_failing",
+              PRIMARY_STAYS,
+              Breakages::protectRepository),
+          reported(
+              "standby-port-closed",
+              "standby_unreachable",
+              PRIMARY_STAYS,
+              it -> it.drop(it.standby, "tcp dport 5432")),
+          reported(
+              "disk-nearly-full",
+              "disk_low",
+              PRIMARY_STAYS,
+              it -> {
+                it.watched.disk(it.primary).leaveFree(200L << 20);
+                it.repairBy(it.watched.disk(it.primary)::makeRoom);
+              }),
+          cured(
+              "standby-postmaster-suspended",
+              PRIMARY_STAYS,
+              it -> {
+                it.suspend(it.standby, "\\S*/postgres .*");
+                it.awaitClient(it.watched.direct(it.standby), Service.NOTHING);
+              }),
+          reported(
+              "pgbouncer-left-paused",
+              "pgbouncer_",
+              CONGESTION,
+              it -> it.console(it.standby, "PAUSE", "RESUME")),
+          reported(
+              "replication-role-locked",
+              "not_replicating",
+              PRIMARY_STAYS,
+              it -> lockRole(it, "replicator")),
+          reported(
+              "standby-hba-edited",
+              "members_differ|configuration_problem",
+              PRIMARY_STAYS,
+              it -> {
+                var line = "host all reports all reject\n";
+                it.edit(it.standby, "pg_hba.conf", line::concat);
+                it.repairBy(
+                    () -> it.edit(it.standby, "pg_hba.conf", text -> text.replace(line, "")));
+              }),
+          cured(
+              "wal-receiver-suspended",
+              PRIMARY_STAYS,
+              it -> {
+                it.suspend(it.standby, "postgres: .*walreceiver.*");
+                it.awaitClient(it.watched.direct(it.standby), Service.STALE_READS);
+              }),
+          reported(
+              "primary-disk-hung",
+              "not_replicating|voter_disk_slow",
+              WRITES_RESUME,
+              it -> {
+                it.watched.disk(it.primary).freeze();
+                it.repairBy(it.watched.disk(it.primary)::thaw);
+              }),
+          reported(
+              "primary-host-crashed",
+              "member_unreachable",
+              WRITES_RESUME,
+              it -> it.primary.crash()),
+          reported("primary-read-only", "commits_failing", WRITES_RESUME, Breakages::makeReadOnly),
+          reported(
+              "pgbouncer-database-disabled",
+              "pgbouncer_",
+              PRIMARY_STAYS,
+              Breakages::disableDatabase),
+          reported(
+              "primary-port-closed-while-pooled",
+              "primary_unreachable",
+              WRITES_RESUME,
+              it -> {
+                it.drop(it.primary, "tcp dport 5432");
+                it.awaitClient(it.watched.direct(it.primary), Service.NOTHING);
+                it.judgeServerBy(it.primary, it.pooled(it.primary));
+              }));
+
+  private Breakages() {}
+
+  private static void dropAgentDatabase(Scene scene) throws SQLException {
+    scene.execute(scene.primary, "DROP DATABASE postgres WITH (FORCE)");
+    scene.repairBy(() -> scene.execute(scene.primary, "CREATE DATABASE postgres"));
+    Await.pause(WatchedCluster.START_TIMEOUT.plusSeconds(5));
+  }
+
+  private static void makeReadOnly(Scene scene) throws SQLException {
+    var watched = scene.watched;
+    scene.execute(
+        scene.primary,
+        "CREATE ROLE batch LOGIN IN ROLE app PASSWORD '%s'".formatted(NodeFile.PASSWORD),
+        "ALTER ROLE batch SET default_transaction_read_only = off");
+    scene.alterSystem(scene.primary, "default_transaction_read_only", "on");
+    scene.awaitClient(watched.direct(scene.primary), Service.READS);
+    for (var node : watched.cluster().nodes()) {
+      var pooler = watched.poolers().place(node);
+      scene.judgeServerBy(
+          node, new Client(watched.target(node, node.place(), "app", "batch"), scene.log));
+      scene.judgePoolerBy(
+          node, new Client(watched.target(node, pooler, "app", "batch"), scene.log));
+    }
+  }
+
+  private static void disableDatabase(Scene scene) throws SQLException {
+    var watched = scene.watched;
+    scene.execute(scene.primary, "CREATE DATABASE other OWNER app");
+    var log = WriteLog.create(watched.target(scene.primary, scene.primary.place(), "other", "app"));
+    scene.console(scene.standby, "DISABLE app", "ENABLE app");
+    scene.awaitClient(watched.pooled(scene.standby), Service.NOTHING);
+    var other =
+        watched.target(scene.standby, watched.poolers().place(scene.standby), "other", "app");
+    scene.judgePoolerBy(scene.standby, new Client(other, log));
+  }
+
+  private static void denyThreads(Scene scene) {
+    var cluster = scene.watched.cluster();
+    var pid = "--pid=" + scene.primary.agentPid().orElseThrow();
+    var limit = cluster.asPostgres("prlimit", pid, "--nproc", "--noheadings", "-oSOFT").require();
+    cluster.asPostgres("prlimit", pid, "--nproc=1:").require();
+    Await.pause(THREAD_SHORTAGE);
+    cluster.asPostgres("prlimit", pid, "--nproc=" + limit.strip() + ":").require();
+  }
+
+  /** Like an application that leaks connections, it also takes those that become free later. */
+  private static void exhaustConnections(Scene scene) {
+    var target = scene.watched.direct(scene.primary);
+    var links = new ConcurrentLinkedQueue<Target.Link>();
+    var leak = Executors.newSingleThreadScheduledExecutor();
+    var _ =
+        leak.scheduleWithFixedDelay(
+            () -> {
+              try {
+                while (!leak.isShutdown()) {
+                  links.add(target.connect());
+                }
+              } catch (SQLException _) {
+                // None is left for now.
+              }
+            },
+            0,
+            500,
+            TimeUnit.MILLISECONDS);
+    scene.repairBy(() -> {
+      leak.close();
+      links.forEach(Target.Link::abort);
+    });
+    scene.awaitClient(target, Service.NOTHING);
+  }
+
+  private static void lockRole(Scene scene, String role) throws SQLException {
+    scene.execute(scene.primary, "ALTER ROLE %s NOLOGIN".formatted(role));
+    scene.repairBy(() -> scene.execute(scene.primary, "ALTER ROLE %s LOGIN".formatted(role)));
+    scene.endSessions("usename = '%s'".formatted(role));
+  }
+
+  private static void protectRepository(Scene scene) throws SQLException {
+    var directory = scene.watched.repository().directory().toString();
+    var nextSegment = "SELECT pg_logical_emit_message(false, 'health', ''), pg_switch_wal()";
+    OsProcess.require(List.of("chmod", "-R", "u-w", directory));
+    scene.repairBy(() -> {
+      OsProcess.require(List.of("chmod", "-R", "u+w", directory));
+      // Otherwise the archiver waits a minute before its next attempt.
+      scene.execute(scene.primary, nextSegment);
+    });
+    scene.execute(scene.primary, nextSegment);
+  }
+}

@@ -13,6 +13,8 @@ import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.postgres.file.ArchiveQueue;
+import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -234,6 +236,9 @@ class ArchiveAfterFailoverTest {
   }
 
   private List<String> problems() {
-    return b.view.get().flatMap(it -> it.self().problems()).orElse(List.of());
+    return b.view.get().flatMap(it -> it.self().conditions()).orElse(List.of()).stream()
+        .filter(it -> it.has(ConditionCode.ARCHIVE_GAP))
+        .map(Condition::text)
+        .toList();
   }
 }

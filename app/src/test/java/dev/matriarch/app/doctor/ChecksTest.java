@@ -138,7 +138,7 @@ final class ChecksTest {
     }
     var peers =
         Stream.of(Peer.State.RUNNING, Peer.State.NOT_RUNNING)
-            .map(it -> new Peer("b", Peer.Service.POSTGRESQL, address, it))
+            .map(it -> new Peer(it.name(), Peer.Service.POSTGRESQL, address, it))
             .toList();
 
     assertThat(PortChecks.outgoing(peers))

@@ -236,7 +236,9 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       case Ask(BackupRequest request, var replyTo) ->
           with.supervisor().tell(new Supervisor.Backup(request, replyTo));
       case Ask(RestartRequest request, var replyTo) -> restart(request, replyTo::tell);
-      case Ask(RestartSchedule request, var replyTo) -> schedules.change(request, replyTo::tell);
+      case Ask(RestartSchedule request, var replyTo) ->
+          schedules.change(
+              request, it -> with.supervisor().tell(new Supervisor.Confirm(it, replyTo)));
       case Ask(RebuildRequest request, var replyTo) ->
           view()
               .ifPresentOrElse(

@@ -8,6 +8,7 @@ import dev.matriarch.actors.server.LocalServer;
 import dev.matriarch.actors.server.StatusPublisher;
 import dev.matriarch.actors.server.TurnTimer;
 import dev.matriarch.actors.upkeep.JobReport;
+import dev.matriarch.actors.upkeep.LoginWatch;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.HostClock;
@@ -84,6 +85,9 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
 
   record Task(NodeTask task) implements Command {}
 
+  /** Passes the answer on once the member's status shows what the request has changed. */
+  record Confirm(OperatorAnswer answer, ActorRef<OperatorAnswer> replyTo) implements Command {}
+
   record Restart(Duration timeout, ActorRef<OperatorAnswer> replyTo) implements Command {}
 
   record Backup(BackupRequest request, ActorRef<OperatorAnswer> replyTo) implements Command {}
@@ -111,6 +115,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   private final ActorRef<ElectionEffect.Verdict> syncVerdicts;
   private final ActorRef<ElectionEffect.Verdict> upgradeVerdicts;
   private final StatusPublisher publisher;
+  private final LoginWatch logins;
 
   /** Absent on a witness. */
   private final Optional<LocalServer> server;
@@ -138,6 +143,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         new FailoverTracker(publisher.shown().map(NodeView::failovers).orElse(FailoverLog.EMPTY));
     var self = context.getSelf();
     NodeInbox inbox = made -> self.tell(new Input(made));
+    logins = new LoginWatch(host, inbox);
     verdicts = context.spawn(forEach(Journal::changed), "verdicts");
     syncVerdicts =
         context.spawn(
@@ -217,6 +223,10 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       case Stop(var replyTo) -> {
         stopReply = Optional.of(replyTo);
         take(new NodeInput.StopAsked(now));
+      }
+      case Confirm(var answer, var replyTo) -> {
+        take(new NodeInput.Changed(now));
+        replyTo.tell(answer);
       }
       case Poll() -> {
         next.fired();
@@ -346,6 +356,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   private void publish(Decision decision, Duration pollIn, Duration now) {
     failovers.unrecordedSummary(node, now).ifPresent(this::propose);
     server.flatMap(it -> it.createdSlots(node, now)).ifPresent(this::propose);
+    logins.look(node, now);
     var upkeep = server.map(it -> it.keepUp(node, now)).orElse(LocalServer.Upkeep.NONE);
     journal.look(node, publisher.show(node, upkeep, failovers.log(), decision, now), now);
     var hurries = !failovers.isSettled() && POLL_DURING_FAILOVER.compareTo(pollIn) < 0;

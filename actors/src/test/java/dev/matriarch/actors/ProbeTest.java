@@ -3,7 +3,9 @@ package dev.matriarch.actors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.server.Probe;
+import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.model.Lsn;
@@ -100,6 +102,18 @@ class ProbeTest {
 
     Files.delete(host.dataDir().resolve("global/pg_control"));
     assertThat(look()).isInstanceOf(Seen.Unusable.class);
+  }
+
+  @Test
+  void dataThatCannotStartAsAStandbyIsNotAdopted() throws Exception {
+    done(host.postgres.initialise(host.dynamic(), () -> HostClock.bootMillis() + 600_000, _ -> {}));
+    done(host.postgres.stop(false));
+    TestInstance.run(
+        PgFixture.OS_USER, TestInstance.BINARIES.program("pg_resetwal"), host.dataDir().toString());
+
+    assertThat(look())
+        .isInstanceOfSatisfying(
+            Seen.Unusable.class, it -> assertThat(it.reason()).contains("wal_level = replica"));
   }
 
   @Test

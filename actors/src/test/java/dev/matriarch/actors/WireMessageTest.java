@@ -47,6 +47,7 @@ import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.settings.ServerProfile;
 import dev.matriarch.protocol.status.Ability;
+import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.Failover;
@@ -457,7 +458,10 @@ class WireMessageTest {
                         Optional.of("no stanza"),
                         Optional.of("0123456789abcdef"))),
                 Optional.of(STORE),
-                Optional.of(1))),
+                Optional.of(1),
+                Optional.of(
+                    new Access(
+                        Set.of(new NodeId("node-b")), Set.of(new NodeId("node-c")), true, true)))),
         Optional.of("no commit has succeeded for 10 s: a commit does not return"),
         Optional.of(B),
         Optional.of(new EarlyFollowers(B, Set.of(A))),

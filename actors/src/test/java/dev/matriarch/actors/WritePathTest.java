@@ -1,6 +1,7 @@
 package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.postgres.FrozenDisk;
@@ -13,6 +14,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -170,6 +172,23 @@ class WritePathTest {
       TestHost.eventually(
           "all has ended", () -> !RunningPostmaster.isStuckInKernel(hostA.dataDir()));
     }
+  }
+
+  /** As after logind's {@code RemoveIPC}. Before version 15, a login needs no such segment. */
+  @Test
+  void aPrimaryWhoseSharedMemoryWasRemovedIsRestarted() throws Exception {
+    assumeTrue(Integer.parseInt(hostA.query("SHOW server_version_num")) >= 15_0000);
+    var before = hostA.postmaster();
+    for (var line : hostA.query("SELECT pg_read_file('/proc/self/maps')").lines().toList()) {
+      if (line.contains("/dev/shm/PostgreSQL.")) {
+        Files.deleteIfExists(Path.of(line.substring(line.indexOf('/'))));
+      }
+    }
+
+    TestHost.eventually("a restart", () -> hostA.hasRestartedSince(before));
+    TestHost.eventually("a login", () -> hostA.answers("SELECT pg_is_in_recovery()", "f"));
+    a.decides("the leader with the lock");
+    a.forgetTold(LeadershipRequest.GiveUp.class);
   }
 
   @Test

@@ -26,6 +26,7 @@ import dev.matriarch.protocol.settings.RoutingSettings;
 import dev.matriarch.protocol.settings.Security;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
+import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.DiskSpace;
 import dev.matriarch.protocol.status.Failover;
@@ -73,6 +74,7 @@ public final class Views {
   private Optional<Lsn> received = Optional.of(LEADER_LSN);
   private Optional<Lsn> replayed = Optional.of(LEADER_LSN);
   private Optional<String> replicationState = Optional.of("streaming");
+  private Ability ability = Ability.FREE;
   private InstanceDetail detail = InstanceDetail.NONE;
   private WritePathStatus writePath = WritePathStatus.HEALTHY;
   private boolean holdsLease;
@@ -485,7 +487,7 @@ public final class Views {
             .filter(_ -> node.equals(self))
             .or(() -> Optional.of(Long.valueOf(node.value().substring(2))))
             .filter(_ -> sync.isPresent()),
-        Optional.of(Ability.FREE),
+        Optional.of(node.equals(self) ? ability : Ability.FREE),
         trouble.filter(_ -> node.equals(self)),
         Optional.empty(),
         Optional.empty(),
@@ -504,5 +506,20 @@ public final class Views {
         Optional.empty(),
         Optional.empty(),
         Optional.empty());
+  }
+
+  public Views missing(NodeId server) {
+    var access = Optional.of(new Access(Set.of(), Set.of(server), true, false));
+    ability =
+        new Ability(
+            Set.of(),
+            Optional.empty(),
+            true,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            access);
+    return this;
   }
 }

@@ -19,6 +19,7 @@ import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.ReachRules;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -32,7 +33,6 @@ import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
-import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.ArchiveBacklog;
@@ -368,11 +368,10 @@ public final class Operations {
   private Supplier<OperationResult> fetch(
       NodeState node, ElectionOrders.Fetch fetch, DynamicSettings dynamic) {
     var source = Upstream.of(node, fetch.from());
-    // A standby that accepts no clients refuses replication connections too.
     var files =
         node.members()
             .of(fetch.from())
-            .filter(it -> it.state() == PgState.STARTING)
+            .filter(it -> ReachRules.fetchesThroughAgent(node, it))
             .map(it -> walOf.apply(it.node()));
     return () ->
         source

@@ -95,8 +95,10 @@ final class RepositoryCatchUp {
                   "catching up from the backup repository, to {}",
                   it.range().ends().lastEntry().getValue()),
           () -> LOG.info("no longer reading WAL from the backup repository"));
-      var task = needsRestart(node) ? NodeTask.RESTART : NodeTask.CONFIGURE;
-      inbox.send(at -> new NodeInput.TaskAsked(at, task));
+      inbox.send(at ->
+          needsRestart(node)
+              ? new NodeInput.RestartNeeded(at, "restore_command has changed")
+              : new NodeInput.TaskAsked(at, NodeTask.CONFIGURE));
     }
   }
 

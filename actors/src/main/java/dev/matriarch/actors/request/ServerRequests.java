@@ -2,7 +2,7 @@ package dev.matriarch.actors.request;
 
 import dev.matriarch.postgres.CopySpace;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.StartCheck;
+import dev.matriarch.postgres.Precheck;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.backup.DeltaRules;
 import dev.matriarch.protocol.node.state.NodeTask;
@@ -14,11 +14,8 @@ import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -37,19 +34,21 @@ public record ServerRequests(
       replyTo.tell(failed(obstacle.get()));
       return;
     }
-    check(
-        "start-check",
-        it ->
-            view.self().state() == PgState.RUNNING
-                ? new StartCheck(it).ofRestart(view.settings())
-                : Optional.<String>empty(),
+    Runnable begin = () -> beginRestart.accept(request.timeout().orElse(RESTART_TIMEOUT), replyTo);
+    if (host.isEmpty() || view.self().state() != PgState.RUNNING) {
+      begin.run();
+      return;
+    }
+    Precheck.ofRestart(
+        host.get(),
+        view.settings(),
         failure ->
             failure.ifPresentOrElse(
                 it ->
                     replyTo.tell(
                         failed(
                             "PostgreSQL was not restarted, because it would fail to start: " + it)),
-                () -> beginRestart.accept(request.timeout().orElse(RESTART_TIMEOUT), replyTo)));
+                begin));
   }
 
   /** Answers after the check of the disk space, because the copy may take hours. */
@@ -69,9 +68,9 @@ public record ServerRequests(
     }
     // A canceled copy is removed, not kept.
     var isCopying = self.rebuilding().filter(it -> !it.rewinds()).isPresent();
-    check(
+    Precheck.begin(
         "copy-space",
-        it -> isCopying ? Optional.<CopySpace>empty() : CopySpace.of(it.dataDir()),
+        () -> isCopying ? Optional.<CopySpace>empty() : CopySpace.of(host.orElseThrow().dataDir()),
         space -> replyTo.tell(rebuild(request, space)));
   }
 
@@ -108,21 +107,6 @@ public record ServerRequests(
         new SourceChecks(host.get(), view.get())::describe,
         replyTo::tell,
         e -> replyTo.tell(failed(e.toString())));
-  }
-
-  private interface Check<T> {
-    Optional<T> on(PostgresHost host) throws IOException;
-  }
-
-  /** A check that fails, or hangs with the disk, finds nothing and does not hold up the request. */
-  private <T> void check(String name, Check<T> check, Consumer<Optional<T>> then) {
-    var found = new CompletableFuture<Optional<T>>();
-    BlockingWork.start(
-        name,
-        () -> host.isPresent() ? check.on(host.get()) : Optional.<T>empty(),
-        found::complete,
-        _ -> found.complete(Optional.empty()));
-    var _ = found.completeOnTimeout(Optional.empty(), 15, TimeUnit.SECONDS).thenAccept(then);
   }
 
   private static OperatorAnswer failed(String why) {

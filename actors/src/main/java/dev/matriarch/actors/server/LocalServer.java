@@ -29,10 +29,12 @@ import dev.matriarch.actors.upkeep.WalReceiverRetry;
 import dev.matriarch.actors.upkeep.WriteAttempts;
 import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.Precheck;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.os.ProcessId;
+import dev.matriarch.postgres.process.WalReceiverWakeUp;
 import dev.matriarch.postgres.sql.ArrivingWal;
 import dev.matriarch.postgres.sql.OldestTransactions;
 import dev.matriarch.postgres.wal.WalBytes;
@@ -243,6 +245,12 @@ public final class LocalServer {
           BackgroundTask.start("stop-now", () -> host.stop(immediate));
       case NodeEffect.Adopt(var postmaster, var deadline) ->
           guardian.adopt(ProcessId.of(postmaster), deadline);
+      case NodeEffect.CheckStart() ->
+          Precheck.ofRestart(
+              host, node.dynamic(), it -> inbox.send(now -> new NodeInput.StartChecked(now, it)));
+      case NodeEffect.Reconnect(var postmaster) ->
+          BackgroundTask.start(
+              "reconnect", () -> WalReceiverWakeUp.reconnect(ProcessId.of(postmaster)));
       case NodeEffect.RunCheckpoint() -> CheckpointBeforeStop.begin(host, inbox);
       case NodeEffect.ListTransactions() ->
           BlockingWork.start(

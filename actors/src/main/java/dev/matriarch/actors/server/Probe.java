@@ -312,6 +312,12 @@ public final class Probe {
   }
 
   private Seen down(ControlData control, Shutdown shutdown, Optional<ClusterRecord> record) {
+    if (control.walLevel().equals("minimal")
+        && record.flatMap(ClusterRecord::systemIdentifier).isEmpty()) {
+      return new Seen.Unusable(
+          "the data cannot be adopted, because it was last used with wal_level = minimal. Stop the"
+              + " agent, and start and stop PostgreSQL once with wal_level = replica.");
+    }
     var newest = control.newest();
     if (shutdown == Shutdown.STANDBY
         || isAccepted(control, record)

@@ -15,6 +15,7 @@ import dev.matriarch.protocol.explain.ClusterConditions;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.formation.FormationView;
 import dev.matriarch.protocol.lifecycle.BlockedCommits;
+import dev.matriarch.protocol.lifecycle.LoginRules;
 import dev.matriarch.protocol.lifecycle.MemberReport;
 import dev.matriarch.protocol.lifecycle.WriteRules;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -30,6 +31,7 @@ import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.Service;
 import dev.matriarch.protocol.status.Silence;
 import dev.matriarch.protocol.status.StoreReport;
 import java.time.Duration;
@@ -182,7 +184,7 @@ public final class StatusPublisher {
         new NodeView(
             agent.scope(),
             status,
-            detail(node),
+            detail(node).with(LoginRules.service(node, now)),
             node.holdsLease(),
             leaseUntil(node),
             node.leader(),
@@ -235,7 +237,8 @@ public final class StatusPublisher {
                 status.walSenders().stream().map(StatusPublisher::row).toList(),
                 status.slots(),
                 fencedAt,
-                node.tasks().restarting()))
+                node.tasks().restarting(),
+                Service.AS_OBSERVED))
         .orElse(
             node.tasks().restarting()
                 ? InstanceDetail.RESTARTING

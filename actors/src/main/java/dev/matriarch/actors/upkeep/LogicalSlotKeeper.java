@@ -17,7 +17,6 @@ import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
@@ -183,7 +182,8 @@ final class LogicalSlotKeeper {
           String.join(", ", names));
       restartedAt = Optional.of(now);
       host.resources().slotFiles().schedule(change);
-      inbox.send(at -> new NodeInput.TaskAsked(at, NodeTask.RESTART));
+      inbox.send(
+          at -> new NodeInput.RestartNeeded(at, "its copies of logical slots have to change"));
     }
   }
 

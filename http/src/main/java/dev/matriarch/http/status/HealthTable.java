@@ -6,8 +6,10 @@ import dev.matriarch.http.status.NodeSnapshot.SyncPart;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.Service;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -73,6 +75,7 @@ final class HealthTable {
    */
   static boolean isReady(Query query, Optional<NodeSnapshot> snapshot, long lagMaxBytes) {
     return snapshot
+        .filter(known -> known.view().detail().service() != Service.FAILING)
         .filter(known ->
             (known.holdsLock() && !isBootstrapping(known)) || isClose(query, known, lagMaxBytes))
         .isPresent();
@@ -81,20 +84,52 @@ final class HealthTable {
   private static boolean passes(HealthCheck check, Query query, NodeSnapshot snapshot) {
     return switch (check) {
       case STANDBY_LEADER ->
-          leads(snapshot) && snapshot.view().self().role() == PgRole.STANDBY_LEADER;
+          servesAsLeader(snapshot) && snapshot.view().self().role() == PgRole.STANDBY_LEADER;
       case LEADER -> leads(snapshot);
-      case PRIMARY -> leads(snapshot) && snapshot.view().settings().standbyCluster().isEmpty();
+      case PRIMARY ->
+          servesAsLeader(snapshot) && snapshot.view().settings().standbyCluster().isEmpty();
       case REPLICA -> isReplica(query, snapshot) && tagsMatch(query, snapshot);
       case READ_ONLY ->
-          (leads(snapshot) || isReplica(query, snapshot)) && tagsMatch(query, snapshot);
-      case HEALTH -> snapshot.running() && tagsMatch(query, snapshot);
+          (servesAsLeader(snapshot) || isReplica(query, snapshot)) && tagsMatch(query, snapshot);
+      case HEALTH -> serves(snapshot) && tagsMatch(query, snapshot);
       case SYNC -> inPart(SyncPart.SYNC, query, snapshot) && tagsMatch(query, snapshot);
       case QUORUM -> inPart(SyncPart.QUORUM, query, snapshot) && tagsMatch(query, snapshot);
       case ASYNC -> inPart(SyncPart.NONE, query, snapshot) && tagsMatch(query, snapshot);
       case READ_ONLY_QUORUM -> readOnlyIn(SyncPart.QUORUM, query, snapshot);
       case READ_ONLY_SYNC -> readOnlyIn(SyncPart.SYNC, query, snapshot);
-      case PGBOUNCER -> poolersRoute(snapshot.view()) && tagsMatch(query, snapshot);
+      case PGBOUNCER ->
+          poolersRoute(snapshot.view())
+              && !isCutOffFromLeader(snapshot.view())
+              && tagsMatch(query, snapshot);
     };
+  }
+
+  /** Whether a new connection can read. */
+  private static boolean serves(NodeSnapshot snapshot) {
+    return switch (snapshot.view().detail().service()) {
+      case AS_OBSERVED -> snapshot.running();
+      case FAILING -> false;
+      case RUNNING, STREAMING -> true;
+    };
+  }
+
+  private static boolean servesAsLeader(NodeSnapshot snapshot) {
+    return leads(snapshot) && snapshot.view().detail().service() != Service.FAILING;
+  }
+
+  private static Optional<String> replicationState(NodeSnapshot snapshot) {
+    return snapshot.view().detail().service() == Service.STREAMING
+        ? Optional.of("streaming")
+        : snapshot.view().self().replicationState();
+  }
+
+  /** One failed connection is not enough: replication has to have stalled as well. */
+  private static boolean isCutOffFromLeader(NodeView view) {
+    return view.self().trouble().isPresent()
+        && view.leader()
+            .flatMap(view::statusIfReachable)
+            .filter(it -> it.state() == PgState.RUNNING && Access.fails(view.self(), it.node()))
+            .isPresent();
   }
 
   private static boolean poolersRoute(NodeView view) {
@@ -128,14 +163,14 @@ final class HealthTable {
   private static boolean readOnlyIn(SyncPart part, Query query, NodeSnapshot snapshot) {
     var knowsCluster = snapshot.view().record().isPresent();
     return knowsCluster
-        && (leads(snapshot) || inPart(part, query, snapshot))
+        && (servesAsLeader(snapshot) || inPart(part, query, snapshot))
         && tagsMatch(query, snapshot);
   }
 
   private static boolean inPart(SyncPart part, Query query, NodeSnapshot snapshot) {
     return snapshot.view().record().isPresent()
         && isReplica(query, snapshot)
-        && snapshot.ownSyncPart() == part;
+        && snapshot.syncPart(snapshot.view().self()) == part;
   }
 
   private static boolean isPrimary(NodeSnapshot snapshot) {
@@ -145,13 +180,13 @@ final class HealthTable {
   private static boolean isReplica(Query query, NodeSnapshot snapshot) {
     var self = snapshot.view().self();
     return self.role() == PgRole.REPLICA
-        && snapshot.running()
+        && serves(snapshot)
         && !isForeign(snapshot)
         && !self.tags().noLoadBalance()
         && !isLagging(query, snapshot)
         && query
             .first("replication_state")
-            .map(wanted -> self.replicationState().filter(wanted::equals).isPresent())
+            .map(wanted -> replicationState(snapshot).filter(wanted::equals).isPresent())
             .orElse(true);
   }
 

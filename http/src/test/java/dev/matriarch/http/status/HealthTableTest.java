@@ -7,6 +7,8 @@ import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.InstanceDetail;
+import dev.matriarch.protocol.status.Service;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -375,5 +377,24 @@ class HealthTableTest {
       assertThat(HealthTable.status("/primary", NO_QUERY, leader.picture())).isEqualTo(503);
       assertThat(HealthTable.isReady(NO_QUERY, leader.picture(), 0)).isFalse();
     }
+  }
+
+  @Test
+  void theChecksFollowWhatANewConnectionGets() {
+    var failing = InstanceDetail.NONE.with(Service.FAILING);
+    var leader = Views.leader().detail(failing).picture();
+    var replica = Views.replica().detail(failing).picture();
+    for (var path : List.of("/primary", "/replica", "/read-only", "/health")) {
+      assertThat(HealthTable.status(path, NO_QUERY, leader)).as(path).isEqualTo(503);
+      assertThat(HealthTable.status(path, NO_QUERY, replica)).as(path).isEqualTo(503);
+    }
+    assertThat(HealthTable.isReady(NO_QUERY, leader, 0)).isFalse();
+    assertThat(HealthTable.status("/leader", NO_QUERY, leader)).isEqualTo(200);
+
+    var busy =
+        Views.replica().hanging().detail(InstanceDetail.NONE.with(Service.STREAMING)).picture();
+    assertThat(HealthTable.status("/health", NO_QUERY, busy)).isEqualTo(200);
+    assertThat(HealthTable.status("/replica", Query.parse("replication_state=streaming"), busy))
+        .isEqualTo(200);
   }
 }

@@ -83,4 +83,11 @@ class PgBouncerStatusTest {
         .map(JsonNode::toString)
         .containsExactly("[\"open\",\"pausing\",\"paused\",\"unavailable\"]");
   }
+
+  @Test
+  void aMemberThatStaysCutOffFromThePrimaryFails() {
+    var views = Views.replica().poolers(OPEN).missing(Views.DB1);
+    assertThat(status(views, "")).isEqualTo(200);
+    assertThat(status(views.trouble("replication is making no progress"), "")).isEqualTo(503);
+  }
 }

@@ -88,8 +88,13 @@ public final class Rest {
     }
   }
 
+  /** Also while an operator has stopped the leader's PostgreSQL in a pause. */
   public boolean isPrimary() {
-    return get("/primary").ok();
+    var reply = get("/primary");
+    return reply.ok()
+        || (reply.body().contains("\"pause\": true")
+            && !reply.body().contains("standby_leader")
+            && get("/leader").ok());
   }
 
   public Optional<JsonNode> json(String path) {

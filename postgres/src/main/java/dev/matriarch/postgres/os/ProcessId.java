@@ -65,6 +65,11 @@ public record ProcessId(int pid, long startTicks) {
     return isInState("DTt");
   }
 
+  /** Whether a signal has stopped it; a debugger does not count. */
+  public boolean isSuspended() {
+    return isInState("T");
+  }
+
   private boolean isInState(String states) {
     return stat(pid)
         .filter(stat -> stat.startTicks == startTicks && states.indexOf(stat.state) >= 0)

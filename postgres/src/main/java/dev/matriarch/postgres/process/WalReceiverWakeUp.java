@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.process;
 
+import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.postgres.os.ProcessExit;
 import dev.matriarch.postgres.os.ProcessId;
 import java.util.Optional;
@@ -29,5 +30,13 @@ public final class WalReceiverWakeUp {
       ServerProcesses.wakeReplay(postmaster);
     }
     return exit;
+  }
+
+  /** Ends the current receiver, even a suspended one. PostgreSQL starts another. */
+  public static void reconnect(ProcessId postmaster) {
+    for (var receiver : ServerProcesses.walReceivers(postmaster)) {
+      receiver.signal(PosixCalls.SIGTERM);
+      receiver.signal(PosixCalls.SIGCONT);
+    }
   }
 }

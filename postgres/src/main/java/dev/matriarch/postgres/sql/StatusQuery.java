@@ -13,9 +13,9 @@ import dev.matriarch.protocol.postgres.InstanceStatus.Role;
 import dev.matriarch.protocol.postgres.InstanceStatus.Standby;
 import dev.matriarch.protocol.postgres.InstanceStatus.UpstreamSetting;
 import dev.matriarch.protocol.postgres.InstanceStatus.WalReceiver;
+import dev.matriarch.protocol.postgres.LoginFault;
 import dev.matriarch.protocol.postgres.PendingParameter;
 import dev.matriarch.protocol.timeline.TimelineHistory;
-import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StatusQuery implements AutoCloseable {
   private static final String CANNOT_CONNECT_NOW = "57P03";
-  private static final String QUERY_CANCELED = "57014";
+
   private static final String NOT_IN_THIS_STATE = "55000";
 
   /**
@@ -178,12 +178,7 @@ public final class StatusQuery implements AutoCloseable {
     if (CANNOT_CONNECT_NOW.equals(e.getSQLState())) {
       return new Answer.NotAccepting(why);
     }
-    for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-      if (cause instanceof SocketTimeoutException) {
-        return new Answer.TimedOut(why);
-      }
-    }
-    return QUERY_CANCELED.equals(e.getSQLState())
+    return LoginErrors.classify(e).fault() == LoginFault.SILENT
         ? new Answer.TimedOut(why)
         : new Answer.Unreachable(why);
   }

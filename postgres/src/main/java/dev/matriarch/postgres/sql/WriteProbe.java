@@ -6,11 +6,9 @@ import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.WritePath.Fault;
-import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.IntConsumer;
@@ -42,8 +40,6 @@ public record WriteProbe(PgConnection server, Duration timeout) {
              current_setting('archive_mode') <> 'off' AND current_setting('archive_timeout') <> '0'
         FROM r\
       """;
-
-  private static final int REASON_MAX = 200;
 
   /**
    * Makes an attempt.
@@ -125,29 +121,7 @@ public record WriteProbe(PgConnection server, Duration timeout) {
     }
   }
 
-  /**
-   * Classifies an error by its SQLSTATE (PostgreSQL documentation, "PostgreSQL Error Codes"). A
-   * lost connection means that the server has stopped, which other rules handle.
-   */
   static CommitAnswer classify(SQLException e) {
-    var why = Objects.requireNonNullElse(e.getMessage(), e.toString()).lines().findFirst();
-    var shown = why.orElse("").substring(0, Math.min(REASON_MAX, why.orElse("").length()));
-    for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-      if (cause instanceof SocketTimeoutException) {
-        return new CommitAnswer.Failed(Fault.SILENT, "PostgreSQL does not respond");
-      }
-    }
-    var state = Objects.requireNonNullElse(e.getSQLState(), "");
-    if (state.equals("53100")) {
-      return new CommitAnswer.Failed(Fault.FULL, shown);
-    }
-    if (state.equals("57014")) {
-      return new CommitAnswer.Failed(Fault.SILENT, "PostgreSQL does not respond");
-    }
-    return switch (state.length() < 2 ? "" : state.substring(0, 2)) {
-      case "58", "XX" -> new CommitAnswer.Failed(Fault.BROKEN, shown);
-      case "57", "08" -> new CommitAnswer.NotServing(shown);
-      default -> new CommitAnswer.Refused(shown);
-    };
+    return CommitAnswer.of(LoginErrors.classify(e));
   }
 }

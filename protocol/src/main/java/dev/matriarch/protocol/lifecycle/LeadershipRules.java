@@ -9,9 +9,11 @@ import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.TimelineReservation;
+import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.DisplayText;
 import java.time.Duration;
 import java.util.List;
@@ -91,7 +93,18 @@ final class LeadershipRules {
     if (decision.successor().isPresent()) {
       REJOINING.forEach(it -> turn.retries = turn.retries.delay(it, turn.after(SUCCESSOR_FIRST)));
     }
-    beginRelease(turn, failure.isPresent());
+    // This member has the most WAL, and would win again before the successor has fetched it.
+    var isUnreachable =
+        turn.switchover
+                .filter(it -> it.plan().request().kind() == SwitchoverRequest.Kind.FAILOVER)
+                .isPresent()
+            && turn.node().isSynchronous()
+            && decision
+                .successor()
+                .flatMap(turn.members::of)
+                .filter(it -> Access.fails(it, turn.member.id()))
+                .isPresent();
+    beginRelease(turn, failure.isPresent() || isUnreachable);
     var requested = turn.handover.filter(SwitchoverOrder::isDue).isPresent();
     turn.emit(
         new NodeEffect.ReleaseLease(

@@ -70,7 +70,7 @@ public final class MemberReport {
     var standby = node.postgres().standby();
     var primary = node.postgres().primary();
     var pending = status.map(InstanceStatus::pendingRestart).filter(it -> !it.isEmpty());
-    var conditions = conditions(node, agent);
+    var conditions = conditions(node, agent, now);
     return new MemberStatus(
         node.self(),
         agent.version(),
@@ -130,10 +130,13 @@ public final class MemberReport {
         agent.serverLog());
   }
 
-  private static List<Condition> conditions(NodeState node, Agent agent) {
+  private static List<Condition> conditions(NodeState node, Agent agent, Duration now) {
     return Stream.of(
             agent.conditions().stream(),
             node.failures().conditions(),
+            LoginRules.condition(node).stream(),
+            ReachRules.condition(node, now).stream(),
+            CureRules.condition(node).stream(),
             FeedRules.problem(node).map(ConditionCode.UPSTREAM_UNUSABLE::of).stream(),
             new PinnedData(node).problem().map(ConditionCode.DATA_REJECTED::of).stream(),
             WriteRules.diskProblem(node).map(ConditionCode.DISK_FULL::of).stream(),
@@ -203,10 +206,13 @@ public final class MemberReport {
         hindrances,
         node.orders().fenceFor().map(Ballot::toString),
         node.writes().disk().hasAmpleSpace(),
-        ElectionReport.obstacle(node, now),
+        ElectionReport.obstacle(node, now)
+            .or(() -> LoginRules.outage(node))
+            .or(() -> ReachRules.obstacle(node, now)),
         Optional.of(DutyRules.of(node)).filter(it -> !it.equals(PrimaryDuties.NONE)),
         node.election().view().store(),
-        Optional.of(DynamicSettings.VERSION));
+        Optional.of(DynamicSettings.VERSION),
+        LoginRules.access(node, now));
   }
 
   /** Why the server is down, or why the standby does not stream. */

@@ -14,6 +14,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -72,6 +73,16 @@ public record NodeMachine(
         turn.report(); // the election waits for this, and for nothing else
         return false;
       }
+      case NodeInput.LoginTried(_, var answer) -> {
+        turn.health = turn.health.with(turn.health.logins().answered(answer, turn.now));
+        return false; // the next poll is soon enough
+      }
+      case NodeInput.PeerTried(_, var member, var connected) -> {
+        turn.health = turn.health.with(turn.health.reach().tried(member, connected));
+        return false;
+      }
+      case NodeInput.RestartNeeded(_, var why) -> turn.cures = turn.cures.needing(Optional.of(why));
+      case NodeInput.StartChecked(_, var failure) -> CureRules.startChecked(turn, failure);
       case NodeInput.Poll _ -> turn.observe();
       case NodeInput.Changed _ -> {}
       case NodeInput.Observed(_, var look, var runs) -> ObservationRules.observed(turn, look, runs);
@@ -138,6 +149,7 @@ public record NodeMachine(
     // The policy's other inputs: whether the primary can commit, where a standby gets its WAL, and
     // the settings that logical slots need. Test commits end once a switchover, above, has given
     // its order.
+    ReachRules.advance(turn);
     WriteRules.judge(turn);
     FeedRules.advance(turn);
     SlotRules.advance(turn);
@@ -154,8 +166,8 @@ public record NodeMachine(
 
     // The policy knows nothing of restores and upgrades. While one of them owns the data directory,
     // the only operation allowed is a stop.
-    var intended =
-        ProcedureRules.restrict(turn, PromotionRules.restrict(turn, view, HaPolicy.decide(view)));
+    var policy = CureRules.amend(turn, view, HaPolicy.decide(view));
+    var intended = ProcedureRules.restrict(turn, PromotionRules.restrict(turn, view, policy));
     var decision = AdoptionRules.restrict(turn, OutageRules.restrict(turn, intended));
 
     // The election must know which standbys commits wait for before it is asked, below, to change
@@ -180,6 +192,7 @@ public record NodeMachine(
     // an answered request ends its pause of PgBouncer in the same status. The agent may exit only
     // after that status is published.
     turn.reported = MemberReport.next(turn.node(), turn.now);
+    LoginRules.advance(turn, view.instance());
     RestartRules.advance(turn);
     HoldRules.finish(turn);
     turn.emit(new NodeEffect.Publish(decision, PollInterval.next(turn, decision)));

@@ -21,9 +21,11 @@ import dev.matriarch.protocol.lifecycle.state.request.Switchover;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.lifecycle.state.request.Tasks;
 import dev.matriarch.protocol.lifecycle.state.server.Cascade;
+import dev.matriarch.protocol.lifecycle.state.server.Cures;
 import dev.matriarch.protocol.lifecycle.state.server.Eligibility;
 import dev.matriarch.protocol.lifecycle.state.server.Failures;
 import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
+import dev.matriarch.protocol.lifecycle.state.server.Health;
 import dev.matriarch.protocol.lifecycle.state.server.Rejoining;
 import dev.matriarch.protocol.lifecycle.state.server.Retries;
 import dev.matriarch.protocol.lifecycle.state.server.SeenPostgres;
@@ -72,6 +74,8 @@ final class NodeTurn {
   SyncProgress sync;
   CommitWatch commits;
   Writes writes;
+  Health health;
+  Cures cures;
   SlotWatch slots;
   ClientRoutes clients;
   ElectionRequests requests;
@@ -107,6 +111,8 @@ final class NodeTurn {
     sync = state.sync();
     commits = state.commits();
     writes = state.writes();
+    health = state.health();
+    cures = state.cures();
     slots = state.slots();
     clients = state.clients();
     requests = state.requests();
@@ -140,6 +146,8 @@ final class NodeTurn {
         sync,
         commits,
         writes,
+        health,
+        cures,
         slots,
         clients,
         requests,

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.server.Logins;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.Operation;
@@ -147,6 +148,7 @@ final class ObservationRules {
   }
 
   static void exited(NodeTurn turn, boolean byGuardian) {
+    turn.health = turn.health.with(Logins.NONE);
     foundDown(turn, byGuardian);
     invalidate(turn);
     turn.work = turn.work.nextEpoch();

@@ -135,16 +135,22 @@ final class StallRules {
         || (known.isPresent() && standby.isPresent())) {
       return known;
     }
+    if (standby.filter(InstanceStatus.Standby::replayPaused).isPresent()) {
+      return Optional.of("WAL replay is paused. To continue, run: SELECT pg_wal_replay_resume()");
+    }
     var cause = stall.get().cause();
     var isCutOff =
-        standby.filter(it -> !it.isStreaming() && !MemberReport.isArchiveOnly(node)).isPresent();
+        standby
+            .filter(it ->
+                !MemberReport.isArchiveOnly(node)
+                    && (!it.isStreaming()
+                        || node.leader().filter(node.health().reach()::misses).isPresent()))
+            .isPresent();
     if (cause.isEmpty()
         && (known.isPresent() || !(isCutOff || stall.get().hasLasted(REPORT_SLOW_AFTER, now)))) {
       return known;
     }
-    if (standby.filter(InstanceStatus.Standby::replayPaused).isPresent()) {
-      return Optional.of("WAL replay is paused. To continue, run: SELECT pg_wal_replay_resume()");
-    }
+
     var symptom =
         known.orElse(
             standby.isPresent() || node.reported().state() == PgState.RUNNING
@@ -166,6 +172,9 @@ final class StallRules {
   }
 
   private static String advice(NodeState node) {
+    if (node.leader().filter(node.health().reach()::misses).isPresent()) {
+      return "Check the network, because this host cannot connect to the leader's PostgreSQL";
+    }
     if (node.postgres().standby().filter(InstanceStatus.Standby::isStreaming).isPresent()) {
       return "Check its disk, and look for queries that block WAL replay";
     }

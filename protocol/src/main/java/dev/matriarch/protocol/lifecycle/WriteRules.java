@@ -54,6 +54,10 @@ public final class WriteRules {
     var verdict =
         tenure
             .map(it -> verdict(turn.node(), it, instance, turn.now))
+            .map(it ->
+                it instanceof WritePathVerdict.Fine
+                    ? ReachRules.verdict(turn.node(), turn.now)
+                    : it)
             .orElseGet(WritePathVerdict.Fine::new);
     turn.writes = new Writes(disk, downtime, tenure, verdict);
   }

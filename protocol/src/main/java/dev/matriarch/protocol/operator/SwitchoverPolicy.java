@@ -4,6 +4,8 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.SuccessorRules;
 import dev.matriarch.protocol.sync.SyncMode;
@@ -129,7 +131,7 @@ public final class SwitchoverPolicy {
    * replay.
    */
   private static Optional<String> objection(Kind kind, MemberStatus member, SwitchoverView view) {
-    return objection(member, view)
+    return inability(kind, member, view)
         .or(() ->
             kind == Kind.SWITCHOVER
                 ? lostSlots(member, view)
@@ -167,7 +169,7 @@ public final class SwitchoverPolicy {
   }
 
   /** Why a member would not become the leader. */
-  private static Optional<String> objection(MemberStatus member, SwitchoverView view) {
+  private static Optional<String> inability(Kind kind, MemberStatus member, SwitchoverView view) {
     var node = member.node();
     if (!member.tags().mayLead()) {
       return Optional.of(barred(node, member.tags()));
@@ -179,7 +181,24 @@ public final class SwitchoverPolicy {
       return Optional.of("%s cannot be promoted: %s".formatted(node, member.inability().get()));
     }
     if (!member.streams() && !view.confirmed().containsKey(node)) {
-      return Optional.of("%s is not streaming from the leader".formatted(node));
+      if (!Access.fails(member, view.self())) {
+        return Optional.of("%s is not streaming from the leader".formatted(node));
+      }
+      // Only the built-in election transfers the missing WAL.
+      var canFetch =
+          view.sync()
+              .filter(it -> it.members().stream().noneMatch(Incarnation::isOfMember))
+              .isPresent();
+      if (kind == Kind.SWITCHOVER || !canFetch) {
+        return Optional.of(
+            "%1$s cannot connect to the leader's PostgreSQL; repair the network, or %2$srun `matriarch failover --candidate %1$s`"
+                .formatted(
+                    node,
+                    canFetch
+                        ? ""
+                        : "give up the commits that it lacks: stop the leader's agent and, if no"
+                            + " member takes over, "));
+      }
     }
     var lag = view.lagBytes(member);
     return lag > view.lagMaxBytes()

@@ -22,4 +22,15 @@ public sealed interface CommitAnswer {
     public static final Failed COMMITTING =
         new Failed(WritePath.Fault.HANGING, "a commit does not return");
   }
+
+  static CommitAnswer of(LoginAnswer.Failed failure) {
+    var why = failure.why();
+    return switch (failure.fault()) {
+      case NOT_SERVING -> new NotServing(why);
+      case REFUSED, OVERLOADED -> new Refused(why);
+      case DISK_FULL -> new Failed(WritePath.Fault.FULL, why);
+      case SILENT -> new Failed(WritePath.Fault.SILENT, why);
+      case MISSING_LIBRARY, BROKEN, DAMAGED -> new Failed(WritePath.Fault.BROKEN, why);
+    };
+  }
 }

@@ -26,11 +26,32 @@ public record Ability(
     Optional<String> obstacle,
     Optional<PrimaryDuties> duties,
     Optional<StoreId> store,
-    Optional<Integer> configVersion) {
+    Optional<Integer> configVersion,
+    Optional<Access> access) {
   public static final Ability FREE = new Ability(Set.of(), Optional.empty(), true);
 
   public Ability {
     hindrances = OrderedCopy.set(hindrances);
+  }
+
+  /** A report without test connections. */
+  public Ability(
+      Set<Hindrance> hindrances,
+      Optional<String> fencedFor,
+      boolean roomForWal,
+      Optional<String> obstacle,
+      Optional<PrimaryDuties> duties,
+      Optional<StoreId> store,
+      Optional<Integer> configVersion) {
+    this(
+        hindrances,
+        fencedFor,
+        roomForWal,
+        obstacle,
+        duties,
+        store,
+        configVersion,
+        Optional.empty());
   }
 
   /** A report as older agents send it. */
@@ -44,6 +65,7 @@ public record Ability(
         fencedFor,
         roomForWal,
         obstacle,
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         Optional.empty());

@@ -25,7 +25,8 @@ public record InstanceDetail(
     List<ReplicationRow> replication,
     List<ReplicationSlot> slots,
     Optional<Position> fencedAt,
-    boolean restarting) {
+    boolean restarting,
+    Service service) {
 
   public static final InstanceDetail NONE =
       new InstanceDetail(
@@ -47,7 +48,8 @@ public record InstanceDetail(
           List.of(),
           List.of(),
           Optional.empty(),
-          true);
+          true,
+          Service.AS_OBSERVED);
 
   /** The details of a server that is neither fenced nor restarting. */
   public InstanceDetail(
@@ -67,7 +69,8 @@ public record InstanceDetail(
         replication,
         slots,
         Optional.empty(),
-        false);
+        false,
+        Service.AS_OBSERVED);
   }
 
   /** The details of a server that accepts no connections. */
@@ -81,11 +84,26 @@ public record InstanceDetail(
         List.of(),
         List.of(),
         fencedAt,
-        false);
+        false,
+        Service.AS_OBSERVED);
   }
 
   public InstanceDetail {
     replication = List.copyOf(replication);
     slots = List.copyOf(slots);
+  }
+
+  public InstanceDetail with(Service next) {
+    return new InstanceDetail(
+        postmasterStart,
+        postmasterStartEpochSeconds,
+        replayTimestamp,
+        replayTimestampEpochSeconds,
+        replayPaused,
+        replication,
+        slots,
+        fencedAt,
+        restarting,
+        next);
   }
 }

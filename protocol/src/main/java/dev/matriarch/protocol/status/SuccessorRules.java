@@ -26,7 +26,8 @@ public final class SuccessorRules {
 
   /**
    * The successor of a leader that stops cleanly. It sends all WAL to every standby first, so the
-   * synchronous ones, which the operator chose, are preferred whatever they last reported.
+   * synchronous ones, which the operator chose, are preferred whatever they last reported. So is a
+   * higher priority, among those that are known to be connected.
    *
    * @param streamed who streamed when the stop began: standbys report its end at different times
    */
@@ -42,6 +43,10 @@ public final class SuccessorRules {
         Comparator.comparing((MemberStatus it) -> it.inability().isEmpty())
             .thenComparing(it -> sync.filter(it::isIn).isPresent())
             .thenComparing(BY_REPLAY)
+            .thenComparingInt(it ->
+                streamed.contains(it.node()) && Access.works(it, leader)
+                    ? it.tags().failoverPriority()
+                    : 0)
             .thenComparing(BY_REPORTED_POSITION));
   }
 

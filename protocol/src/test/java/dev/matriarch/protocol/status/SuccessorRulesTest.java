@@ -55,6 +55,31 @@ class SuccessorRulesTest {
     assertThat(SuccessorRules.atShutdown(A, members, Set.of(), Optional.empty())).contains(C);
   }
 
+  @Test
+  void atACleanStopThePriorityOutranksTheLastReportedPosition() {
+    var access = Optional.of(new Access(Set.of(A), Set.of(), true, false));
+    var connected =
+        Optional.of(
+            new Ability(
+                Set.of(),
+                Optional.empty(),
+                true,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                access));
+    var members =
+        List.of(
+            StatusBuilder.standby(B, 901).ability(connected).build(),
+            StatusBuilder.standby(C, 900)
+                .ability(connected)
+                .tags(new Tags(Map.of("failover_priority", 2)))
+                .build());
+
+    assertThat(SuccessorRules.atShutdown(A, members, Set.of(B, C), Optional.empty())).contains(C);
+  }
+
   private static Optional<NodeId> best(MemberStatus... members) {
     return SuccessorRules.best(A, List.of(members), _ -> true, SuccessorRules.BY_REPORTED_POSITION);
   }

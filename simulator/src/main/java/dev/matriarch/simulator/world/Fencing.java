@@ -1,10 +1,10 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.lifecycle.ReachRules;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.util.Optional;
@@ -65,10 +65,10 @@ final class Fencing {
             .node()
             .members()
             .of(from.id)
-            .filter(it -> it.state() == PgState.STARTING)
+            .filter(it -> ReachRules.fetchesThroughAgent(supervisor.node(), it))
             .isPresent()
         && from.agent().isUp()
-        && world.reaches(from, host)
+        && world.linked(from.id, host.id)
         && postgres.wal.orElseThrow().isPrefixOf(from.postgres.wal.orElseThrow());
   }
 

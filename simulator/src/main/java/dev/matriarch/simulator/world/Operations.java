@@ -72,6 +72,11 @@ final class Operations {
       // Every simulated server has a guardian, so this one has exited since it was observed.
       case NodeEffect.Adopt _ -> supervisor.later(1_000, NodeInput.AdoptionEnded::new);
       case NodeEffect.ListTransactions() -> {}
+      case NodeEffect.Reconnect _ -> postgres.faults.receiverHangs = false;
+      case NodeEffect.CheckStart() -> {
+        var failure = Optional.of("invalid configuration").filter(_ -> postgres.faults.cannotStart);
+        supervisor.later(100_000, now -> new NodeInput.StartChecked(now, failure));
+      }
       case NodeEffect.RunCheckpoint() ->
           supervisor.later(
               world.dice.between(1_000, 100_000),

@@ -3,6 +3,7 @@ package dev.matriarch.simulator.world;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.LoginFault;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.sync.StandbyNames;
@@ -177,6 +178,7 @@ public final class Postgres {
 
   public void wiped() {
     died();
+    faults.logins = faults.logins.filter(it -> it != LoginFault.DAMAGED);
     wal = Optional.empty();
     primaryOnDisk = Optional.empty();
     forgotten = Optional.empty();

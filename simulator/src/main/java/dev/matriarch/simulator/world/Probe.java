@@ -5,6 +5,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.LoginAnswer;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -169,7 +170,8 @@ final class Probe {
   }
 
   private Observation.Seen up(Wal wal, InstanceStatus.Role role) {
-    if (postgres.faults.slow && count % 2 == 0) {
+    if ((postgres.faults.slow && count % 2 == 0)
+        || (postgres.faults.sessionLost && postgres.faults.logins.isPresent())) {
       return new Observation.Seen.Unresponsive(
           Optional.of(wal.systemIdentifier()), "timeout", role instanceof InstanceStatus.Primary);
     }
@@ -228,7 +230,11 @@ final class Probe {
     }
     var answer =
         postgres.phase == Postgres.Phase.PRIMARY && !postgres.faults.smartShutdown
-            ? new CommitAnswer.Written(postgres.position().lsn())
+            ? postgres
+                .faults
+                .logins
+                .map(it -> CommitAnswer.of(new LoginAnswer.Failed(it, "simulated")))
+                .orElseGet(() -> new CommitAnswer.Written(postgres.position().lsn()))
             : new CommitAnswer.NotServing("no primary");
     supervisor.later(2_000, now -> new NodeInput.CommitTried(now, attempt, answer));
   }

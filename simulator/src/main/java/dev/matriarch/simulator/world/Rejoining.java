@@ -70,7 +70,7 @@ final class Rejoining {
     return (leader.postgres.phase == Postgres.Phase.PRIMARY || isStandbyLeader)
         && leader.postgres.timeline() == node.timeline()
         && !leader.postgres.foreign
-        && world.linked(leader.id, host.id);
+        && world.reaches(leader, host);
   }
 
   void judge(Host leader, NodeState node) {

@@ -123,6 +123,9 @@ public final class Replication {
   }
 
   private void receive(boolean all) {
+    if (postgres.faults.receiverHangs || postgres.faults.receiverMissing) {
+      return;
+    }
     var from = upstream.orElseThrow();
     if (!canStreamFrom(from) || (postgres.tail.hasBacklog() && heardUs == NEVER)) {
       heardUs = from.on && world.reaches(from, host) ? NEVER : heardUs;
@@ -158,7 +161,9 @@ public final class Replication {
   /** The time since the upstream's last message; empty if there is no connection. */
   public Optional<Duration> silence() {
     var us = world.time.nowUs() - heardUs;
-    return us < TIMEOUT_US ? Optional.of(Duration.ofNanos(us * 1000)) : Optional.empty();
+    return us < TIMEOUT_US || (postgres.faults.receiverHangs && heardUs != NEVER)
+        ? Optional.of(Duration.ofNanos(us * 1000))
+        : Optional.empty();
   }
 
   boolean hasStreamed() {

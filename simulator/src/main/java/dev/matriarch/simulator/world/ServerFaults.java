@@ -1,6 +1,8 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.LoginFault;
+import java.util.Optional;
 import java.util.Set;
 
 /** The faults of a simulated PostgreSQL server and of its disk. */
@@ -34,6 +36,27 @@ public final class ServerFaults {
   /** It does not start as a standby, as with an invalid configuration file. */
   public boolean cannotStart;
 
+  /** New sessions fail. A restart ends {@code BROKEN}, and a clone {@code DAMAGED}. */
+  public Optional<LoginFault> logins = Optional.empty();
+
+  /** While {@link #logins} fail, the agent has no session either. */
+  public boolean sessionLost;
+
+  /** A firewall drops what other hosts send to this server. */
+  public boolean portBlocked;
+
+  /** Applications reach it all the same. */
+  public boolean clientsGetThrough;
+
+  /** A firewall drops what this host sends to other servers. */
+  public boolean cannotConnect;
+
+  /** Its WAL receiver stays connected, and receives nothing until it is ended. */
+  public boolean receiverHangs;
+
+  /** It starts no WAL receiver until it is restarted. */
+  public boolean receiverMissing;
+
   private boolean killedWhileHung;
 
   boolean hangs() {
@@ -47,6 +70,10 @@ public final class ServerFaults {
 
   void exited() {
     smartShutdown = false;
+    receiverHangs = false;
+    receiverMissing = false;
+    logins = logins.filter(it -> it != LoginFault.BROKEN);
+    sessionLost = logins.isPresent();
     killedWhileHung = hangs();
   }
 

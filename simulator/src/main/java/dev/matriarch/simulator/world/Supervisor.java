@@ -50,6 +50,7 @@ public final class Supervisor {
   private final Mailbox fromElection;
   private final GuardianLink guardian;
   private final Probe probe;
+  private final TestConnections connections;
   private final StatusReport status;
   private final Operations operations;
   private final SyncSettingWork sync;
@@ -91,6 +92,7 @@ public final class Supervisor {
                 world.pinnedData));
     guardian = new GuardianLink(host, node.dynamic().ttl());
     probe = new Probe(host, this);
+    connections = new TestConnections(host, this);
     status = new StatusReport(host, probe);
     operations = new Operations(host, this, guardian);
     sync = new SyncSettingWork(host, this);
@@ -213,6 +215,7 @@ public final class Supervisor {
       case NodeEffect.Publish(_, var pollIn) -> {
         status.due(node).ifPresent(leadership::publish);
         world.slots.keep(host, node);
+        connections.look(node);
         pollWithin(pollIn);
       }
       case NodeEffect.Answer(var id, var answer) -> {

@@ -40,6 +40,9 @@ public abstract class World<H extends Host> {
   /** False once the faults have ended. */
   public boolean injectsFaults = true;
 
+  /** Whether agents make test connections, which the faults of logins and ports need. */
+  public boolean testsConnections;
+
   final Archive archive = new Archive(this);
   final NodeMachine machine;
   private final Map<NodeId, H> byId = new HashMap<>();
@@ -118,7 +121,11 @@ public abstract class World<H extends Host> {
   }
 
   final boolean reaches(Host from, Host to) {
-    return from instanceof SourceCluster ? from.on : linked(from.id, to.id);
+    return from instanceof SourceCluster
+        ? from.on
+        : linked(from.id, to.id)
+            && !from.postgres.faults.portBlocked
+            && !to.postgres.faults.cannotConnect;
   }
 
   public final long nextId() {

@@ -1,10 +1,12 @@
 package dev.matriarch.protocol.lifecycle.state;
 
+import dev.matriarch.protocol.lifecycle.state.server.Logins;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.LoginFault;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.WalSource;
 import dev.matriarch.protocol.sync.IncarnationName;
@@ -41,9 +43,7 @@ record LocalInstance(NodeState node, Duration now) {
       case Observation.Seen.Promoting _ -> promoting();
       case Observation.Seen.Unresponsive(var id, _, var asPrimary) ->
           new Instance.Unresponsive(
-              id,
-              asPrimary || node.work().becomingPrimaryOn().isPresent(),
-              now.minus(node.postgres().silentSince().orElse(now)));
+              id, asPrimary || node.work().becomingPrimaryOn().isPresent(), silentFor(asPrimary));
       case Observation.Seen.Up(var status, _) ->
           switch (status.role()) {
             case InstanceStatus.Primary(var timeline, _, var flushed) ->
@@ -51,6 +51,23 @@ record LocalInstance(NodeState node, Duration now) {
             case InstanceStatus.Standby standby -> standby(status.systemIdentifier(), standby);
           };
     };
+  }
+
+  /**
+   * A primary that answers a login, even with an error, is not silent, and is not stopped for that.
+   */
+  private Duration silentFor(boolean asPrimary) {
+    var since = node.postgres().silentSince().orElse(now);
+    var logins = node.health().logins();
+    if (!asPrimary || logins.last().isEmpty()) {
+      return now.minus(since);
+    }
+    var answeredUntil =
+        logins.fault().map(LoginFault::isAnswer).orElse(true)
+            ? logins.at().plus(Logins.ANSWER_HOLDS)
+            : logins.since();
+    var silence = now.minus(answeredUntil.compareTo(since) > 0 ? answeredUntil : since);
+    return silence.isNegative() ? Duration.ZERO : silence;
   }
 
   /** A measured standby can vote, follow and be promoted without accepting connections. */

@@ -101,6 +101,12 @@ public sealed interface NodeEffect {
   /** Run the checkpoint before a planned stop; answered by {@link NodeInput.CheckpointEnded}. */
   record RunCheckpoint() implements OnOperation {}
 
+  /** Find out whether a restart would fail; answered by {@link NodeInput.StartChecked}. */
+  record CheckStart() implements OnOperation {}
+
+  /** End the standby's WAL receiver, which PostgreSQL then starts again. */
+  record Reconnect(Observation.Postmaster postmaster) implements OnOperation {}
+
   /** Find the oldest transactions; answered by {@link NodeInput.TransactionsListed}. */
   record ListTransactions() implements OnOperation {}
 

@@ -8,6 +8,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.CommitAnswer;
+import dev.matriarch.protocol.postgres.LoginAnswer;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.WalSpace;
@@ -71,6 +72,16 @@ public sealed interface NodeInput {
   record SyncSetDecided(Duration now, ElectionEffect.Verdict verdict) implements NodeInput {}
 
   record CommitTried(Duration now, long attempt, CommitAnswer answer) implements NodeInput {}
+
+  record LoginTried(Duration now, LoginAnswer answer) implements NodeInput {}
+
+  /** A TCP connection to the PostgreSQL of another member was tried. */
+  record PeerTried(Duration now, NodeId member, boolean connected) implements NodeInput {}
+
+  /** A background job needs a restart of the standby. It lapses with a promotion. */
+  record RestartNeeded(Duration now, String why) implements NodeInput {}
+
+  record StartChecked(Duration now, Optional<String> failure) implements NodeInput {}
 
   record LoadChecked(Duration now, boolean waitsForCpu) implements NodeInput {}
 

@@ -16,9 +16,11 @@ import dev.matriarch.protocol.lifecycle.state.request.Switchover;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.lifecycle.state.request.Tasks;
 import dev.matriarch.protocol.lifecycle.state.server.Cascade;
+import dev.matriarch.protocol.lifecycle.state.server.Cures;
 import dev.matriarch.protocol.lifecycle.state.server.Eligibility;
 import dev.matriarch.protocol.lifecycle.state.server.Failures;
 import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
+import dev.matriarch.protocol.lifecycle.state.server.Health;
 import dev.matriarch.protocol.lifecycle.state.server.KnownData;
 import dev.matriarch.protocol.lifecycle.state.server.Rejoining;
 import dev.matriarch.protocol.lifecycle.state.server.Retries;
@@ -78,6 +80,8 @@ public record NodeState(
     SyncProgress sync,
     CommitWatch commits,
     Writes writes,
+    Health health,
+    Cures cures,
     SlotWatch slots,
     ClientRoutes clients,
     ElectionRequests requests,
@@ -110,6 +114,8 @@ public record NodeState(
         SyncProgress.NONE,
         CommitWatch.NONE,
         Writes.UNKNOWN,
+        Health.UNKNOWN,
+        Cures.NONE,
         SlotWatch.NONE,
         ClientRoutes.NONE,
         ElectionRequests.NONE,

@@ -28,6 +28,7 @@ public record LoginProbe(PgConnection server, Duration timeout) {
    */
   private static final String SQL =
       """
+      WITH files AS MATERIALIZED (SELECT * FROM pg_file_settings)
       SELECT count(*) FILTER (WHERE backend_type = 'client backend')
                >= current_setting('max_connections')::int
                   - current_setting('superuser_reserved_connections')::int
@@ -39,10 +40,11 @@ public record LoginProbe(PgConnection server, Duration timeout) {
                       OR NOT pg_has_role(usesysid, 'pg_monitor', 'member')))),
              bool_or(wait_event IN ('RecoveryWalStream', 'RecoveryRetrieveRetryInterval')),
              CASE WHEN NOT pg_is_in_recovery() THEN
-               (SELECT setting ~* '^(on|[ty1])' FROM pg_file_settings
+               (SELECT setting ~* '^(on|[ty1])' FROM files
                 WHERE lower(name) = 'default_transaction_read_only' ORDER BY seqno DESC LIMIT 1)
                AND NOT EXISTS (SELECT FROM pg_db_role_setting
-                               WHERE setconfig::text ~ 'default_transaction_read_only') END
+                               WHERE setconfig::text ~ 'default_transaction_read_only') END,
+             EXISTS (SELECT FROM files WHERE lower(name) = 'session_preload_libraries' AND setting <> '')
       FROM pg_stat_activity WHERE pid <> pg_backend_pid()\
       """;
 
@@ -54,6 +56,10 @@ public record LoginProbe(PgConnection server, Duration timeout) {
       row.next();
       if (row.getBoolean(1)) {
         return new LoginAnswer.Failed(LoginFault.OVERLOADED, "max_connections is reached");
+      }
+      var missing = row.getBoolean(5) ? missingLibrary() : Optional.<LoginAnswer.Failed>empty();
+      if (missing.isPresent()) {
+        return missing.get();
       }
       var age = Duration.ofMillis(Math.max(0, (long) row.getDouble(2)));
       var lastQuery = row.wasNull() ? Optional.<Duration>empty() : Optional.of(age);
@@ -69,6 +75,24 @@ public record LoginProbe(PgConnection server, Duration timeout) {
       return WriteProbe.waitsForCpu(postmaster, OptionalInt.empty(), HostClock.now().minus(began))
           ? new LoginAnswer.Failed(LoginFault.OVERLOADED, "a new connection waits for a CPU")
           : failure;
+    }
+  }
+
+  /** The agent's own sessions load no libraries, so this takes an ordinary one. */
+  private Optional<LoginAnswer.Failed> missingLibrary() {
+    var ordinary =
+        new PgConnection(
+            server.server(),
+            server.otherwise(),
+            server.socketOf(),
+            server.database(),
+            server.credentials());
+    try {
+      ordinary.open(PgConnection.SHORT_JOB, timeout).close();
+      return Optional.empty();
+    } catch (SQLException e) {
+      return Optional.of(LoginErrors.classify(e))
+          .filter(it -> it.fault() == LoginFault.MISSING_LIBRARY);
     }
   }
 

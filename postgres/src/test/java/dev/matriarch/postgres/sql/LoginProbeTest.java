@@ -39,8 +39,8 @@ class LoginProbeTest {
   @Test
   void refusalsAndOverloadAreToldFromOutages() throws Exception {
     try (var instance = TestInstance.create()) {
-      instance.configure("max_connections", "12");
-      instance.configure("superuser_reserved_connections", "6");
+      instance.configure("max_connections", "16");
+      instance.configure("superuser_reserved_connections", "10");
       var postmaster = instance.primary().postmaster();
       var server = as("postgres", instance);
       try (var admin = instance.connect();
@@ -57,7 +57,18 @@ class LoginProbeTest {
             .contains(LoginFault.REFUSED);
 
         sql.execute("ALTER ROLE postgres SET session_preload_libraries = absent");
-        assertThat(attempt(server, postmaster).fault()).contains(LoginFault.MISSING_LIBRARY);
+        var agent =
+            new PgConnection(
+                server.server(),
+                Optional.empty(),
+                Optional.empty(),
+                server.database(),
+                server.credentials(),
+                Optional.of(instance.dataDir));
+        assertThat(attempt(agent, postmaster).fault()).as("only the agent's role").isEmpty();
+        sql.execute("ALTER SYSTEM SET session_preload_libraries = absent");
+        assertThat(attempt(agent, postmaster).fault()).contains(LoginFault.MISSING_LIBRARY);
+        sql.execute("ALTER SYSTEM RESET session_preload_libraries");
         sql.execute("ALTER ROLE postgres RESET ALL");
 
         sql.execute("ALTER SYSTEM SET default_transaction_read_only = on");

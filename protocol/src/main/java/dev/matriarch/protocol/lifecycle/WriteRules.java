@@ -11,6 +11,7 @@ import dev.matriarch.protocol.node.writepath.RecentStandbys;
 import dev.matriarch.protocol.node.writepath.WritePathRules;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.LoginFault;
 import dev.matriarch.protocol.postgres.WritePath;
 import dev.matriarch.protocol.status.WritePathStatus;
 import java.time.Duration;
@@ -151,6 +152,16 @@ public final class WriteRules {
     var ending = endingFor(node, now).filter(it -> it.compareTo(health.notCommittedFor()) >= 0);
     if (ending.isPresent()) {
       return new WritePath.Failing(WritePath.Fault.ENDING, ending.get(), ENDING);
+    }
+    // Test commits load no session libraries.
+    var logins = node.health().logins();
+    var library =
+        logins
+            .failedFor(node.dynamic().commitTimeout())
+            .filter(it -> it.fault() == LoginFault.MISSING_LIBRARY);
+    if (library.isPresent()) {
+      return new WritePath.Failing(
+          WritePath.Fault.BROKEN, logins.at().minus(logins.since()), library.get().why());
     }
     var cause = CommitRules.cause(node);
     return health.failingFor().isZero()

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.LoginAnswer;
+import dev.matriarch.protocol.postgres.LoginFault;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -233,6 +234,7 @@ final class Probe {
             ? postgres
                 .faults
                 .logins
+                .filter(it -> it != LoginFault.MISSING_LIBRARY)
                 .map(it -> CommitAnswer.of(new LoginAnswer.Failed(it, "simulated")))
                 .orElseGet(() -> new CommitAnswer.Written(postgres.position().lsn()))
             : new CommitAnswer.NotServing("no primary");

@@ -114,6 +114,14 @@ class ConnectionFaultsTest {
   }
 
   @Test
+  void aPrimaryThatLacksASessionLibraryStepsDown() {
+    var first = start("quorum");
+    fail(first, LoginFault.MISSING_LIBRARY);
+    pass(20);
+    assertThat(primary()).isNotSameAs(first);
+  }
+
+  @Test
   void aClusterThatFailsAllLoginsRecovers() {
     start("quorum");
     world.hosts().forEach(it -> fail(it, LoginFault.BROKEN));

@@ -12,6 +12,7 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.postgres.conf.PoolerAccess;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
+import dev.matriarch.protocol.settings.DynamicSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,17 +55,12 @@ abstract class JoinCommand extends HostCommand {
     }
     var change = new MemberChange(agents, kind, member.name(), Optional.of(address(member, own)));
     var members = change.check();
-    if (!member.isWitness()) {
-      requirePooledLogins(member, agents, own);
-    }
+
     var file =
         new DerivedConfiguration(source().read(new Findings()).orElseThrow(), own, member, members);
     file.setPlacement(itsSite, last.path("tags"));
-    file.setRestApiTls(
-        DynamicSettingsReader.read(TargetCluster.settings(agents, List.of()))
-            .settings()
-            .security()
-            .restapiTls());
+    var dynamic = DynamicSettingsReader.read(TargetCluster.settings(agents, List.of())).settings();
+    file.setRestApiTls(dynamic.security().restapiTls());
     file.requireValid();
     var installed = tls(own).map(JoiningFolder::installedPaths).orElse(Map.of());
     var needs =
@@ -108,6 +104,9 @@ abstract class JoinCommand extends HostCommand {
                    + " lost.")
                   .formatted(own.name()));
     }
+    if (!member.isWitness()) {
+      warnOfPooledLogins(member, dynamic, own);
+    }
     return new Written(folder, file);
   }
 
@@ -130,8 +129,7 @@ abstract class JoinCommand extends HostCommand {
             install.formatted(member.name()));
   }
 
-  private static void requirePooledLogins(Member member, AgentClient agents, AgentSettings own) {
-    var dynamic = DynamicSettingsReader.read(TargetCluster.settings(agents, List.of())).settings();
+  private void warnOfPooledLogins(Member member, DynamicSettings dynamic, AgentSettings own) {
     var refused =
         own.postgresql()
             .filter(it -> it.pgHba().isEmpty() && !dynamic.pgHba().isEmpty())
@@ -140,11 +138,12 @@ abstract class JoinCommand extends HostCommand {
                 new PoolerAccess(String.join("\n", dynamic.pgHba()), it)
                     .refusedRole(member.host()));
     if (refused.isPresent()) {
-      throw new CliFailure(
-          "%s. %s Then repeat this command."
-              .formatted(
-                  PoolerAccess.text(refused.get(), member.host()),
-                  PoolerAccess.advice(member.host())));
+      err()
+          .println(
+              "warning: %s. %s"
+                  .formatted(
+                      PoolerAccess.text(refused.get(), member.host()),
+                      PoolerAccess.advice(member.host())));
     }
   }
 }

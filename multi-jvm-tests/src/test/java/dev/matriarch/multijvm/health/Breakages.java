@@ -8,7 +8,6 @@ import static dev.matriarch.multijvm.health.Breakage.cured;
 import static dev.matriarch.multijvm.health.Breakage.reported;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
-import dev.matriarch.multijvm.cluster.NodeFile;
 import dev.matriarch.multijvm.health.Client.Service;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
@@ -181,19 +180,21 @@ final class Breakages {
 
   private static void makeReadOnly(Scene scene) throws SQLException {
     var watched = scene.watched;
-    scene.execute(
-        scene.primary,
-        "CREATE ROLE batch LOGIN IN ROLE app PASSWORD '%s'".formatted(NodeFile.PASSWORD),
-        "ALTER ROLE batch SET default_transaction_read_only = off");
     scene.alterSystem(scene.primary, "default_transaction_read_only", "on");
     scene.awaitClient(watched.direct(scene.primary), Service.READS);
+    scene.judgeServerBy(
+        scene.primary, new Client(readWrite(watched.direct(scene.primary)), scene.log));
     for (var node : watched.cluster().nodes()) {
-      var pooler = watched.poolers().place(node);
-      scene.judgeServerBy(
-          node, new Client(watched.target(node, node.place(), "app", "batch"), scene.log));
-      scene.judgePoolerBy(
-          node, new Client(watched.target(node, pooler, "app", "batch"), scene.log));
+      scene.judgePoolerBy(node, new Client(readWrite(watched.pooled(node)), scene.log));
     }
+  }
+
+  private static Target readWrite(Target target) {
+    return () -> {
+      var link = target.connect();
+      link.ask("SELECT set_config('default_transaction_read_only', 'off', false)");
+      return link;
+    };
   }
 
   private static void disableDatabase(Scene scene) throws SQLException {

@@ -3,6 +3,7 @@ package dev.matriarch.actors.restore;
 import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.dynamic.Spool;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
@@ -183,8 +184,8 @@ final class PrivateServer {
     // The running server's archive-push must keep the configured spool and lock to itself.
     var prefetching =
         get
-            + " --archive-async --spool-path=\"$PWD/%1$s\" --lock-path=\"$PWD/%1$s\""
-                .formatted(SPOOL);
+            + " --archive-async --spool-path=\"$PWD/%1$s\" --lock-path=\"$PWD/%1$s\" %2$s"
+                .formatted(SPOOL, Spool.GET_TIMEOUT);
     // Only status 1 of a direct read means that the file is missing, and may end the recovery.
     settings.put(
         PgConf.RESTORE_COMMAND,

@@ -10,6 +10,12 @@ public enum Spool {
   PUSH,
   GET;
 
+  /**
+   * For a prefetching {@code archive-get}. Its background process exits if the previous one takes
+   * the lock first, and the command then waits for this timeout.
+   */
+  public static final String GET_TIMEOUT = "--archive-timeout=10";
+
   /** Relative to the data directory. */
   public String path() {
     return "pg_wal/pgsql_tmp." + name().toLowerCase(Locale.ROOT);

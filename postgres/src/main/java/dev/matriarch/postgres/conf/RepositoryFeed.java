@@ -10,7 +10,11 @@ public record RepositoryFeed(String stanza, ArchivedRange range, long segmentByt
    * from the leader. A status above 125, as for a missing program, would stop PostgreSQL.
    */
   public String command() {
-    return "case %%f in%s *) exit 1;; esac; pgbackrest --stanza=%s --pg1-path=\"$PWD\" %s archive-get %%f %%p || exit 1"
-        .formatted(RestoreCommand.cases(range.ends(), segmentBytes), stanza, Spool.GET.options());
+    return "case %%f in%s *) exit 1;; esac; pgbackrest --stanza=%s --pg1-path=\"$PWD\" %s %s archive-get %%f %%p || exit 1"
+        .formatted(
+            RestoreCommand.cases(range.ends(), segmentBytes),
+            stanza,
+            Spool.GET.options(),
+            Spool.GET_TIMEOUT);
   }
 }

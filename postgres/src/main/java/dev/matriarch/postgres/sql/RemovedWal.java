@@ -8,7 +8,9 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.timeline.WalGap;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,13 +39,14 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
               ('RecoveryRetrieveRetryInterval', 'RecoveryWalAll', 'RecoveryWalStream', 'RestoreCommand'))
       """;
 
-  /** A segment's name ends with the upper 32 bits of its LSN, and its number within that range. */
-  private static final String OLDEST =
+  private static final String POSITION =
       """
-      SELECT min(right(name, 16)), pg_size_bytes(current_setting('wal_segment_size'))
-      FROM pg_ls_dir('pg_wal', true, false) name
-      WHERE name ~ '^[0-9A-F]{24}$'
+      SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END,
+        pg_size_bytes(current_setting('wal_segment_size'))
       """;
+
+  private static final String SEGMENTS =
+      "SELECT name FROM pg_ls_dir('pg_wal', true, false) name WHERE name ~ '^[0-9A-F]{24}$'";
 
   /** Empty if no WAL is missing, a query fails, or the standby is still replaying. */
   public Optional<WalGap> gap() {
@@ -90,18 +93,33 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
     }
   }
 
-  /** Where the leader's WAL begins. */
-  public record Retained(Lsn from, long segmentBytes) {}
+  /** From where the leader's WAL is complete. */
+  public record Retained(Lsn from, long segmentBytes) {
+
+    /** A checkpoint leaves holes: it skips an old segment that is not archived yet. */
+    static Retained of(List<String> segments, Lsn position, long segmentBytes) {
+      var starts = new TreeSet<Long>();
+      // A name ends with the upper 32 bits of its LSN, and its number within that range.
+      segments.forEach(it ->
+          starts.add(
+              (Long.parseLong(it, 8, 16, 16) << 32)
+                  + Long.parseLong(it, 16, 24, 16) * segmentBytes));
+      var from = position.bytes() / segmentBytes * segmentBytes;
+      while (starts.contains(from - segmentBytes)) {
+        from -= segmentBytes;
+      }
+      return new Retained(new Lsn(from), segmentBytes);
+    }
+  }
 
   public Retained retained() throws SQLException {
-    try (var connection = leader.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT);
-        var statement = connection.createStatement();
-        var row = statement.executeQuery(OLDEST)) {
-      row.next();
-      var file = row.getString(1);
-      var upper = Long.parseLong(file, 0, 8, 16);
-      var number = Long.parseLong(file, 8, 16, 16);
-      return new Retained(new Lsn((upper << 32) + number * row.getLong(2)), row.getLong(2));
+    try (var connection = leader.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
+      // The position comes first, because the listing can miss a segment that is being created.
+      var row = Sql.rows(connection, POSITION, Sql::columns).getFirst();
+      return Retained.of(
+          Sql.rows(connection, SEGMENTS, it -> it.getString(1)),
+          Lsn.parse(row.getFirst()),
+          Long.parseLong(row.getLast()));
     }
   }
 }

@@ -5,7 +5,8 @@
 agent() { on "$1" systemctl show --property MainPID --value matriarch; }
 for_all() { local node; for node in "${nodes[@]}"; do "$1" "$node"; done; }
 logged() { journal "$1" -u matriarch "${@:3}" | grep -c -- "$2" >/dev/null; }
-is_shut_down() { [[ ! -e $(pid_file "$1") ]] && ! on "$1" pgrep --runstates D,R,S,T -x postgres; }
+# A starting agent runs `postgres -C`, which is not a server.
+is_shut_down() { [[ ! -e $(pid_file "$1") ]] && ! on "$1" pgrep --runstates D,R,S,T -f '^postgres: '; }
 nice_of() { on "$1" ps -o ni= -p "$2" | tr -d ' '; }
 
 # Red Hat's policy labels these directories bin_t, whose programs leave systemd's domain.

@@ -57,6 +57,7 @@ final class PrivateServer {
   private static final String HBA = "matriarch.restore.hba";
   private static final String LOG = "matriarch.restore.log";
   private static final String SPOOL = "matriarch.restore.spool";
+  private static final String TABLESPACE_GUARD = "matriarch.restore.guard";
   private static final String NEW_TABLESPACE = "a tablespace was created during the restore";
   private static final long DEFAULT_BUFFER_BYTES = 128 << 20;
   private static final Duration POLL_EVERY = Duration.ofMillis(100);
@@ -107,7 +108,14 @@ final class PrivateServer {
       throws IOException, SQLException, InterruptedException {
     var signal = directory.resolve(PgStart.STANDBY_SIGNAL);
     if (Files.notExists(signal)) {
-      new RestoreDirectory(host, plan).guard(() -> start(recovery(dynamic), progress));
+      // A file, because PostgreSQL limits the length of restore_command.
+      write(TABLESPACE_GUARD, tablespaceGuard());
+      var recovery = recovery(dynamic);
+      recovery.merge(
+          PgConf.RESTORE_COMMAND,
+          "; sh %s || exit 126".formatted(TABLESPACE_GUARD),
+          String::concat);
+      new RestoreDirectory(host, plan).guard(() -> start(recovery, progress));
       try (var connection =
           host.local().openBySocket(directory, PgConnection.LONG_STATEMENT_TIMEOUT)) {
         StepFailure.unless(Roles.ensureWithSuperuser(connection, host.settings()));
@@ -161,7 +169,7 @@ final class PrivateServer {
 
   /** Removes the files that only this server uses. */
   void cleanUp() throws IOException {
-    for (var name : List.of(HBA, LOG)) {
+    for (var name : List.of(HBA, LOG, TABLESPACE_GUARD)) {
       Files.deleteIfExists(directory.resolve(name));
     }
   }
@@ -189,8 +197,8 @@ final class PrivateServer {
     // Only status 1 of a direct read means that the file is missing, and may end the recovery.
     settings.put(
         PgConf.RESTORE_COMMAND,
-        "%s%s || %s --no-archive-async || exit $(($? == 1 ? 1 : 126)); %s"
-            .formatted(guard, prefetching, get, plan.onlyTests() ? "" : tablespaceGuard()));
+        "%s%s || %s --no-archive-async || exit $(($? == 1 ? 1 : 126))"
+            .formatted(guard, prefetching, get));
     settings.putAll(sizes());
     return settings;
   }
@@ -201,10 +209,7 @@ final class PrivateServer {
     var known = new ArrayList<>(plan.tablespaces().keySet());
     known.add("none");
     return "for it in '%s'/*; do case ${it##*/} in %s) ;; *) if [ -L \"$it\" ]; then echo '%s' >&2; exit 126; fi ;; esac; done"
-        .formatted(
-            links.replace("'", "'\\''").replace("%", "%%"),
-            String.join("|", known),
-            NEW_TABLESPACE);
+        .formatted(links.replace("'", "'\\''"), String.join("|", known), NEW_TABLESPACE);
   }
 
   /** From the member's settings, but so that its server keeps its memory and its disk space. */

@@ -1,6 +1,7 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.actors.certificate.CertificateStore;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.etcd.LeadershipSource;
 import dev.matriarch.actors.event.EventRecorder;
 import dev.matriarch.actors.leadership.ElectionWarmUp;
@@ -115,6 +116,7 @@ public final class Node {
    * @param view is set to the member's current state
    * @param ending is set to why the actor system has ended
    * @param store present if etcd decides on leadership instead of the built-in election
+   * @param ofProcess found by work that outlives the actor system
    */
   public record Parts(
       Supplier<AgentSettings> source,
@@ -125,7 +127,8 @@ public final class Node {
       Latest<Optional<NodeView>> view,
       Latest<Ending> ending,
       Optional<LeadershipSource> store,
-      EventRecorder events) {}
+      EventRecorder events,
+      Problems ofProcess) {}
 
   private final ActorContext<Command> context;
   private final Parts parts;
@@ -188,7 +191,8 @@ public final class Node {
             silent,
             access.report(),
             parts.view(),
-            scheduled);
+            scheduled,
+            parts.ofProcess());
     publisher.conditions().onChange(parts.events()::changed);
     var _ =
         context.spawn(parts.events().behavior(parts.view()::get, publisher.problems()), "events");

@@ -110,7 +110,7 @@ public final class Passwords {
     watch = new RotationWatch(problems);
     self = local.settings().get().name();
     this.peers = unsupported(local.settings().get()).isEmpty() ? peers : Peers.of(Map.of());
-    upkeep = local.host().map(it -> new PasswordUpkeep(local, it));
+    upkeep = local.host().map(it -> new PasswordUpkeep(local, it, problems));
   }
 
   static Behavior<Command> create(

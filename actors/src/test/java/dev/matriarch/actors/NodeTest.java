@@ -3,6 +3,7 @@ package dev.matriarch.actors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.event.EventRecorder;
 import dev.matriarch.actors.password.RotationStore;
 import dev.matriarch.config.SettingsLoader;
@@ -55,7 +56,8 @@ class NodeTest {
                     view,
                     ending,
                     Optional.empty(),
-                    new EventRecorder(() -> settings))),
+                    new EventRecorder(() -> settings),
+                    new Problems())),
             "matriarch",
             VoterStoreConfig.of(directory.resolve("voter.json"), settings.scope(), settings.name())
                 .withFallback(local)

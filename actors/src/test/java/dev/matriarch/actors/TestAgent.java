@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.server.StatusPublisher;
@@ -67,7 +68,8 @@ public final class TestAgent {
             new Latest<>(new TreeMap<>()),
             new Latest<>(Optional.empty()),
             view,
-            scheduled);
+            scheduled,
+            new Problems());
     var node =
         Supervisor.MACHINE.started(
             new LocalMember(

@@ -1,6 +1,7 @@
 package dev.matriarch.app;
 
 import dev.matriarch.actors.Node;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.etcd.FailsafeEndpoint;
 import dev.matriarch.actors.etcd.LeadershipSource;
 import dev.matriarch.actors.event.EventRecorder;
@@ -10,7 +11,6 @@ import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.CertificateRequests;
 import dev.matriarch.app.tls.Expiry;
 import dev.matriarch.app.tls.OwnCertificate;
-import dev.matriarch.app.tls.ServedExpiry;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.source.ConfigurationSource;
@@ -20,8 +20,6 @@ import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.postgres.connection.PgConnection;
-import dev.matriarch.postgres.file.AgentDirectory;
-import dev.matriarch.postgres.guardian.LogRotation;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
@@ -50,7 +48,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
@@ -81,12 +78,13 @@ final class Agent {
       new Latest<>(Optional.empty());
   private final Latest<Boolean> stopping = new Latest<>(false);
   private final FailsafeEndpoint failsafe = new FailsafeEndpoint();
+  private final Problems problems = new Problems();
 
   private final Callbacks callbacks;
   private final EventRecorder events;
   private final Reloader reloader;
   private final RestSecurity restSecurity;
-  private final ServedExpiry servedExpiry = new ServedExpiry();
+  private final ProcessUpkeep upkeep;
   private final AgentRestart restart;
   private final Instant started = Instant.now();
 
@@ -100,8 +98,9 @@ final class Agent {
     var settings = file.get();
     this.tls = tls;
     restSecurity = new RestSecurity(file, tls, view::get);
+    upkeep = new ProcessUpkeep(file, tls, restSecurity, problems);
     events = new EventRecorder(file);
-    callbacks = new Callbacks(file, view::get);
+    callbacks = new Callbacks(file, view::get, problems);
     reloader = new Reloader(file, tls, this::awaitFirstObservation, this::applyReloaded);
     restart =
         new AgentRestart(
@@ -213,10 +212,9 @@ final class Agent {
       var _ = new CompletableFuture<>().orTimeout(1, TimeUnit.MILLISECONDS);
       BackgroundTask.start("java-files", JavaFiles::load);
       BackgroundTask.start("heap", new HeapTarget()::maintain);
-      var rotation = new LogRotation(AgentDirectory.control(settings.cluster().dataDir()));
-      BackgroundTask.start("log-rotation", rotation::maintain);
-      tls.ifPresent(it -> OwnCertificate.maintain(it, settings, this::reloadPostgres));
-      BackgroundTask.start("rest-security", restSecurity::maintain);
+
+      tls.ifPresent(it -> OwnCertificate.maintain(it, settings, problems, this::reloadPostgres));
+      upkeep.start();
       callbacks.start();
       boolean hasRun;
       do {
@@ -248,7 +246,8 @@ final class Agent {
             view,
             ending,
             store,
-            events);
+            events,
+            problems);
     ActorSystem<Node.Command> system;
     try {
       system = ActorSystem.create(Node.create(parts), SYSTEM, PekkoSetup.of(file, tls));
@@ -338,10 +337,7 @@ final class Agent {
   }
 
   private Map<String, Instant> certificates() {
-    return Stream.concat(
-            tls.stream().flatMap(it -> it.credentials().expiries().stream()),
-            Stream.concat(restSecurity.expiries().stream(), servedExpiry.get(file.get()).stream()))
-        .collect(Collectors.toMap(Expiry::key, Expiry::at));
+    return upkeep.expiries().stream().collect(Collectors.toMap(Expiry::key, Expiry::at));
   }
 
   private CompletionStage<OperatorAnswer> ask(OperatorRequest request) {

@@ -18,31 +18,24 @@ import dev.matriarch.persistence.file.FileDisk;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Combines the member's file, its current certificate and {@code security.restapi_tls} for the REST
  * API.
  */
 final class RestSecurity {
-  private static final Logger LOG = LoggerFactory.getLogger(RestSecurity.class);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   private final MemberFile file;
   private final Optional<AgentTls> tls;
   private final Supplier<Optional<NodeView>> view;
   private final TlsRequirementFile requirement;
   private volatile boolean storedRequirement;
-  private boolean hasFailed;
 
   /** First built while the actor system starts, because the lease may be running out. */
   private volatile CompletableFuture<Optional<Contexts>> contexts;
@@ -115,15 +108,8 @@ final class RestSecurity {
         .orElse(storedRequirement);
   }
 
-  /** Follows changes for as long as the agent runs, so that no request has to read a file. */
-  void maintain() {
-    while (true) {
-      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-      refresh();
-    }
-  }
-
-  void refresh() {
+  /** Follows changes, so that no request has to read a file. */
+  void refresh() throws IOException {
     var current =
         tls.map(it -> {
           var inputs = inputs(it);
@@ -137,20 +123,9 @@ final class RestSecurity {
     if (isRequired == storedRequirement) {
       return;
     }
-    try {
-      new AtomicFile(new FileDisk(), requirement.path())
-          .replace(TlsRequirementFile.encode(isRequired));
-      storedRequirement = isRequired;
-      hasFailed = false;
-    } catch (IOException e) {
-      if (!hasFailed) {
-        LOG.warn(
-            "could not store security.restapi_tls in {} for this host's commands: {}",
-            requirement.path(),
-            e.toString());
-      }
-      hasFailed = true;
-    }
+    new AtomicFile(new FileDisk(), requirement.path())
+        .replace(TlsRequirementFile.encode(isRequired));
+    storedRequirement = isRequired;
   }
 
   private Inputs inputs(AgentTls agent) {

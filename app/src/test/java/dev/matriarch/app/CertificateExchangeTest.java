@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.actors.Node;
 import dev.matriarch.actors.certificate.CertificateStore;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.event.EventRecorder;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.Authority;
@@ -140,7 +141,7 @@ final class CertificateExchangeTest {
     var read = (AgentFile.Usable) AgentFile.read(source);
     var file = new MemberFile(source, read.settings(), read.rest());
     var witness = new Witness(read.tls().orElseThrow(), new Latest<>(Optional.empty()));
-    OwnCertificate.maintain(witness.tls(), read.settings(), () -> {});
+    OwnCertificate.maintain(witness.tls(), read.settings(), new Problems(), () -> {});
     var parts =
         new Node.Parts(
             file,
@@ -151,7 +152,8 @@ final class CertificateExchangeTest {
             witness.view(),
             new Latest<>(Node.Ending.FAILED),
             Optional.empty(),
-            new EventRecorder(file));
+            new EventRecorder(file),
+            new Problems());
     systems.add(
         ActorSystem.create(Node.create(parts), "matriarch", PekkoSetup.of(file, read.tls())));
     return witness;

@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.sun.net.httpserver.HttpServer;
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Connection;
@@ -179,6 +180,27 @@ final class RestSecurityTest {
                 "(not authenticated); result: 401 no auth header received",
             "(not authenticated); result: 401 no auth header received",
                 "(not authenticated); result: 403 the certificate of operator alice is revoked");
+  }
+
+  @Test
+  void aCertificateThatExpiresOrCannotBeLoadedIsACondition() throws IOException {
+    var source = ConfigurationSource.of(Optional.of(member(LOGIN, SECURE)));
+    var read = (AgentFile.Usable) AgentFile.read(source);
+    var file = new MemberFile(source, read.settings(), read.rest());
+    var upkeep =
+        new ProcessUpkeep(
+            file, read.tls(), new RestSecurity(file, read.tls(), Optional::empty), new Problems());
+    assertThat(upkeep.certificateProblem(Instant.now())).isEmpty();
+    assertThat(upkeep.certificateProblem(Instant.now().plus(Duration.ofDays(85))))
+        .get()
+        .asString()
+        .contains("certificate_problem", "cluster.tls.certfile: a certificate expires");
+    Files.writeString(folder.resolve("db1.crt"), "truncated");
+    read.tls().orElseThrow().reload();
+    assertThat(upkeep.certificateProblem(Instant.now()))
+        .get()
+        .asString()
+        .contains("could not load the new cluster.tls files");
   }
 
   @Test

@@ -1,8 +1,10 @@
 package dev.matriarch.actors.condition;
 
 import dev.matriarch.config.source.Secrets;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +19,16 @@ public final class Problems {
   /** A restart of PostgreSQL can cause fewer. */
   private static final int FAILURES_IN_A_ROW = 3;
 
+  /** Longer than a restart of PostgreSQL, and than one attempt that times out. */
+  private static final Duration RETRIES_SPAN = Duration.ofSeconds(15);
+
+  private record Retries(Duration first, Duration last, String message) {
+    boolean haveEnded(Duration now) {
+      return now.minus(last).compareTo(RETRIES_SPAN) > 0;
+    }
+  }
+
+  private final Map<String, Retries> retriesByTask = new ConcurrentHashMap<>();
   private final Map<String, Condition> bySubject = new ConcurrentHashMap<>();
   private final Map<String, Integer> failuresByTask = new ConcurrentHashMap<>();
 
@@ -42,12 +54,29 @@ public final class Problems {
    */
   public void failed(String task, String message) {
     if (failuresByTask.merge(task, 1, Integer::sum) >= FAILURES_IN_A_ROW) {
-      report(
-          ConditionCode.TASK_FAILING,
-          "task " + task,
-          Optional.of(
-              "the task \"%s\" keeps failing: %s".formatted(task, Secrets.hidden(message))));
+      report("task " + task, Optional.of(keepsFailing(task, message)));
     }
+  }
+
+  private static Condition keepsFailing(String task, String message) {
+    return ConditionCode.TASK_FAILING
+        .of("the task \"%s\" keeps failing: %s".formatted(task, Secrets.hidden(message)))
+        .withSubject("task " + task);
+  }
+
+  /**
+   * As {@link #failed}, for work that is retried every few seconds while it is needed. The
+   * condition ends when the failures stop.
+   */
+  public void retrying(String task, String message) {
+    retrying(task, message, HostClock.now());
+  }
+
+  void retrying(String task, String message, Duration now) {
+    retriesByTask.merge(
+        task,
+        new Retries(now, now, message),
+        (before, next) -> before.haveEnded(now) ? next : new Retries(before.first(), now, message));
   }
 
   /** The message of some exceptions, such as a file's name, means nothing without their type. */
@@ -68,6 +97,17 @@ public final class Problems {
 
   /** Ordered by subject. */
   public List<Condition> all() {
-    return List.copyOf(new TreeMap<>(bySubject).values());
+    return all(HostClock.now());
+  }
+
+  List<Condition> all(Duration now) {
+    var all = new TreeMap<>(bySubject);
+    retriesByTask.values().removeIf(it -> it.haveEnded(now));
+    retriesByTask.forEach((task, it) -> {
+      if (it.last().minus(it.first()).compareTo(RETRIES_SPAN) >= 0) {
+        all.put("task " + task, keepsFailing(task, it.message()));
+      }
+    });
+    return List.copyOf(all.values());
   }
 }

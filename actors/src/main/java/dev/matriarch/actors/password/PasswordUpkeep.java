@@ -1,5 +1,6 @@
 package dev.matriarch.actors.password;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.PostgresHost;
@@ -41,14 +42,16 @@ public final class PasswordUpkeep {
 
   private final LocalPasswords local;
   private final PostgresHost host;
+  private final Problems problems;
   private final Map<String, BackgroundTask> running = new HashMap<>();
   private volatile Optional<Checked> checked = Optional.empty();
   private volatile String lastFailure = "";
   private volatile Optional<Long> enforced;
 
-  public PasswordUpkeep(LocalPasswords local, PostgresHost host) {
+  public PasswordUpkeep(LocalPasswords local, PostgresHost host, Problems problems) {
     this.local = local;
     this.host = host;
+    this.problems = problems;
     enforced = replicationRotation();
   }
 
@@ -158,6 +161,7 @@ public final class PasswordUpkeep {
   }
 
   private void warn(String failure) {
+    problems.retrying("apply the rotated passwords", failure);
     if (!failure.equals(lastFailure)) {
       lastFailure = failure;
       LOG.warn("{}", failure);

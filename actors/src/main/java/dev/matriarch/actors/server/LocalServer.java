@@ -120,7 +120,7 @@ public final class LocalServer {
     this.host = host;
     this.inbox = inbox;
     this.problems = problems;
-    guardian = new GuardianKeeper(host, reports, node, now);
+    guardian = new GuardianKeeper(host, reports, problems, node, now);
     probe =
         context.spawn(
             Probe.create(host, look -> reports.accept(new JobReport.Observed(look))), "probe");

@@ -71,6 +71,7 @@ public final class StatusPublisher {
   private final Latest<Optional<NodeView>> published;
   private final Latest<Optional<ScheduledRestart>> scheduled;
   private final Problems problems = new Problems();
+  private final Problems ofProcess;
   private final ConditionLog conditions = new ConditionLog();
   private Map<Condition.Key, Long> since = Map.of();
   private Duration judgeAt = Duration.ZERO;
@@ -86,7 +87,8 @@ public final class StatusPublisher {
       Latest<SortedMap<NodeId, Silence>> silent,
       Latest<Optional<StoreReport>> store,
       Latest<Optional<NodeView>> published,
-      Latest<Optional<ScheduledRestart>> scheduled) {
+      Latest<Optional<ScheduledRestart>> scheduled,
+      Problems ofProcess) {
     this.settings = settings;
     this.version = version;
     this.life = life;
@@ -95,6 +97,7 @@ public final class StatusPublisher {
     this.store = store;
     this.published = published;
     this.scheduled = scheduled;
+    this.ofProcess = ofProcess;
   }
 
   public Problems problems() {
@@ -149,6 +152,7 @@ public final class StatusPublisher {
             failovers.heartbeats().replacedAlive(),
             Stream.of(
                     problems.all().stream(),
+                    ofProcess.all().stream(),
                     BlockedCommits.of(node).stream(),
                     EffectiveTags.of(agent, node.dynamic())
                         .problem()

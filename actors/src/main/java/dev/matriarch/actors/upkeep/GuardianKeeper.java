@@ -1,5 +1,6 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.guardian.Guardian;
 import dev.matriarch.postgres.guardian.GuardianClock;
@@ -24,6 +25,7 @@ public final class GuardianKeeper {
   private static final Logger LOG = LoggerFactory.getLogger(GuardianKeeper.class);
 
   private final PostgresHost host;
+  private final Problems problems;
   private final Consumer<? super JobReport.OfGuardian> reports;
   private final GuardianLink link = new GuardianLink();
 
@@ -37,9 +39,11 @@ public final class GuardianKeeper {
   public GuardianKeeper(
       PostgresHost host,
       Consumer<? super JobReport.OfGuardian> reports,
+      Problems problems,
       NodeState node,
       Duration now) {
     this.host = host;
+    this.problems = problems;
     this.reports = reports;
     link.use(new Watchdog(host.agent().watchdog()));
     link.use(GuardianClock.measure());
@@ -119,6 +123,7 @@ public final class GuardianKeeper {
 
   private void notAdopted(String reason) {
     LOG.warn("PostgreSQL is running without a guardian: {}", reason);
+    problems.retrying("start the guardian of PostgreSQL", reason);
     reports.accept(new JobReport.AdoptionFailed());
   }
 

@@ -107,8 +107,8 @@ final class LookupRoleWatch {
                 connection,
                 LookupFunction.of(round.role(), host.settings(), security)));
       }
-    } catch (SQLException _) {
-      // The member's status already shows a server that does not respond.
+    } catch (SQLException | RuntimeException e) {
+      problems.retrying("maintain PgBouncer's lookup role", e.toString());
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }

@@ -48,6 +48,10 @@ public final class PrimaryChores {
   private static final Duration STATEMENT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration EVERY = Duration.ofSeconds(2);
 
+  private static final String CREATE_ROLES = "create the agent's roles";
+  private static final String UPDATE_SLOTS = "update the replication slots";
+  private static final String CHECKPOINT = "run the checkpoint after the promotion";
+
   /** How a piece of work ended. */
   sealed interface Report extends JobReport.OfChores {
     /** The primary of {@code timeline} has checkpointed. */
@@ -63,6 +67,7 @@ public final class PrimaryChores {
   }
 
   private final PostgresHost host;
+  private final Problems problems;
   private final Consumer<JobReport> reports;
   private final SlotNotes notes;
   private final SlotKeeper slots;
@@ -88,11 +93,13 @@ public final class PrimaryChores {
       Problems problems,
       Duration now) {
     this.host = host;
+    this.problems = problems;
     this.reports = reports;
     lookupRole = new LookupRoleWatch(host, problems);
     notes =
         new SlotNotes(
             host.resources().guardian().controlDir(),
+            problems,
             names -> reports.accept(new Report.SlotsNoted(names)));
     slots =
         new SlotKeeper(notes.names(), now, problems, it -> LOG.warn("replication slots: {}", it));
@@ -211,12 +218,12 @@ public final class PrimaryChores {
           var made = isNew ? host.createRoles() : createMissingRoles();
           if (made instanceof Outcome.Failed(var reason)) {
             LOG.warn("could not create the agent's roles: {}", reason);
+            problems.retrying(CREATE_ROLES, reason);
           }
           return new Report.RolesDone(timeline, made instanceof Outcome.Done);
         },
         reports,
-        e ->
-            failed("could not create the agent's roles", e, new Report.RolesDone(timeline, false)));
+        e -> failed(CREATE_ROLES, e, new Report.RolesDone(timeline, false)));
   }
 
   private Outcome createMissingRoles() throws SQLException {
@@ -239,18 +246,17 @@ public final class PrimaryChores {
         "checkpoint",
         () -> {
           try (var connection = host.local().open(PgConnection.SHORT_JOB, CHECKPOINT_TIMEOUT)) {
-            return new Report.Checkpointed(
-                timeline,
-                Checkpoint.isOn(connection, timeline)
-                    || Checkpoint.run(connection, CHECKPOINT_TIMEOUT) instanceof Outcome.Done);
+            if (!Checkpoint.isOn(connection, timeline)
+                && Checkpoint.run(connection, CHECKPOINT_TIMEOUT)
+                    instanceof Outcome.Failed(var reason)) {
+              problems.retrying(CHECKPOINT, reason);
+              return new Report.Checkpointed(timeline, false);
+            }
+            return new Report.Checkpointed(timeline, true);
           }
         },
         reports,
-        e ->
-            failed(
-                "could not run the checkpoint after the promotion yet",
-                e,
-                new Report.Checkpointed(timeline, false)));
+        e -> failed(CHECKPOINT, e, new Report.Checkpointed(timeline, false)));
   }
 
   private void apply(SlotPlan plan) {
@@ -260,21 +266,23 @@ public final class PrimaryChores {
           try (var connection = host.local().open(PgConnection.SHORT_JOB, STATEMENT_TIMEOUT)) {
             if (MemberSlots.apply(connection, plan) instanceof Outcome.Failed(var reason)) {
               LOG.warn("replication slots: {}", reason);
+              problems.retrying(UPDATE_SLOTS, reason);
             }
           }
           return new Report.SlotsDone();
         },
         reports,
-        e -> failed("could not update the replication slots yet", e, new Report.SlotsDone()));
+        e -> failed(UPDATE_SLOTS, e, new Report.SlotsDone()));
   }
 
   /** An SQL error is expected and retried. Anything else is a bug in the agent. */
   private void failed(String what, Throwable e, Report report) {
     if (e instanceof SQLException) {
-      LOG.info("{}: {}", what, e.getMessage());
+      LOG.info("could not {} yet: {}", what, e.getMessage());
     } else {
-      LOG.warn(what, e);
+      LOG.warn("could not {}", what, e);
     }
+    problems.retrying(what, e.toString());
     reports.accept(report);
   }
 

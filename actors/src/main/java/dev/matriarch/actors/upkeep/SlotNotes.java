@@ -1,5 +1,6 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.file.MemberSlotsFile;
 import dev.matriarch.postgres.os.BlockingWork;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ final class SlotNotes {
   private static final Duration EVERY = Duration.ofSeconds(2);
 
   private final MemberSlotsFile file;
+  private final Problems problems;
   private final Consumer<Optional<Set<String>>> written;
 
   /** The content of the file, if known. */
@@ -34,9 +36,10 @@ final class SlotNotes {
    * @param written receives the result of each write on another thread, and has to pass it to
    *     {@link #done}
    */
-  SlotNotes(Path controlDir, Consumer<Optional<Set<String>>> written) {
+  SlotNotes(Path controlDir, Problems problems, Consumer<Optional<Set<String>>> written) {
     this.file = new MemberSlotsFile(controlDir);
     this.written = written;
+    this.problems = problems;
     noted =
         switch (file.read()) {
           case MemberSlotsFile.Reading.Noted(var names) -> Optional.of(names);
@@ -59,7 +62,7 @@ final class SlotNotes {
     if (writing || noted.equals(Optional.of(names)) || now.minus(begunAt).compareTo(EVERY) < 0) {
       return;
     }
-    var isFirstFailure = noted.isPresent();
+
     writing = true;
     begunAt = now;
     BlockingWork.start(
@@ -70,11 +73,7 @@ final class SlotNotes {
         },
         written,
         e -> {
-          if (isFirstFailure) {
-            LOG.warn(
-                "could not save the list of the members' replication slots; retrying: {}",
-                e.toString());
-          }
+          problems.retrying("save the list of the members' replication slots", e.toString());
           written.accept(Optional.empty());
         });
   }

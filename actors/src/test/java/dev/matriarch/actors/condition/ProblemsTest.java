@@ -4,11 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class ProblemsTest {
+  @Test
+  void retriedWorkIsAConditionOnlyWhileItKeepsFailing() {
+    var problems = new Problems();
+    problems.retrying("update the slots", "first", Duration.ofSeconds(0));
+    problems.retrying("update the slots", "much later", Duration.ofSeconds(100));
+    problems.retrying("update the slots", "again", Duration.ofSeconds(110));
+    assertThat(problems.all(Duration.ofSeconds(119))).isEmpty();
+    problems.retrying(
+        "update the slots", "all replication slots are in use", Duration.ofSeconds(121));
+    assertThat(problems.all(Duration.ofSeconds(130)))
+        .singleElement()
+        .asString()
+        .contains("task_failing", "all replication slots are in use");
+    assertThat(problems.all(Duration.ofSeconds(140))).isEmpty();
+  }
+
   @Test
   void aTaskThatKeepsFailingIsReportedWithItsMessageUntilItSucceeds() {
     var problems = new Problems();

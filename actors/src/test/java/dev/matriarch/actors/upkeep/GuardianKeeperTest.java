@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.matriarch.actors.TestSystem;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.os.HostClock;
@@ -60,7 +61,7 @@ class GuardianKeeperTest {
         var instance = TestInstance.create()) {
       var guardian = instance.primary();
       var now = Duration.ofNanos(HostClock.bootNanos());
-      var keeper = new GuardianKeeper(host.postgres, inbox::add, idle, now);
+      var keeper = new GuardianKeeper(host.postgres, inbox::add, new Problems(), idle, now);
       keeper.started(guardian);
       assertThat(next(keeper, now)).isEqualTo(new NodeInput.AdoptionEnded(now));
       keeper.obey(new GuardianRules.Order.StopBefore(now.plus(TTL), TTL, Duration.ZERO));

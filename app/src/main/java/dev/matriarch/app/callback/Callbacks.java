@@ -1,5 +1,6 @@
 package dev.matriarch.app.callback;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.ScriptSettings;
 import dev.matriarch.postgres.os.BackgroundTask;
@@ -37,13 +38,16 @@ public final class Callbacks implements AutoCloseable {
 
   private final Supplier<AgentSettings> settings;
   private final Supplier<Optional<NodeView>> view;
-  private final ScriptLane lane = new ScriptLane();
-  private final ScriptLane reloads = new ScriptLane();
+  private final ScriptLane lane;
+  private final ScriptLane reloads;
   private CallbackState reported = CallbackState.UNKNOWN;
   private Optional<DynamicSettings> dynamic = Optional.empty();
   private boolean closed;
 
-  public Callbacks(Supplier<AgentSettings> settings, Supplier<Optional<NodeView>> view) {
+  public Callbacks(
+      Supplier<AgentSettings> settings, Supplier<Optional<NodeView>> view, Problems problems) {
+    lane = new ScriptLane(problems);
+    reloads = new ScriptLane(problems);
     this.settings = settings;
     this.view = view;
   }

@@ -1,5 +1,6 @@
 package dev.matriarch.app.callback;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.PgCommand;
 import java.time.Duration;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +22,11 @@ final class ScriptLane {
 
   private final Semaphore running = new Semaphore(1);
   private Optional<BackgroundTask> latest = Optional.empty();
+  private final Problems problems;
+
+  ScriptLane(Problems problems) {
+    this.problems = problems;
+  }
 
   /** Returns at once; the script starts when the previous one has exited. */
   synchronized void run(Optional<String> osUser, List<String> argv) {
@@ -40,21 +47,29 @@ final class ScriptLane {
     }
   }
 
-  private static void execute(Optional<String> osUser, List<String> argv) {
+  private void execute(Optional<String> osUser, List<String> argv) {
     var name = String.join(" ", argv.subList(argv.size() - 3, argv.size()));
+    var task = "callback " + argv.get(argv.size() - 3);
+    Consumer<String> failed =
+        why -> {
+          LOG.warn("callback {}: {}", name, why);
+          problems.failed(task, why);
+        };
     switch (new PgCommand(osUser, argv, Map.of()).run(NO_LIMIT)) {
-      case PgCommand.Result.Exited(var code, _, _) when code == 0 ->
-          LOG.info("callback {}: {} succeeded", name, argv.getFirst());
+      case PgCommand.Result.Exited(var code, _, _) when code == 0 -> {
+        LOG.info("callback {}: {} succeeded", name, argv.getFirst());
+        problems.succeeded(task);
+      }
       case PgCommand.Result.Exited(var code, _, var said) ->
-          LOG.warn("callback {}: {} exited with status {}: {}", name, argv.getFirst(), code, said);
+          failed.accept("%s exited with status %d: %s".formatted(argv.getFirst(), code, said));
       case PgCommand.Result.TimedOut(var limit, _) ->
-          LOG.warn("callback {}: {} timed out after {}", name, argv.getFirst(), limit);
+          failed.accept("%s timed out after %s".formatted(argv.getFirst(), limit));
       case PgCommand.Result.NotRun(var reason) when Thread.currentThread().isInterrupted() ->
           LOG.info(
               "callback {}: {} (superseded by a newer callback, or the agent is stopping)",
               name,
               reason);
-      case PgCommand.Result.NotRun(var reason) -> LOG.warn("callback {}: {}", name, reason);
+      case PgCommand.Result.NotRun(var reason) -> failed.accept(reason);
     }
   }
 

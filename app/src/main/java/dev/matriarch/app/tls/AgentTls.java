@@ -36,7 +36,7 @@ public final class AgentTls implements SSLEngineProvider {
   private volatile InForce inForce;
   private volatile Consumer<Credentials> follower = _ -> {};
   private Credentials installed;
-  private Optional<String> warning;
+  private volatile Optional<String> warning;
 
   private record InForce(Credentials credentials, SSLContext context) {}
 
@@ -48,6 +48,11 @@ public final class AgentTls implements SSLEngineProvider {
     var credentials = installed.renewed(store.get());
     inForce = new InForce(credentials, credentials.context(this::isRevoked));
     warning = credentials.warning();
+  }
+
+  /** What the last check of the files has found. */
+  public Optional<String> warning() {
+    return warning;
   }
 
   public CertificateStore store() {

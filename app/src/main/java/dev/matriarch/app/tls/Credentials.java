@@ -68,7 +68,7 @@ public record Credentials(
         .or(() ->
             expiries().stream()
                 .filter(it -> it.isDue(Instant.now()))
-                .map(it -> "%s: a certificate expires at %s.".formatted(it.key(), it.at()))
+                .map(Expiry::warning)
                 .findFirst());
   }
 

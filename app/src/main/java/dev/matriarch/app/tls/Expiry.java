@@ -59,6 +59,10 @@ public record Expiry(String key, X509Certificate certificate) {
         .map(it -> of(key, it));
   }
 
+  public String warning() {
+    return "%s: a certificate expires at %s.".formatted(key, at());
+  }
+
   public Instant at() {
     return certificate.getNotAfter().toInstant();
   }

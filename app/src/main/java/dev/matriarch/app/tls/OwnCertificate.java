@@ -1,15 +1,18 @@
 package dev.matriarch.app.tls;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.certificate.HeldCertificate;
+import dev.matriarch.protocol.condition.ConditionCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +26,6 @@ public final class OwnCertificate {
 
   private final AgentSettings settings;
   private final Runnable reloadServers;
-  private boolean hasFailed;
 
   private OwnCertificate(AgentSettings settings, Runnable reloadServers) {
     this.settings = settings;
@@ -35,11 +37,18 @@ public final class OwnCertificate {
    *
    * @param reloadServers is called when {@code member.pem} has changed
    */
-  public static void maintain(AgentTls tls, AgentSettings settings, Runnable reloadServers) {
+  public static void maintain(
+      AgentTls tls, AgentSettings settings, Problems problems, Runnable reloadServers) {
     tls.store().problem().ifPresent(LOG::warn);
     var own = new OwnCertificate(settings, reloadServers);
     tls.follow(credentials -> {
-      settings.postgresql().ifPresent(it -> own.write(text(credentials), it.dataDir()));
+      settings
+          .postgresql()
+          .ifPresent(it ->
+              problems.report(
+                  ConditionCode.CERTIFICATE_PROBLEM,
+                  "member.pem",
+                  own.write(text(credentials), it.dataDir())));
       var certificate = credentials.chain().getFirst();
       tls.store()
           .use(
@@ -70,10 +79,11 @@ public final class OwnCertificate {
     }
   }
 
-  private void write(String text, Path dataDir) {
+  /** Returns why it failed. */
+  private Optional<String> write(String text, Path dataDir) {
     var file = settings.cluster().servedFile();
     if (has(file, text)) {
-      return;
+      return Optional.empty();
     }
     var agentDir = settings.cluster().dataDir();
     try {
@@ -81,16 +91,12 @@ public final class OwnCertificate {
       try (var staged = SecretFile.of(agentDir, text, OsUser.of(dataDir).switchTo())) {
         Files.move(staged.path(), file, StandardCopyOption.ATOMIC_MOVE);
       }
-      hasFailed = false;
       reloadServers.run();
+      return Optional.empty();
     } catch (IOException | UncheckedIOException | IllegalStateException e) {
-      if (!hasFailed) {
-        LOG.warn(
-            "could not write {}, so PostgreSQL and PgBouncer keep their certificate: {}",
-            file,
-            e.getMessage());
-      }
-      hasFailed = true;
+      return Optional.of(
+          "could not write %s, so PostgreSQL and PgBouncer keep their certificate: %s"
+              .formatted(file, e.getMessage()));
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.app.callback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.condition.Problems;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +19,8 @@ class ScriptLaneTest {
   @TempDir private Path folder = Path.of("");
   private Path told = Path.of("");
   private Path script = Path.of("");
-  private final ScriptLane lane = new ScriptLane();
+  private final Problems problems = new Problems();
+  private final ScriptLane lane = new ScriptLane(problems);
 
   /**
    * Writes a script that reports its arguments to a pipe. On request it also reports a pid and
@@ -44,6 +46,23 @@ class ScriptLaneTest {
     lane.run(
         Optional.empty(),
         List.of(script.toString(), arguments[0], arguments[1], arguments[2], arguments[3]));
+  }
+
+  @Test
+  void aCallbackThatKeepsFailingIsAConditionUntilItSucceeds() {
+    for (var i = 0; i < 3; i++) {
+      lane.run(
+          Optional.empty(),
+          List.of("sh", "-c", "echo no route >&2; exit 7", "on_start", "primary", "main"));
+      lane.finish(Duration.ofMinutes(1));
+    }
+    assertThat(problems.all())
+        .singleElement()
+        .asString()
+        .contains("on_start", "status 7: no route");
+    lane.run(Optional.empty(), List.of("true", "on_start", "replica", "main"));
+    lane.finish(Duration.ofMinutes(1));
+    assertThat(problems.all()).isEmpty();
   }
 
   @Test

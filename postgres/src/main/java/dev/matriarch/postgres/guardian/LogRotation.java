@@ -6,30 +6,17 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
-import java.util.concurrent.locks.LockSupport;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Limits the file with PostgreSQL's output, which shares its disk with the voter state. Its writer
  * outlives the agent and never reopens it, so it is copied and truncated.
  */
 public record LogRotation(Path controlDir) {
-  private static final Logger LOG = LoggerFactory.getLogger(LogRotation.class);
-  private static final long BYTES_MAX = 32 << 20;
-  private static final Duration CHECK_EVERY = Duration.ofSeconds(5);
 
-  /** Never returns. */
-  public void maintain() {
-    while (true) {
-      try {
-        rotateAbove(BYTES_MAX);
-      } catch (IOException e) {
-        LOG.warn("could not rotate PostgreSQL's log in {}: {}", controlDir, e.toString());
-      }
-      LockSupport.parkNanos(CHECK_EVERY.toNanos());
-    }
+  private static final long BYTES_MAX = 32 << 20;
+
+  public void rotate() throws IOException {
+    rotateAbove(BYTES_MAX);
   }
 
   void rotateAbove(long bytes) throws IOException {

@@ -31,6 +31,7 @@ public enum ConditionCode {
   // Causes of lost redundancy.
   CONFIGURATION_PROBLEM(Severity.WARNING),
   SETTING_REJECTED(Severity.WARNING),
+  CERTIFICATE_PROBLEM(Severity.WARNING),
   MEMBERS_DIFFER(Severity.WARNING),
   ARCHIVE_FAILING(Severity.WARNING),
   SLOT_RETAINS_WAL(Severity.WARNING),

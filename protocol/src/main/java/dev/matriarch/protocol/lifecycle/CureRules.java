@@ -8,6 +8,7 @@ import dev.matriarch.protocol.lifecycle.state.server.Cures;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.Stall;
 import dev.matriarch.protocol.lifecycle.state.server.Streak;
+import dev.matriarch.protocol.node.HaPolicy;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
@@ -57,6 +58,13 @@ final class CureRules {
       case Decision.Stay _ when isUndisturbed(node) && hasRole(view) ->
           cure(turn, view).orElse(intended);
       case Decision.StartStandby start when start.upstream().isPresent() -> paced(turn, start);
+      case Decision.Stop _
+          when intended.equals(HaPolicy.tooSmall()) && isUndisturbed(node) && hasRole(view) ->
+          wouldStart(turn)
+              ? intended
+              : new Decision.Stay(
+                  "checking that PostgreSQL would start with the primary's higher parameter"
+                      + " values");
       // An interrupted rewind costs a clone.
       case Decision.Rewind(var source, _)
           when node.members().of(source).flatMap(Access::of).filter(Access::unstable).isPresent() ->

@@ -325,7 +325,7 @@ public final class HaPolicy {
         : new Stay("elected; waiting for the guardian to receive the lease deadline");
   }
 
-  static Decision tooSmall() {
+  public static Decision tooSmall() {
     return new Stop(
         false, "WAL replay is paused until a restart with the primary's higher parameter values");
   }

@@ -187,7 +187,7 @@ final class Probe {
             List.of(),
             senders,
             world.slots.observed(host)),
-        false);
+        postgres.faults.needsHigherLimits);
   }
 
   private InstanceStatus.WalSender sender(Replication standby) {

@@ -54,6 +54,9 @@ public final class ServerFaults {
   /** Its WAL receiver stays connected, and receives nothing until it is ended. */
   public boolean receiverHangs;
 
+  /** A standby has lower parameter values than the primary, until its restart. */
+  public boolean needsHigherLimits;
+
   /** It starts no WAL receiver until it is restarted. */
   public boolean receiverMissing;
 
@@ -71,6 +74,7 @@ public final class ServerFaults {
   void exited() {
     smartShutdown = false;
     receiverHangs = false;
+    needsHigherLimits = false;
     receiverMissing = false;
     logins = logins.filter(it -> it != LoginFault.BROKEN);
     sessionLost = logins.isPresent();

@@ -182,6 +182,18 @@ class ConnectionFaultsTest {
   }
 
   @Test
+  void aStandbyIsRestartedForHigherLimitsOnlyIfItWouldStart() {
+    var _ = start("quorum");
+    var faults = standby().postgres.faults;
+    faults.cannotStart = true;
+    faults.needsHigherLimits = true;
+    assertLeftAlone(10);
+    faults.cannotStart = false;
+    cluster.await(_ -> !faults.needsHigherLimits);
+    assertHealthy();
+  }
+
+  @Test
   void aRestartThatAStandbyNeededLapsesWithItsPromotion() {
     var leader = start("quorum");
     var standby = standby();

@@ -21,7 +21,7 @@ final class ArchiverWatch {
   private static final Duration EVERY = Duration.ofSeconds(2);
 
   /** A command that hangs, or is empty, leaves no failure in {@code pg_stat_archiver}. */
-  private static final Duration STALLED_AFTER = Duration.ofMinutes(1);
+  private static final Duration STALLED_AFTER = Duration.ofSeconds(30);
 
   private final PostgresHost host;
   private final Runnable recovered;

@@ -25,6 +25,9 @@ final class Breakages {
   /** Longer than the lease. */
   private static final Duration THREAD_SHORTAGE = Duration.ofSeconds(18);
 
+  private static final String NEXT_SEGMENT =
+      "SELECT pg_logical_emit_message(false, 'health', ''), pg_switch_wal()";
+
   static final List<Breakage> ALL =
       List.of(
           reported(
@@ -94,6 +97,14 @@ final class Breakages {
               "archive_failing",
               PRIMARY_STAYS,
               Breakages::protectRepository),
+          reported(
+              "archiver-suspended",
+              "archive_failing",
+              PRIMARY_STAYS,
+              it -> {
+                it.suspend(it.primary, "postgres: .*archiver.*");
+                it.execute(it.primary, NEXT_SEGMENT);
+              }),
           reported(
               "standby-port-closed",
               "standby_unreachable",
@@ -251,13 +262,13 @@ final class Breakages {
 
   private static void protectRepository(Scene scene) throws SQLException {
     var directory = scene.watched.repository().directory().toString();
-    var nextSegment = "SELECT pg_logical_emit_message(false, 'health', ''), pg_switch_wal()";
+
     OsProcess.require(List.of("chmod", "-R", "u-w", directory));
     scene.repairBy(() -> {
       OsProcess.require(List.of("chmod", "-R", "u+w", directory));
       // Otherwise the archiver waits a minute before its next attempt.
-      scene.execute(scene.primary, nextSegment);
+      scene.execute(scene.primary, NEXT_SEGMENT);
     });
-    scene.execute(scene.primary, nextSegment);
+    scene.execute(scene.primary, NEXT_SEGMENT);
   }
 }

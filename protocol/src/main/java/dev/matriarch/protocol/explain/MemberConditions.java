@@ -126,7 +126,10 @@ final class MemberConditions {
                       : "The agent restarts PostgreSQL automatically. If that fails, check the"
                           + " agent's log"));
     } else if (!ExplanationFacts.streams(status) && !status.replicates()) {
-      add(ConditionCode.NOT_REPLICATING.of("is not streaming").advise(details));
+      // An agent without a session does not know.
+      if (found.stream().noneMatch(it -> it.has(ConditionCode.LOGIN_REFUSED))) {
+        add(ConditionCode.NOT_REPLICATING.of("is not streaming").advise(details));
+      }
     } else if (status.streams()) {
       status
           .received()

@@ -16,6 +16,7 @@ import dev.matriarch.app.doctor.RestApiChecks;
 import dev.matriarch.app.doctor.RevocationChecks;
 import dev.matriarch.app.doctor.ServerTlsChecks;
 import dev.matriarch.app.doctor.SizingChecks;
+import dev.matriarch.app.doctor.TimedChecks;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.Expiry;
 import dev.matriarch.config.settings.ReloadedSettings;
@@ -35,11 +36,13 @@ import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +51,10 @@ import org.slf4j.LoggerFactory;
 final class AgentDoctor {
   private static final Logger LOG = LoggerFactory.getLogger(AgentDoctor.class);
 
+  /** Also covers reading the configuration. */
+  private static final Duration LIMIT = TimedChecks.LIMIT.plusSeconds(10);
+
+  private final TimedChecks checks = new TimedChecks(TimedChecks.LIMIT);
   private final MemberFile file;
   private final Optional<AgentTls> tls;
   private final Supplier<Optional<NodeView>> view;
@@ -80,11 +87,29 @@ final class AgentDoctor {
                       return Answer.text(500, "could not check the host: " + failure.getMessage());
                     }));
     last = Optional.of(run);
-    return run;
+    var unfinished =
+        TimedChecks.unfinished(Check.AGENT, "the host", LIMIT).about(file.get().name().value());
+    return run.copy()
+        .completeOnTimeout(
+            Answer.json(200, MemberReport.of(List.of(unfinished)).json()),
+            LIMIT.toSeconds(),
+            TimeUnit.SECONDS);
   }
 
   private MemberReport report() {
     var overview = view.get().map(this::overview);
+    var withServer = view.get().filter(_ -> file.get().postgresql().isPresent());
+    var restart = checks.start(Check.RESTART, "a restart", () -> restart().stream().toList());
+    var repository =
+        checks.start(
+            Check.ARCHIVE,
+            "the backup repository",
+            () -> withServer.flatMap(it -> RepositoryChecks.of(host(), it)).stream().toList());
+    var encryption =
+        checks.start(
+            Check.SECURITY,
+            "the encryption",
+            () -> withServer.map(this::encryption).orElse(List.of()));
     var own = new ArrayList<>(ConfigurationFindings.of(file.source()));
     var report = MemberReport.of(List.of());
     var ledger =
@@ -98,7 +123,7 @@ final class AgentDoctor {
       var credentials = next.tls().map(AgentTls::credentials);
       report =
           new HostChecks(file.source().path(), next.settings(), credentials, dynamic.get(), members)
-              .inAgent(tls.isPresent());
+              .inAgent(checks, tls.isPresent());
       own.addAll(notInEffect(next));
       ledger.flatMap(it -> credentials.map(it::ofMember)).ifPresent(own::addAll);
     } else {
@@ -106,18 +131,11 @@ final class AgentDoctor {
           Check.AGENT.unknown(
               "the host was not checked: its configuration is invalid", "Correct it first."));
     }
-    restart().ifPresent(own::add);
-    view.get()
-        .filter(_ -> file.get().postgresql().isPresent())
-        .flatMap(it -> RepositoryChecks.of(host(), it))
-        .ifPresent(own::add);
+    own.addAll(restart.get());
+    own.addAll(repository.get());
     return report
         .and(ledger.map(RevocationChecks::ofCluster).orElse(List.of()))
-        .and(
-            view.get()
-                .filter(_ -> file.get().postgresql().isPresent())
-                .map(this::encryption)
-                .orElse(List.of()))
+        .and(encryption.get())
         .and(own.stream().map(it -> it.about(file.get().name().value())).toList())
         .and(RestApiChecks.of(file.get(), dynamic.get()))
         .and(

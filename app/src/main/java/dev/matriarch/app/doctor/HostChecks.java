@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * The checks of one host, made by its agent or, if that is not running, by the command.
@@ -42,7 +43,7 @@ public record HostChecks(
    *
    * @param usesTls whether the agent was started with {@code cluster.tls}
    */
-  public MemberReport inAgent(boolean usesTls) {
+  public MemberReport inAgent(TimedChecks checks, boolean usesTls) {
     var peers = Peer.of(settings, members);
     var findings = new ArrayList<>(PortChecks.outgoing(peers));
     findings.add(priority());
@@ -53,7 +54,7 @@ public record HostChecks(
                   + " guardian",
               "Use cpuset or cpu_shares instead of cpus."));
     }
-    return report(findings, peers, Account.OWN, usesTls);
+    return report(checks, findings, peers, Account.OWN, usesTls);
   }
 
   /**
@@ -67,32 +68,62 @@ public record HostChecks(
     findings.add(
         Check.PRIORITY.unknown(
             "the CPU priority was not checked: the agent is not running", AFTER_START));
-    return report(findings, peers, account, false);
+    return report(new TimedChecks(TimedChecks.LIMIT), findings, peers, account, false);
   }
 
   private MemberReport report(
-      List<Finding> findings, List<Peer> peers, Account account, boolean usesTls) {
-    findings.addAll(CertificateChecks.expiry(tls, settings, Instant.now()));
-    findings.addAll(new DirectoryChecks(settings, account).run(file));
-    findings.addAll(new RootChecks(Path.of("/"), settings, dynamic).run(account));
-    findings.addAll(AddressChecks.of(settings.virtualIps(), account));
-    var version = settings.postgresql().flatMap(it -> installation(it, findings));
+      TimedChecks checks,
+      List<Finding> findings,
+      List<Peer> peers,
+      Account account,
+      boolean usesTls) {
+    var running = new ArrayList<Supplier<List<Finding>>>();
+    running.add(
+        checks.start(
+            Check.CERTIFICATES,
+            "the certificates",
+            () -> CertificateChecks.expiry(tls, settings, Instant.now())));
+    running.add(checks.start(Check.DIRECTORIES, "the directories", () -> directories(account)));
+    var ofVersion = new ArrayList<Finding>();
+    var version = settings.postgresql().flatMap(it -> installation(it, ofVersion));
+    running.add(() -> ofVersion);
     settings
         .postgresql()
         .ifPresent(it -> {
-          findings.addAll(LoginChecks.of(settings, dynamic, peers));
-          findings.addAll(CommitChecks.of(it, dynamic.synchronous().mode()));
-          findings.addAll(new ServiceChecks(Path.of("/etc")).run(it));
-          findings.add(watchdog(account));
-          CertificateChecks.served(it).ifPresent(findings::add);
-          findings.addAll(new ArchiveChecks(account).run(it, dynamic, settings.scope()));
-          findings.addAll(new PgBouncerChecks(settings, dynamic, members).run(it));
+          running.add(
+              checks.start(
+                  Check.LOGINS, "the logins", () -> LoginChecks.of(settings, dynamic, peers)));
+          running.add(
+              checks.start(
+                  Check.CONFIGURATION, "PostgreSQL's settings", () -> server(it, account)));
+          running.add(
+              checks.start(
+                  Check.PGBOUNCER,
+                  "PgBouncer",
+                  () -> new PgBouncerChecks(settings, dynamic, members).run(it)));
         });
+    running.forEach(it -> findings.addAll(it.get()));
     return new MemberReport(
         findings.stream().map(it -> it.about(settings.name().value())).toList(),
         version,
         Optional.of(new MemberReport.Tls(usesTls, tls.map(Credentials::withoutKey))),
         SharedSettings.of(settings, dynamic));
+  }
+
+  private List<Finding> directories(Account account) {
+    var findings = new ArrayList<>(new DirectoryChecks(settings, account).run(file));
+    findings.addAll(new RootChecks(Path.of("/"), settings, dynamic).run(account));
+    findings.addAll(AddressChecks.of(settings.virtualIps(), account));
+    return findings;
+  }
+
+  private List<Finding> server(PostgresSettings local, Account account) {
+    var findings = new ArrayList<>(CommitChecks.of(local, dynamic.synchronous().mode()));
+    findings.addAll(new ServiceChecks(Path.of("/etc")).run(local));
+    findings.add(watchdog(account));
+    CertificateChecks.served(local).ifPresent(findings::add);
+    findings.addAll(new ArchiveChecks(account).run(local, dynamic, settings.scope()));
+    return findings;
   }
 
   private static Optional<String> installation(PostgresSettings local, List<Finding> findings) {

@@ -2,22 +2,14 @@ package dev.matriarch.app.doctor;
 
 import dev.matriarch.actors.backup.SharedRepository;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /** Reads the pgBackRest repository from this host, and compares it with the leader's report. */
 public final class RepositoryChecks {
-
-  /** Well within the time that the command waits for an agent. */
-  private static final long TIMEOUT_SECONDS = 45;
 
   private static final String HINT =
       "All members need the same repository. Compare pgBackRest's configuration, credentials and"
@@ -42,20 +34,9 @@ public final class RepositoryChecks {
   }
 
   private static Finding read(PostgresHost host, SharedRepository repository) {
-    var task = new FutureTask<>(() -> repository.problemOn(host));
-    BackgroundTask.start("doctor-repository", task);
-    try {
-      return task.get(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-          .map(it ->
-              Check.ARCHIVE.error("this member cannot use the backup repository: " + it, HINT))
-          .orElseGet(() -> Check.ARCHIVE.ok("pgBackRest can read stanza " + repository.stanza()));
-    } catch (TimeoutException e) {
-      return Check.ARCHIVE.unknown(
-          "pgbackrest info did not finish within %d s".formatted(TIMEOUT_SECONDS), HINT);
-    } catch (InterruptedException | ExecutionException e) {
-      throw new IllegalStateException("could not run pgbackrest info", e);
-    } finally {
-      task.cancel(true);
-    }
+    return repository
+        .problemOn(host)
+        .map(it -> Check.ARCHIVE.error("this member cannot use the backup repository: " + it, HINT))
+        .orElseGet(() -> Check.ARCHIVE.ok("pgBackRest can read stanza " + repository.stanza()));
   }
 }

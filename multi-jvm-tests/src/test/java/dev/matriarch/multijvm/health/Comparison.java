@@ -46,19 +46,24 @@ record Comparison(Scene scene, Prometheus prometheus, Commands commands) {
   String awaitAgreement(Optional<String> cause, Effect effect, Instant since) {
     var deadline = since.plus(LIMIT);
     while (true) {
-      var isLast = Instant.now().isAfter(deadline);
+      var asked = Instant.now();
+      var isLast = asked.isAfter(deadline);
       var reports = new TreeMap<String, List<Complaint>>();
       reports.put("Prometheus", prometheus.alerts(deadline, cause.isEmpty()));
       // Each command starts a JVM, so they run only when all else agrees.
-      if (isLast || disagreements(new Observation(members(), reports), cause, effect).isEmpty()) {
+      if (isLast
+          || (wrongReports(reports, cause, effect).isEmpty()
+              && disagreements(new Observation(members(), reports), cause, effect).isEmpty())) {
         reports.put("list", commands.list(scene.bystander));
         reports.put("doctor", commands.doctor(scene.bystander));
         var seen = new Observation(members(), reports);
         var wrong = disagreements(seen, cause, effect);
-        if (wrong.isEmpty()) {
-          return seen.toString();
+        if (wrong.isEmpty() && !isLast) {
+          return "    asked after %d s%n%s"
+              .formatted(Duration.between(since, asked).toSeconds(), seen);
         } else if (isLast) {
-          throw new AssertionError(String.join("; ", wrong) + "\n" + seen);
+          throw new AssertionError(
+              "no agreement in time. " + String.join("; ", wrong) + "\n" + seen);
         }
       }
       Await.pause(PAUSE);
@@ -93,20 +98,25 @@ record Comparison(Scene scene, Prometheus prometheus, Commands commands) {
     if (!isCongested && seen.commits() == (effect == Effect.OUTAGE)) {
       wrong.add(seen.commits() ? "a member still commits" : "no member commits");
     }
+    wrong.addAll(wrongReports(seen.reports(), cause, effect));
+    return wrong;
+  }
+
+  private static List<String> wrongReports(
+      Map<String, List<Complaint>> reports, Optional<String> cause, Effect effect) {
+    var wrong = new ArrayList<String>();
     var named = cause.map(it -> Pattern.compile(it).asPredicate());
-    seen.reports()
-        .forEach((source, complaints) -> {
-          if (named.isEmpty() && !complaints.isEmpty()) {
-            wrong.add(source + " is not green");
-          }
-          if (named.isPresent()
-              && complaints.stream().map(Complaint::text).noneMatch(named.get())) {
-            wrong.add(source + " does not name the cause");
-          }
-          if (effect == Effect.OUTAGE && complaints.stream().noneMatch(Complaint::isCritical)) {
-            wrong.add(source + " does not treat the outage as critical");
-          }
-        });
+    reports.forEach((source, complaints) -> {
+      if (named.isEmpty() && !complaints.isEmpty()) {
+        wrong.add(source + " is not green");
+      }
+      if (named.isPresent() && complaints.stream().map(Complaint::text).noneMatch(named.get())) {
+        wrong.add(source + " does not name the cause");
+      }
+      if (effect == Effect.OUTAGE && complaints.stream().noneMatch(Complaint::isCritical)) {
+        wrong.add(source + " does not treat the outage as critical");
+      }
+    });
     return wrong;
   }
 }

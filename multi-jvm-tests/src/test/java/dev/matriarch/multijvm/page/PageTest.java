@@ -74,7 +74,8 @@ class PageTest {
       for (var events : List.of(next.operate("events", "-f", "tsv"), Files.readString(announced))) {
         assertThat(events)
             .containsOnlyOnce(next.name() + " was promoted to primary")
-            .containsOnlyOnce("a <b>new</b> kernel");
+            .containsOnlyOnce("POST /switchover on %s was accepted".formatted(next.name()))
+            .contains("a <b>new</b> kernel");
       }
       assertThat(browser.complaints())
           .filteredOn(it -> !it.contains("\"source\":\"network\""))

@@ -33,6 +33,7 @@ import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -277,9 +278,21 @@ public record ServerFiles(
     }
     configured.computeIfPresent(
         PgConf.RESTORE_COMMAND,
-        (_, it) ->
-            RestoreCommand.within(
-                it, limit, control.newest().timeline(), control.walSegmentBytes()));
+        (_, it) -> {
+          try {
+            return RestoreCommand.within(
+                it,
+                limit,
+                control.newest().timeline(),
+                control.walSegmentBytes(),
+                settings.dataDir());
+          } catch (IOException e) {
+            LOG.warn(
+                "could not write the limit for restore_command, so the WAL archive is not used: {}",
+                e.getMessage());
+            return "";
+          }
+        });
     return configured;
   }
 

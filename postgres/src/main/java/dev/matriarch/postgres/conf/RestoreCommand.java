@@ -1,8 +1,10 @@
 package dev.matriarch.postgres.conf;
 
+import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -22,6 +24,9 @@ public final class RestoreCommand {
    */
   private static final int BYTES_MAX = 990;
 
+  /** In the data directory, where PostgreSQL runs the command. */
+  private static final String LIMIT_SCRIPT = "matriarch.restore-limit";
+
   private RestoreCommand() {}
 
   /**
@@ -30,8 +35,12 @@ public final class RestoreCommand {
    * <p>PostgreSQL tries the history files number by number, and follows the last one that it finds.
    * Those above the leader's are therefore reported as missing. A skipped number may be another
    * server's timeline, so its file passes only if the search will continue beyond it.
+   *
+   * <p>The ends of many timelines do not fit into the command, and are written to a script.
    */
-  public static String within(String command, RestoreLimit limit, int own, long segmentBytes) {
+  public static String within(
+      String command, RestoreLimit limit, int own, long segmentBytes, Path dataDir)
+      throws IOException {
     if (command.isBlank() || limit.timeline() == 0) {
       return command;
     }
@@ -39,12 +48,16 @@ public final class RestoreCommand {
     var head =
         "case %%f in *.history) [ %%f \\< %08X ] || exit 1"
             .formatted(Math.max(own, limit.timeline()) + 1);
+    var gap = limit.lastGap(own).map(it -> gapCheck(command, it)).orElse("");
     var tail = ";; esac; " + (ends.isEmpty() ? command : limited(command, ends, segmentBytes));
-    return limit
-        .lastGap(own)
-        .map(it -> head + gapCheck(command, it) + tail)
-        .filter(RestoreCommand::fits)
-        .orElse(head + tail);
+    if (!ends.isEmpty() && !fits(head + gap + tail)) {
+      var script = limited("exit 0\n", ends, segmentBytes).replace("%f", "$1");
+      var _ =
+          OwnedFile.replace(
+              dataDir.resolve(LIMIT_SCRIPT), script.getBytes(StandardCharsets.UTF_8), dataDir);
+      tail = ";; esac; /bin/sh %s %%f || exit 1; %s".formatted(LIMIT_SCRIPT, command);
+    }
+    return fits(head + gap + tail) ? head + gap + tail : head + tail;
   }
 
   private static String gapCheck(String command, RestoreLimit.Gap gap) {

@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,12 +70,46 @@ class RestoreCommandTest {
     }
     var command =
         RestoreCommand.within(
-            "ln '%f' \"%p\" # 100%%", new RestoreLimit(12, List.of(), false), 9, SEGMENT_BYTES);
+            "ln '%f' \"%p\" # 100%%",
+            new RestoreLimit(12, List.of(), false), 9, SEGMENT_BYTES, archive);
     var script = RestoreCommand.forHistory(command, timeline, Path.of("restored"));
 
     var shell = new ProcessBuilder("/bin/sh", "-c", script).directory(archive.toFile()).start();
 
     assertThat(shell.waitFor()).isEqualTo(comes ? 0 : 1);
+  }
+
+  /** Timeline n ends in segment n + 1. */
+  @ParameterizedTest
+  @CsvSource({
+    "12, 1, 1, true",
+    "12, 11, 12, false",
+    "500, 1, 2, false",
+    "500, 499, 499, true",
+    "500, 499, 500, false",
+    "500, 500, 900, true"
+  })
+  void aStandbyManyTimelinesBehindGetsACommandThatIsNotTruncated(
+      int newest, int timeline, int segment, boolean comes, @TempDir Path data) throws Exception {
+    var history =
+        IntStream.rangeClosed(1, newest)
+            .mapToObj(it ->
+                new HistoryEntry(
+                    it,
+                    it,
+                    new Lsn((long) it * SEGMENT_BYTES + 40),
+                    new NodeId("a"),
+                    Optional.empty(),
+                    ""))
+            .toList();
+    var command =
+        RestoreCommand.within(
+                "exit " + DONE, new RestoreLimit(newest, history, true), 1, SEGMENT_BYTES, data)
+            .replace("%f", "%08X%08X%08X".formatted(timeline, segment / 256, segment % 256));
+
+    assertThat(command).hasSizeLessThan(990);
+    var shell = new ProcessBuilder("/bin/sh", "-c", command).directory(data.toFile()).start();
+    assertThat(shell.waitFor()).isEqualTo(comes ? DONE : 1);
   }
 
   /** A value that the agent wrote for a fence or for an earlier leader is ignored. */

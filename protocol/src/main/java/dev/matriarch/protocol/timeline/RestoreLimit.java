@@ -48,12 +48,7 @@ public record RestoreLimit(int timeline, List<HistoryEntry> history, boolean sto
    * @param own the standby's timeline; PostgreSQL no longer reads earlier ones
    */
   public SortedMap<Integer, Lsn> endsFrom(int own) {
-    var ends = new TreeMap<Integer, Lsn>();
-    for (var earlier = own; stopsAtForks && earlier < timeline; earlier++) {
-      var left = earlier;
-      WalLoss.fork(left, timeline, history).ifPresent(end -> ends.put(left, end));
-    }
-    return ends;
+    return stopsAtForks ? WalLoss.forks(own, timeline, history) : new TreeMap<>();
   }
 
   /**
@@ -63,8 +58,9 @@ public record RestoreLimit(int timeline, List<HistoryEntry> history, boolean sto
     var child = timeline;
     // With etcd, the leader's timeline enters the history only after the promotion.
     var known = history.isEmpty() ? timeline : history.getLast().timeline();
+    var ancestors = WalLoss.forks(own, known, history);
     for (var number = timeline - 1; number >= own; number--) {
-      if (number == own || number == known || WalLoss.fork(number, known, history).isPresent()) {
+      if (number == own || number == known || ancestors.containsKey(number)) {
         if (number < child - 1) {
           return Optional.of(new Gap(number, child));
         }

@@ -5,6 +5,8 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.HistoryEntry;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** How much WAL is lost when a node becomes primary in place of one that held more. */
 public final class WalLoss {
@@ -90,11 +92,19 @@ public final class WalLoss {
    * @return empty if {@code from} is not an ancestor, or {@code history} is incomplete
    */
   public static Optional<Lsn> fork(int from, int to, List<HistoryEntry> history) {
+    return Optional.ofNullable(forks(from, to, history).get(from));
+  }
+
+  /** As {@link #fork}, for all known ancestors down to {@code oldest}. */
+  static SortedMap<Integer, Lsn> forks(int oldest, int to, List<HistoryEntry> history) {
+    var forks = new TreeMap<Integer, Lsn>();
     var at = left(to, history);
-    while (at.filter(it -> it.timeline() > from).isPresent()) {
+    while (at.filter(it -> it.timeline() > oldest).isPresent()) {
+      forks.put(at.get().timeline(), at.get().lsn());
       at = left(at.get().timeline(), history);
     }
-    return at.filter(it -> it.timeline() == from).map(Position::lsn);
+    at.filter(it -> it.timeline() == oldest).ifPresent(it -> forks.put(oldest, it.lsn()));
+    return forks;
   }
 
   /** Where {@code timeline} forks from its parent, which defaults to the previous history entry. */

@@ -12,6 +12,7 @@ import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.PoolerView;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.pooler.PoolerAction;
 import dev.matriarch.protocol.pooler.PoolerGoal;
 import dev.matriarch.protocol.pooler.PoolerResult;
@@ -22,8 +23,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,14 +39,20 @@ public final class PgBouncerKeeper implements AutoCloseable {
   private static final Duration ADMISSION_EVERY = Duration.ofSeconds(10);
   private static final String ADMISSION = "pgbouncer admission";
 
+  /** Much longer than a change of the route takes. */
+  private static final Duration MISROUTED_AFTER = Duration.ofSeconds(10);
+
   private final PostgresHost host;
   private final NodeInbox inbox;
   private final Problems problems;
   private final List<BackgroundTask> threads = new ArrayList<>();
   private final List<PoolerReport> reports = new ArrayList<>();
+  private final Map<Path, Endpoint> targets = new ConcurrentHashMap<>();
   private final LoginUpkeep logins;
   private final RepeatedCheck admission;
   private Optional<BackgroundTask> refreshing = Optional.empty();
+  private Duration routedAt = HostClock.now();
+  private volatile boolean isMisrouted;
   private volatile Optional<NodeState> latest = Optional.empty();
   private volatile PoolerGoal goal = PoolerGoal.NONE;
   private volatile PgBouncerSettings settings = PgBouncerSettings.NONE;
@@ -96,6 +106,29 @@ public final class PgBouncerKeeper implements AutoCloseable {
       threads.forEach(BackgroundTask::unpark);
     }
     checkAdmission(node);
+    checkTargets(node, HostClock.now());
+  }
+
+  /** A hung disk can keep a thread from changing the route, and from saying so. */
+  private void checkTargets(NodeState node, Duration now) {
+    var wrong =
+        settings.sockets().stream()
+            .flatMap(it -> Stream.ofNullable(targets.get(it)))
+            .filter(target ->
+                goal.primary()
+                    .map(it -> !it.equals(target))
+                    .orElseGet(() -> PoolerView.missesPrimary(node, target)))
+            .findFirst();
+    routedAt = wrong.isEmpty() ? now : routedAt;
+    var lasting = wrong.filter(_ -> now.minus(routedAt).compareTo(MISROUTED_AFTER) >= 0);
+    problems.report(
+        ConditionCode.PGBOUNCER_FAILING,
+        "pgbouncer target",
+        lasting.map("PgBouncer still routes to %s, where this agent sees no primary"::formatted));
+    if (isMisrouted != lasting.isPresent()) {
+      isMisrouted = lasting.isPresent();
+      publish();
+    }
   }
 
   private void checkAdmission(NodeState node) {
@@ -146,6 +179,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
             var result = console.perform(work);
             var before = state;
             state = PoolerRules.after(state, work, result, HostClock.now());
+            state.routing().target().ifPresent(it -> targets.put(socket, it));
             var report = state.report().with(logins.report(socket, settings.databases().values()));
             if (problems.about(ADMISSION).isPresent()) {
               report = report.lockedOut();
@@ -190,7 +224,11 @@ public final class PgBouncerKeeper implements AutoCloseable {
       return;
     }
     reports.set(index, report);
-    var all = List.copyOf(reports);
+    publish();
+  }
+
+  private synchronized void publish() {
+    var all = reports.stream().map(it -> isMisrouted ? it.lockedOut() : it).toList();
     inbox.send(now -> new NodeInput.PoolersReported(now, all));
   }
 

@@ -161,6 +161,15 @@ final class Breakages {
                 it.repairBy(it.watched.disk(it.primary)::thaw);
               }),
           reported(
+              "primary-cut-from-members",
+              "member_unreachable",
+              WRITES_RESUME,
+              it ->
+                  it.drop(
+                      it.primary,
+                      "ip saddr { %s, %s }"
+                          .formatted(it.standby.place().host(), it.bystander.place().host()))),
+          reported(
               "primary-host-crashed",
               "member_unreachable",
               WRITES_RESUME,

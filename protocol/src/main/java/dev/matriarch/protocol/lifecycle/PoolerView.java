@@ -4,7 +4,9 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.pooler.PoolerGoal;
 import dev.matriarch.protocol.pooler.PoolerRules;
+import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.util.Optional;
@@ -12,6 +14,32 @@ import java.util.Optional;
 /** Reduces the node's state to what the {@link PoolerRules} decide on. */
 public final class PoolerView {
   private PoolerView() {}
+
+  /**
+   * Whether the primary is elsewhere than at {@code target}, or this member is alone and has no
+   * connection to one. Needs no known leader.
+   */
+  public static boolean missesPrimary(NodeState node, Endpoint target) {
+    var others =
+        node.members().all().values().stream()
+            .filter(it -> !it.node().equals(node.self()))
+            .toList();
+    var primaries =
+        others.stream()
+            .filter(it -> it.role() == PgRole.PRIMARY && it.state() == PgState.RUNNING)
+            .flatMap(it -> it.postgres().stream())
+            .toList();
+    if (node.holdsLease() || node.isPaused()) {
+      return false;
+    }
+    if (!primaries.isEmpty()) {
+      return !primaries.contains(target);
+    }
+    return others.isEmpty()
+        && node.leader().isEmpty()
+        && node.postgres().primary().isEmpty()
+        && node.postgres().standby().filter(InstanceStatus.Standby::isStreaming).isEmpty();
+  }
 
   /** The goal of the PgBouncer beside the server whose address is {@code own}. */
   public static PoolerGoal of(NodeState node, Endpoint own) {

@@ -25,7 +25,10 @@ public record PoolerReport(State state, long hold, Optional<Logins> logins) {
     return new PoolerReport(state, hold, known);
   }
 
-  /** For a process that the primary does not admit. The leader must still learn of its pause. */
+  /**
+   * For a process whose clients do not get to the primary. The leader must still learn of its
+   * pause.
+   */
   public PoolerReport lockedOut() {
     return holds() ? this : new PoolerReport(State.UNAVAILABLE, hold, logins);
   }

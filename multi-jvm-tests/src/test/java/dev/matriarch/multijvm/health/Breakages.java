@@ -11,6 +11,7 @@ import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.health.Client.Service;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.testkit.RowWriter;
 import dev.matriarch.testkit.Target;
 import dev.matriarch.testkit.WriteLog;
 import java.sql.SQLException;
@@ -185,6 +186,10 @@ final class Breakages {
               "primary_unreachable",
               WRITES_RESUME,
               it -> {
+                var application =
+                    RowWriter.inTurn(
+                        List.of(it.watched.pooled(it.primary)), HealthTest.WRITER, it.log);
+                it.repairBy(application::close);
                 it.drop(it.primary, "tcp dport 5432");
                 it.awaitClient(it.watched.direct(it.primary), Service.NOTHING);
                 it.judgeServerBy(it.primary, it.pooled(it.primary));

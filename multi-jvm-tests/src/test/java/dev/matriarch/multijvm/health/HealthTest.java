@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Takes one cluster through the {@link Breakages} whose names match {@code health.cases}. */
 @Tag("health")
 class HealthTest {
-  private static final RowWriter.Plan WRITER =
+  static final RowWriter.Plan WRITER =
       new RowWriter.Plan(
           "application", Duration.ofSeconds(3), Duration.ofMillis(200), Duration.ofMillis(500));
 

@@ -100,7 +100,7 @@ final class UpgradedCluster implements AutoCloseable {
     awaitWrite();
     writer.close();
     for (var node : cluster.nodes()) {
-      assertThat(node.query("SHOW server_version").getFirst()).startsWith(major + ".");
+      assertThat(node.query("SHOW server_version").getFirst()).matches(major + "\\D.*");
       cluster.await(
           "all commits on " + node,
           TestCluster.TIMEOUT,

@@ -22,10 +22,16 @@ public record PageOrigins(Supplier<Optional<NodeView>> views) {
   /** Marks requests from the web UI, which shows its own login prompt. */
   public static final String MARK = "X-Matriarch-Page";
 
-  /** The origins of all members, such as {@code http://10.0.0.1:8008}, and the same with TLS. */
+  /**
+   * The origins of all members, such as {@code http://10.0.0.1:8008}, and the same with TLS. A page
+   * stays open after its member has failed.
+   */
   List<String> all() {
     return views.get().stream()
-        .flatMap(it -> it.members().values().stream())
+        .flatMap(it ->
+            Stream.concat(
+                it.members().values().stream(),
+                it.unreachable().values().stream().flatMap(silence -> silence.last().stream())))
         .map(it -> URI.create(it.apiUrl()))
         .flatMap(it ->
             Stream.of(it.getScheme(), "https").map(scheme -> scheme + "://" + it.getRawAuthority()))

@@ -12,6 +12,7 @@ import dev.matriarch.protocol.lifecycle.state.Reported;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
@@ -106,7 +107,7 @@ public final class MemberReport {
             .trouble()
             .or(() -> StallRules.trouble(node, trouble(node), now)),
         node.instance(now) instanceof Instance.Standby it
-            ? it.source().map(WalSource::node)
+            ? it.source().map(WalSource::node).filter(source -> !receivesFromOther(node, source))
             : Optional.empty(),
         node.reported().earlyFollowers(),
         standby.flatMap(it -> leaderEnd(node, it)),
@@ -236,6 +237,17 @@ public final class MemberReport {
                 .or(node.rejoining()::obstacle)
                 .filter(_ ->
                     node.postgres().observed().isEmpty() && node.rejoining().stall().isPresent()));
+  }
+
+  /** For a moment after a reload, the WAL receiver is still that of the previous upstream. */
+  private static boolean receivesFromOther(NodeState node, NodeId upstream) {
+    var addresses = node.members().addresses();
+    return node.postgres()
+        .standby()
+        .flatMap(InstanceStatus.Standby::walReceiver)
+        .flatMap(InstanceStatus.WalReceiver::sender)
+        .filter(it -> addresses.containsValue(it) && !it.equals(addresses.get(upstream)))
+        .isPresent();
   }
 
   /** As the leader's agent or server reported it before the standby was observed. */

@@ -43,6 +43,7 @@ final class CatchUpRules {
     if (!(turn.role instanceof StoreRole.Leading)) {
       turn.ownStatus
           .filter(it -> streamsFromLeader(turn, it))
+          .filter(it -> !(turn.catchUp instanceof CatchUp.NotStarted) || knowsTarget(turn, it))
           .ifPresent(it -> turn.catchUp = whileStreaming(turn.catchUp, it, position.get()));
     } else if (turn.local.primaryOn().isPresent()
         || !(before.role() instanceof StoreRole.Leading)) {
@@ -68,6 +69,19 @@ final class CatchUpRules {
             .filter(it -> it.role() == PgRole.PRIMARY || it.role() == PgRole.STANDBY_LEADER)
             .filter(it -> it.timeline().isPresent() && it.timeline().equals(own.timeline()))
             .isPresent();
+  }
+
+  /**
+   * Another standby may lack commits that this member has confirmed, and the leader's key is older
+   * than they are. Only the leader's own stream gives the target while the sync key lists this
+   * member.
+   */
+  private static boolean knowsTarget(StoreTurn turn, MemberStatus own) {
+    var keys = turn.keys().orElseThrow();
+    var isListed =
+        keys.sync().isUnreadable()
+            || keys.sync().value().filter(it -> it.members().contains(own.node())).isPresent();
+    return !isListed || own.upstream().equals(keys.leader().map(it -> new NodeId(it.name())));
   }
 
   /**

@@ -363,6 +363,20 @@ class SynchronousLeadershipTest {
   }
 
   @Test
+  void aCopyCatchesUpThroughAnotherStandbyOnlyOutsideTheSet() {
+    var a = settled(SyncMode.QUORUM, 2, "a", "b", "c");
+    var b = node("b");
+    leaderHas(100);
+    streamsFrom("c", b, Incarnation.COPY, 100, 100);
+    assertThat(orders(b).incarnation()).isEmpty();
+
+    a.asks(new RecordChange.SetSyncSet(Optional.of(set(2, "a", "c"))));
+    bench.passes(SECOND);
+    streamsFrom("c", b, Incarnation.COPY, 110, 110);
+    assertThat(orders(b).incarnation()).contains(Incarnation.OF_MEMBER);
+  }
+
+  @Test
   void theLagLimitDoesNotApplyToAStandbyThatWasSeenToCatchUp() {
     var b = laggingStandbyOfADeadLeader();
 
@@ -411,11 +425,21 @@ class SynchronousLeadershipTest {
   }
 
   private void streams(StoreBench.Node node, long number, long end, long leaderEnd) {
+    streamsFrom("a", node, number, end, leaderEnd);
+  }
+
+  private void streamsFrom(
+      String upstream, StoreBench.Node node, long number, long end, long leaderEnd) {
     node.reports(numbered(number, end));
     var status = StatusBuilder.standby(node.id, end).running(PgRole.REPLICA, 2).streaming();
     node.takes(
         new StoreInput.Announce(
-            bench.now, status.incarnation(number).leaderEnd(leaderEnd).build()));
+            bench.now,
+            status
+                .incarnation(number)
+                .upstream(new NodeId(upstream))
+                .leaderEnd(leaderEnd)
+                .build()));
   }
 
   private static LocalPostgres numbered(long number, long end) {

@@ -1,9 +1,9 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.etcd.EtcdElection;
+import dev.matriarch.actors.etcd.EtcdMigration;
 import dev.matriarch.actors.etcd.LeadershipSource;
 import dev.matriarch.actors.etcd.LeavingFile;
-import dev.matriarch.actors.etcd.StoreElection;
-import dev.matriarch.actors.etcd.StoreExit;
 import dev.matriarch.actors.leadership.LeadershipListeners;
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.leadership.Membership;
@@ -15,10 +15,10 @@ import dev.matriarch.persistence.VoterStore;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.ElectionMachine;
 import dev.matriarch.protocol.election.state.ElectionTiming;
+import dev.matriarch.protocol.etcd.leaving.Attempt;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.status.Silence;
-import dev.matriarch.protocol.store.leaving.Attempt;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -38,7 +38,7 @@ record LeadershipActors(
     LeadershipRef<?> requests,
     Membership members,
     Optional<ActorRef<Election.Command>> election,
-    Optional<ActorRef<StoreExit.Command>> store) {
+    Optional<ActorRef<EtcdMigration.Command>> store) {
   /** A busy dispatcher must not cost the lease. */
   private static final DispatcherSelector OWN_THREAD =
       DispatcherSelector.fromConfig("matriarch.election-dispatcher");
@@ -47,7 +47,7 @@ record LeadershipActors(
       ActorRef<Election.Command> election,
       Membership members,
       Latest<SortedMap<NodeId, Silence>> silent)
-      implements StoreExit.BuiltInElection {
+      implements EtcdMigration.BuiltInElection {
     @Override
     public LeadershipRef<?> requests() {
       return new LeadershipRef<>(election, Election.Requested::new);
@@ -128,18 +128,21 @@ record LeadershipActors(
     var note = file.atStart();
     var exit =
         context.spawn(
-            StoreExit.create(settings.name(), file, note, listeners, renew),
+            EtcdMigration.create(settings.name(), file, note, listeners, renew),
             "leadership",
             OWN_THREAD);
-    var with = new StoreElection.Surroundings(exit, listeners.silent(), access, note.isPresent());
+    var with = new EtcdElection.Surroundings(exit, listeners.silent(), access, note.isPresent());
     var store = context.spawn(source.begin(settings, with), "store", OWN_THREAD);
     List.of(exit, store).forEach(context::watch);
-    var toExit = StoreExit.electionListeners(exit, listeners.silent().get());
+    var toExit = EtcdMigration.electionListeners(exit, listeners.silent().get());
     exit.tell(
-        new StoreExit.Begin(
+        new EtcdMigration.Begin(
             store, note.map(it -> spawnElection(context, settings, book, toExit, it.beside()))));
     return new LeadershipActors(
-        StoreExit.requests(exit), StoreExit.membership(exit), Optional.empty(), Optional.of(exit));
+        EtcdMigration.requests(exit),
+        EtcdMigration.membership(exit),
+        Optional.empty(),
+        Optional.of(exit));
   }
 
   private static ElectionMachine machine(AgentSettings settings) {

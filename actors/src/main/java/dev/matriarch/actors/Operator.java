@@ -1,6 +1,6 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.etcd.StoreExit;
+import dev.matriarch.actors.etcd.EtcdMigration;
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.link.AddressBook;
@@ -128,7 +128,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       Optional<PostgresHost> host,
       DynamicSettings bootstrap,
       Latest<Optional<ScheduledRestart>> scheduled,
-      Optional<ActorRef<StoreExit.Command>> store,
+      Optional<ActorRef<EtcdMigration.Command>> store,
       ClusterTrial.Others trials) {}
 
   private final Surroundings with;
@@ -256,7 +256,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       case Ask(LeaveStoreRequest(var begins), var replyTo) ->
           with.store()
               .ifPresentOrElse(
-                  it -> it.tell(new StoreExit.Leave(begins, replyTo)),
+                  it -> it.tell(new EtcdMigration.Leave(begins, replyTo)),
                   () -> replyTo.tell(OperatorAnswer.withoutStore()));
       case ForwardedSettings(var id, var from, var request) ->
           records.configure(request, answer -> answer(from, id, answer));
@@ -391,7 +391,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       return;
     }
     if (leader.filter(it -> !it.equals(with.self())).isPresent() && isByStore()) {
-      with.store().orElseThrow().tell(new StoreExit.RequestSwitchover(request));
+      with.store().orElseThrow().tell(new EtcdMigration.RequestSwitchover(request));
       carryOut(request, true, replyTo::tell);
       return;
     }

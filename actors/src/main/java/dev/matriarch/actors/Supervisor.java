@@ -17,10 +17,10 @@ import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.lifecycle.NodeMachine;
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.Decision;
@@ -300,12 +300,12 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
     }
   }
 
-  private Readings readings(GuardianRules.Order order, Duration now) {
-    return new Readings(
+  private HostObservations readings(GuardianRules.Order order, Duration now) {
+    return new HostObservations(
         server
             .map(it -> it.guardian().tell(order, node.dynamic().ttl(), now))
-            .orElse(Readings.Guardian.ABSENT),
-        server.map(it -> it.sync().read(node)).orElse(Readings.Sync.UNKNOWN),
+            .orElse(HostObservations.Guardian.ABSENT),
+        server.map(it -> it.sync().read(node)).orElse(HostObservations.Sync.UNKNOWN),
         publisher.tags(node.dynamic()),
         server.filter(it -> it.writes().isConnected()).isPresent(),
         publisher.storeFailure(),

@@ -14,7 +14,7 @@ import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.source.MemberListFile;
 import dev.matriarch.config.yaml.Problem;
-import dev.matriarch.persistence.store.etcd.EtcdTls;
+import dev.matriarch.persistence.etcd.client.EtcdTls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

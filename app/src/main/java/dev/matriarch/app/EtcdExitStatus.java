@@ -2,7 +2,7 @@ package dev.matriarch.app;
 
 import dev.matriarch.actors.etcd.LeavingFile;
 import dev.matriarch.config.settings.AgentSettings;
-import dev.matriarch.protocol.store.leaving.LeavingNote;
+import dev.matriarch.protocol.etcd.leaving.LeavingNote;
 import java.util.Optional;
 
 /**

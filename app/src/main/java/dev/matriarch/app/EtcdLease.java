@@ -1,17 +1,17 @@
 package dev.matriarch.app;
 
+import dev.matriarch.actors.etcd.EtcdElection;
 import dev.matriarch.actors.etcd.FailsafeEndpoint;
 import dev.matriarch.actors.etcd.LeadershipSource;
-import dev.matriarch.actors.etcd.StoreElection;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.http.ApiClient;
 import dev.matriarch.http.PeerCalls;
-import dev.matriarch.persistence.store.EtcdStore;
-import dev.matriarch.persistence.store.StoreException;
+import dev.matriarch.persistence.etcd.EtcdCallException;
+import dev.matriarch.persistence.etcd.EtcdStore;
 import dev.matriarch.postgres.os.BackgroundTask;
+import dev.matriarch.protocol.etcd.EtcdMachine;
 import dev.matriarch.protocol.record.BootstrapConfig;
-import dev.matriarch.protocol.store.StoreMachine;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.Behavior;
@@ -20,14 +20,14 @@ import org.apache.pekko.actor.typed.Behavior;
 record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file, RestSecurity rest)
     implements LeadershipSource {
   @Override
-  public Behavior<StoreElection.Command> begin(
-      AgentSettings settings, StoreElection.Surroundings with) {
+  public Behavior<EtcdElection.Command> begin(
+      AgentSettings settings, EtcdElection.Surroundings with) {
     var founding = settings.bootstrap().dcs();
-    var timing = StoreElection.timing(founding);
+    var timing = EtcdElection.timing(founding);
     var machine =
-        new StoreMachine(
+        new EtcdMachine(
             settings.name(), timing, new BootstrapConfig(timing.ttl().toMillis(), founding));
-    return StoreElection.create(
+    return EtcdElection.create(
         machine,
         new EtcdStore(etcd, BackgroundTask.executor("etcd")),
         new PeerCalls(rest.client(), () -> file.get().restApi().authentication()),
@@ -52,7 +52,7 @@ record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file, 
               ("an agent named '%s' is already running at %s. Give each member a unique name, or"
                       + " stop that agent first.")
                   .formatted(name, it));
-    } catch (StoreException _) {
+    } catch (EtcdCallException _) {
       return Optional.empty();
     }
   }

@@ -5,7 +5,7 @@ import dev.matriarch.actors.port.AgentPort;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.config.settings.ClusterSettings;
 import dev.matriarch.persistence.VoterStoreConfig;
-import dev.matriarch.protocol.store.leaving.Attempt;
+import dev.matriarch.protocol.etcd.leaving.Attempt;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.HashMap;

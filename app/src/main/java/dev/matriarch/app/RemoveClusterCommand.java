@@ -8,11 +8,11 @@ import dev.matriarch.app.cli.table.OutputFormat;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.EtcdSettings;
+import dev.matriarch.persistence.etcd.EtcdCallException;
+import dev.matriarch.persistence.etcd.EtcdStore;
 import dev.matriarch.persistence.file.FileDisk;
 import dev.matriarch.persistence.file.FileInUseException;
 import dev.matriarch.persistence.file.StateFile;
-import dev.matriarch.persistence.store.EtcdStore;
-import dev.matriarch.persistence.store.StoreException;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,7 +66,7 @@ final class RemoveClusterCommand extends ClusterCommand {
     try (var store = new EtcdStore(etcd)) {
       confirm(store.read().leader().map(it -> it.name()));
       store.deleteAll();
-    } catch (StoreException e) {
+    } catch (EtcdCallException e) {
       throw new CliFailure("could not remove the keys: " + e.getMessage());
     }
   }

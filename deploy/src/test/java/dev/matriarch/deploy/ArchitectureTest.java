@@ -202,8 +202,9 @@ class ArchitectureTest {
     onlyCalledBy(
         "(PgStop|DrainingStop|PgStart)\\.<init>",
         "operation\\..*|postgres\\..*|restore\\.PrivateServer");
-    onlyCalledBy("DirectorySwap\\.run", "replacement\\.NewData|upgrade\\.PreparedData");
-    onlyCalledBy("NewData\\.beginSwap|PreparedData\\.adopt", "server\\.LocalServer|Supervisor");
+    onlyCalledBy("DirectorySwap\\.run", "replacement\\.NewData|upgrade\\.UpgradedDataSwitch");
+    onlyCalledBy(
+        "NewData\\.beginSwap|UpgradedDataSwitch\\.adopt", "server\\.LocalServer|Supervisor");
   }
 
   private static void onlyCalledBy(String methods, String callers) {
@@ -241,7 +242,7 @@ class ArchitectureTest {
         .resideOutsideOfPackage("dev.matriarch.actors.etcd")
         .should()
         .dependOnClassesThat()
-        .haveNameMatching(".*\\.(StoreMachine|LeavingMachine|persistence\\.store\\..*)")
+        .haveNameMatching(".*\\.(EtcdMachine|LeavingMachine|persistence\\.store\\..*)")
         .check(OURS);
   }
 

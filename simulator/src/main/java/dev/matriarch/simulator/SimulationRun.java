@@ -4,8 +4,8 @@ import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.election.ElectionWorld;
 import dev.matriarch.simulator.election.Replacements;
-import dev.matriarch.simulator.etcd.StoreWorld;
-import dev.matriarch.simulator.etcd.mutation.StoreRule;
+import dev.matriarch.simulator.etcd.EtcdWorld;
+import dev.matriarch.simulator.etcd.mutation.EtcdRule;
 import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.stage.Stage;
@@ -40,8 +40,8 @@ public final class SimulationRun {
   }
 
   public static RunReport withEtcd(
-      long seed, Optional<StoreRule> off, Optional<Consumer<String>> story) {
-    var world = StoreWorld.drawn(seed, off);
+      long seed, Optional<EtcdRule> off, Optional<Consumer<String>> story) {
+    var world = EtcdWorld.drawn(seed, off);
     story.ifPresent(out ->
         world.trace.onNote((node, text) ->
             out.accept(

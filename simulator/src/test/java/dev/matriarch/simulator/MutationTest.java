@@ -2,7 +2,7 @@ package dev.matriarch.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.simulator.etcd.mutation.StoreRule;
+import dev.matriarch.simulator.etcd.mutation.EtcdRule;
 import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.mutation.Rulebook;
@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * A rule whose absence goes unnoticed is either not needed or not tested.
  *
  * <p>Random runs must detect most rules. Those that need hundreds of runs have a script instead, in
- * {@code MutationSceneTest}, {@code MutationScriptTest} or {@code StoreMutationTest}.
+ * {@code MutationSceneTest}, {@code MutationScriptTest} or {@code EtcdMutationTest}.
  */
 @Tag("simulation")
 class MutationTest {
@@ -44,23 +44,23 @@ class MutationTest {
           Mutation.PROMISE_NOT_SAVED,
           Mutation.PROMOTED_WITHOUT_THE_SETTING);
 
-  private static final Set<StoreRule> SCRIPTED_WITH_ETCD =
+  private static final Set<EtcdRule> SCRIPTED_WITH_ETCD =
       EnumSet.of(
-          StoreRule.DRIFT,
-          StoreRule.FIRST_READING,
-          StoreRule.HEARD_WITHOUT_STORE,
-          StoreRule.HEIRS_WAIT,
-          StoreRule.RENEWAL_CONFIRMED,
-          StoreRule.STATUS_UNCHANGED,
-          StoreRule.TOLD_TIMELINE,
-          StoreRule.WAIT_AFTER_FULL);
+          EtcdRule.DRIFT,
+          EtcdRule.FIRST_READING,
+          EtcdRule.HEARD_WITHOUT_STORE,
+          EtcdRule.HEIRS_WAIT,
+          EtcdRule.RENEWAL_CONFIRMED,
+          EtcdRule.STATUS_UNCHANGED,
+          EtcdRule.TOLD_TIMELINE,
+          EtcdRule.WAIT_AFTER_FULL);
 
   static Stream<Rulebook.Rule> rules() {
     return Rulebook.all().stream().filter(it -> !it.isRare() && !SCRIPTED.contains(it.off()));
   }
 
-  static Stream<StoreRule> rulesWithEtcd() {
-    return Stream.of(StoreRule.values())
+  static Stream<EtcdRule> rulesWithEtcd() {
+    return Stream.of(EtcdRule.values())
         .filter(it -> !it.isRare() && !SCRIPTED_WITH_ETCD.contains(it));
   }
 
@@ -78,7 +78,7 @@ class MutationTest {
 
   @ParameterizedTest
   @MethodSource("rulesWithEtcd")
-  void aRunWithEtcdDetectsThatARuleIsDisabled(StoreRule rule) throws IOException {
+  void aRunWithEtcdDetectsThatARuleIsDisabled(EtcdRule rule) throws IOException {
     assertDetected(
         "etcd/" + rule.text(),
         seed ->

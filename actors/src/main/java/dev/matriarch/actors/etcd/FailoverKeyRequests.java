@@ -1,13 +1,13 @@
 package dev.matriarch.actors.etcd;
 
-import dev.matriarch.persistence.store.Store;
+import dev.matriarch.persistence.etcd.Store;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.etcd.key.EtcdChange;
+import dev.matriarch.protocol.etcd.key.EtcdWrite;
+import dev.matriarch.protocol.etcd.key.FailoverKey;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
-import dev.matriarch.protocol.store.key.FailoverKey;
-import dev.matriarch.protocol.store.key.StoreChange;
-import dev.matriarch.protocol.store.key.StoreWrite;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -58,7 +58,7 @@ final class FailoverKeyRequests {
             .or(() -> holder)
             .filter(_ -> request.kind() != SwitchoverRequest.Kind.FAILOVER);
     var key = new FailoverKey(leader, request.candidate(), Optional.empty());
-    var write = new StoreWrite(List.of(), List.of(new StoreChange.PutFailover(key)));
+    var write = new EtcdWrite(List.of(), List.of(new EtcdChange.PutFailover(key)));
     BlockingWork.start(
         "store-order",
         () -> store.write(write),

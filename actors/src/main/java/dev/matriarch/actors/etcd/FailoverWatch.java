@@ -1,12 +1,12 @@
 package dev.matriarch.actors.etcd;
 
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.etcd.state.EtcdMachineState;
+import dev.matriarch.protocol.etcd.state.EtcdMemory;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverPhase;
-import dev.matriarch.protocol.store.state.StoreMemory;
-import dev.matriarch.protocol.store.state.StoreState;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -19,7 +19,7 @@ public final class FailoverWatch {
   private boolean leads;
 
   /** Records the current leadership, and returns a failover that this member has just won. */
-  public Optional<Failover> look(StoreState state, LeaseView lease, Duration now) {
+  public Optional<Failover> look(EtcdMachineState state, LeaseView lease, Duration now) {
     if (vacantAt.isZero()) { // an agent may never see another leader
       vacantAt = now;
       leaderSeenAt = now;
@@ -29,7 +29,7 @@ public final class FailoverWatch {
         last = Optional.of(leader);
         vacantAt = now;
         leads = false;
-        leaderSeenAt = state.memory().map(StoreMemory::leaderSeenAt).orElse(now);
+        leaderSeenAt = state.memory().map(EtcdMemory::leaderSeenAt).orElse(now);
       }
       case LeaseView.Vacant _, LeaseView.Loading _, LeaseView.Mute _ -> {
         vacantAt = leads ? now : vacantAt;
@@ -49,8 +49,8 @@ public final class FailoverWatch {
     return Optional.empty();
   }
 
-  private static boolean isReleased(StoreState state) {
-    return state.memory().filter(StoreMemory::released).isPresent();
+  private static boolean isReleased(EtcdMachineState state) {
+    return state.memory().filter(EtcdMemory::released).isPresent();
   }
 
   private Failover won(long term, HistoryEntry entry, boolean released, Duration now) {

@@ -1,7 +1,7 @@
 package dev.matriarch.actors.etcd;
 
-import dev.matriarch.protocol.store.state.FailsafeAnswer;
-import dev.matriarch.protocol.store.state.StoreFacts;
+import dev.matriarch.protocol.etcd.state.EtcdFacts;
+import dev.matriarch.protocol.etcd.state.FailsafeAnswer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * outlives that actor, which is created again with each actor system.
  */
 public final class FailsafeEndpoint {
-  private volatile Optional<StoreFacts> facts = Optional.empty();
+  private volatile Optional<EtcdFacts> facts = Optional.empty();
   private volatile Consumer<CompletableFuture<FailsafeAnswer>> handler =
       it -> it.complete(FailsafeAnswer.OFF);
 
@@ -21,12 +21,12 @@ public final class FailsafeEndpoint {
     handler = next;
   }
 
-  public void show(StoreFacts newest) {
+  public void show(EtcdFacts newest) {
     facts = Optional.of(newest);
   }
 
   /** Empty just after the agent's start. */
-  public Optional<StoreFacts> facts() {
+  public Optional<EtcdFacts> facts() {
     return facts;
   }
 

@@ -4,8 +4,8 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import dev.matriarch.protocol.status.EtcdReport;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.StoreReport;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -23,8 +23,8 @@ public interface LeadershipSource {
   record NodeAccess(
       BiConsumer<SwitchoverRequest, ActorRef<OperatorAnswer>> operator,
       Latest<Optional<NodeView>> view,
-      Latest<Optional<StoreReport>> report) {}
+      Latest<Optional<EtcdReport>> report) {}
 
   /** Creates the actor that talks to etcd. */
-  Behavior<StoreElection.Command> begin(AgentSettings settings, StoreElection.Surroundings with);
+  Behavior<EtcdElection.Command> begin(AgentSettings settings, EtcdElection.Surroundings with);
 }

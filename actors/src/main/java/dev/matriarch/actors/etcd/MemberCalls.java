@@ -1,7 +1,7 @@
 package dev.matriarch.actors.etcd;
 
+import dev.matriarch.protocol.etcd.state.PeerAnswer;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.store.state.PeerAnswer;
 import java.util.Map;
 import java.util.Set;
 

@@ -1,10 +1,10 @@
 package dev.matriarch.actors.etcd;
 
 import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.protocol.etcd.state.EtcdMachineState;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Silence;
-import dev.matriarch.protocol.store.state.StoreState;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
@@ -25,7 +25,7 @@ public final class MemberPresence {
   /**
    * Updates the silent members, and returns the present ones if anything about them has changed.
    */
-  public Optional<SortedMap<NodeId, MemberStatus>> update(StoreState state) {
+  public Optional<SortedMap<NodeId, MemberStatus>> update(EtcdMachineState state) {
     var next = new TreeMap<NodeId, MemberStatus>();
     state
         .memory()

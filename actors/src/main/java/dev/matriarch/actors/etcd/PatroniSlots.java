@@ -1,15 +1,15 @@
 package dev.matriarch.actors.etcd;
 
 import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.protocol.etcd.key.EtcdChange;
+import dev.matriarch.protocol.etcd.key.EtcdWrite;
+import dev.matriarch.protocol.etcd.key.StatusKey;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.store.key.StatusKey;
-import dev.matriarch.protocol.store.key.StoreChange;
-import dev.matriarch.protocol.store.key.StoreWrite;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,13 +22,13 @@ import java.util.TreeMap;
  */
 public record PatroniSlots(NodeId self, Latest<Optional<NodeView>> view) {
   /** The write, with the slots added to the status key if it changes that. */
-  public StoreWrite addTo(StoreWrite write) {
-    return new StoreWrite(
+  public EtcdWrite addTo(EtcdWrite write) {
+    return new EtcdWrite(
         write.conditions(),
         write.changes().stream()
             .map(it ->
-                it instanceof StoreChange.PutStatus(var status)
-                    ? new StoreChange.PutStatus(withSlots(status))
+                it instanceof EtcdChange.PutStatus(var status)
+                    ? new EtcdChange.PutStatus(withSlots(status))
                     : it)
             .toList());
   }

@@ -67,9 +67,10 @@ final class WorkLines {
   private static boolean isNews(OperationResult result) {
     return switch (result.operation()) {
       case FOLLOW, CONFIGURE, TAKE_INCARNATION, FENCE -> false;
-      case JUDGE -> result.learned() instanceof Learned.WalCompared it && it.obstacle().isPresent();
-      case INITIALISE,
-          RESTORE,
+      case COMPARE_WAL ->
+          result.learned() instanceof Learned.WalCompared it && it.obstacle().isPresent();
+      case INITDB,
+          CUSTOM_BOOTSTRAP,
           CLONE,
           START_PRIMARY,
           START_STANDBY,

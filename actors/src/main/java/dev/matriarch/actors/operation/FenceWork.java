@@ -178,7 +178,8 @@ final class FenceWork {
             && found.rejoin() == Rejoin.FOLLOW
             && node.postgres().standby().filter(it -> !it.upstream().isEmpty()).isPresent()
             && FollowRepair.needed(host.dataDir(), reached(node), node.record()).isPresent()
-        ? new OperationResult(Operation.JUDGE, repairToFollow(node), new Learned.Repaired(found))
+        ? new OperationResult(
+            Operation.COMPARE_WAL, repairToFollow(node), new Learned.Repaired(found))
         : compared;
   }
 

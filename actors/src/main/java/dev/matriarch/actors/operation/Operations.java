@@ -118,7 +118,7 @@ public final class Operations {
    * The work for any decision but a stop.
    *
    * @param backlog what the previous primary had not archived, if known
-   * @param unarchived see {@link SourceWork#starting}
+   * @param unarchived see {@link StandbyLeaderOperations#starting}
    */
   public Supplier<OperationResult> prepare(
       Decision decision,
@@ -146,7 +146,7 @@ public final class Operations {
       return work(decision, node, backlog);
     }
     var source =
-        new SourceWork(
+        new StandbyLeaderOperations(
             host,
             node,
             node.ownSource().get(),
@@ -168,14 +168,14 @@ public final class Operations {
     return switch (decision) {
       case Decision.Initialise _ ->
           plain(
-              Operation.INITIALISE,
+              Operation.INITDB,
               () ->
                   EmptyClusterCheck.obstacle(host, dynamic)
                       .<Outcome>map(Outcome.Failed::new)
                       .orElseGet(() -> host.initialise(dynamic, deadlineMs::get, watching)));
       case Decision.Restore _ ->
           plain(
-              Operation.RESTORE,
+              Operation.CUSTOM_BOOTSTRAP,
               () ->
                   host.agent().bootstrap().method() instanceof BootstrapMethod.FromBackup source
                       ? new BackupBootstrap(host, source).run(dynamic)
@@ -218,7 +218,7 @@ public final class Operations {
           Upstream.of(node, leader)
               .map(it -> comparison.with(it, node.timeline(), node))
               .orElseGet(
-                  () -> plain(Operation.JUDGE, () -> OperationResult.addressUnknown(leader)));
+                  () -> plain(Operation.COMPARE_WAL, () -> OperationResult.addressUnknown(leader)));
       case Decision.Rewind(var leader, _) -> rewind(node, leader, dynamic);
       case Decision.Clone wanted -> {
         var behind = wanted.leader();

@@ -1,7 +1,7 @@
 package dev.matriarch.actors.operation;
 
 import dev.matriarch.config.settings.ReplicaMethod;
-import dev.matriarch.postgres.CopySpace;
+import dev.matriarch.postgres.CloneSpace;
 import dev.matriarch.postgres.LibpqLogin;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Remains;
@@ -178,7 +178,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                       from,
                       leader,
                       leads,
-                      () -> CopySpace.exhausted(host.dataDir())));
+                      () -> CloneSpace.exhausted(host.dataDir())));
           if (copied instanceof Outcome.Done || Thread.currentThread().isInterrupted()) {
             return copied instanceof Outcome.Failed
                 ? copied
@@ -198,8 +198,8 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
     try {
       var stillNeeded =
           new OperationResult.Learned.WalCompared(Rejoin.CLONE, against, Optional.empty());
-      return CopySpace.of(host.dataDir())
-          .flatMap(CopySpace::shortage)
+      return CloneSpace.of(host.dataDir())
+          .flatMap(CloneSpace::shortage)
           .map(it -> new OperationResult(Operation.CLONE, new Outcome.Failed(it), stillNeeded));
     } catch (IOException e) {
       LOG.warn("could not check the disk space for a clone: {}", e.toString());

@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 /** Compares the local WAL with the leader's, to choose between following, rewinding and cloning. */
 record WalComparison(PostgresHost host) {
 
-  /** The blocking work of {@link Operation#JUDGE}. */
+  /** The blocking work of {@link Operation#COMPARE_WAL}. */
   Supplier<OperationResult> with(Upstream upstream, int timeline, NodeState node) {
     var dynamic = node.dynamic();
     var against = new OperationResult.Against(upstream.node(), node.term());
@@ -46,7 +46,7 @@ record WalComparison(PostgresHost host) {
     return () -> {
       return switch (host.control()) {
         case ControlData.Reading.Unreadable(var reason) ->
-            OperationResult.of(Operation.JUDGE, new Outcome.Failed(reason));
+            OperationResult.of(Operation.COMPARE_WAL, new Outcome.Failed(reason));
         case ControlData.Reading.Read(var control) -> {
           var canRewind =
               host.settings().rewinds(dynamic)
@@ -87,7 +87,7 @@ record WalComparison(PostgresHost host) {
       var isImplied = RepositoryCatchUp.open(host, node, leader, gap);
       if (isImplied || removed(leader, node).hasArchive()) {
         return new OperationResult(
-            Operation.JUDGE,
+            Operation.COMPARE_WAL,
             new Outcome.Done(
                 "the leader has removed WAL that the standby needs; waiting for the archive"),
             new Learned.NeedsArchive(gap, against, isImplied));
@@ -206,7 +206,7 @@ record WalComparison(PostgresHost host) {
       case RejoinRules.Verdict.Wait(var why) -> judged(why, Rejoin.FOLLOW, true, against);
       case RejoinRules.Verdict.Unfit(var rejoin, var why) -> judged(why, rejoin, true, against);
       case RejoinRules.Verdict.Unknown(var why) ->
-          OperationResult.of(Operation.JUDGE, new Outcome.Failed(why));
+          OperationResult.of(Operation.COMPARE_WAL, new Outcome.Failed(why));
     };
   }
 
@@ -214,6 +214,8 @@ record WalComparison(PostgresHost host) {
       String why, Rejoin rejoin, boolean isObstacle, OperationResult.Against against) {
     var obstacle = Optional.of(why).filter(_ -> isObstacle);
     return new OperationResult(
-        Operation.JUDGE, new Outcome.Done(why), new Learned.WalCompared(rejoin, against, obstacle));
+        Operation.COMPARE_WAL,
+        new Outcome.Done(why),
+        new Learned.WalCompared(rejoin, against, obstacle));
   }
 }

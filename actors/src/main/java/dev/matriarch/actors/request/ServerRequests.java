@@ -1,6 +1,6 @@
 package dev.matriarch.actors.request;
 
-import dev.matriarch.postgres.CopySpace;
+import dev.matriarch.postgres.CloneSpace;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Precheck;
 import dev.matriarch.postgres.os.BlockingWork;
@@ -70,7 +70,8 @@ public record ServerRequests(
     var isCopying = self.rebuilding().filter(it -> !it.rewinds()).isPresent();
     Precheck.begin(
         "copy-space",
-        () -> isCopying ? Optional.<CopySpace>empty() : CopySpace.of(host.orElseThrow().dataDir()),
+        () ->
+            isCopying ? Optional.<CloneSpace>empty() : CloneSpace.of(host.orElseThrow().dataDir()),
         space -> replyTo.tell(rebuild(request, space)));
   }
 
@@ -85,8 +86,8 @@ public record ServerRequests(
         OperatorAnswer.Result.DONE, "reinitialize started" + (request.details() ? details : ""));
   }
 
-  private OperatorAnswer rebuild(RebuildRequest request, Optional<CopySpace> space) {
-    var shortage = space.flatMap(CopySpace::shortage);
+  private OperatorAnswer rebuild(RebuildRequest request, Optional<CloneSpace> space) {
+    var shortage = space.flatMap(CloneSpace::shortage);
     if (shortage.isPresent()) {
       return failed(shortage.get());
     }

@@ -12,7 +12,7 @@ import dev.matriarch.actors.pgbouncer.PgBouncerKeeper;
 import dev.matriarch.actors.recovery.ConfigurationBackup;
 import dev.matriarch.actors.recovery.RecoveryNote;
 import dev.matriarch.actors.replacement.NewData;
-import dev.matriarch.actors.upgrade.PreparedData;
+import dev.matriarch.actors.upgrade.UpgradedDataSwitch;
 import dev.matriarch.actors.upkeep.ArchiveWatch;
 import dev.matriarch.actors.upkeep.ConfigurationWatch;
 import dev.matriarch.actors.upkeep.ForeignTimelines;
@@ -160,8 +160,8 @@ public final class LocalServer {
     foreignTimelines.close();
   }
 
-  public PreparedData upgrade() {
-    return new PreparedData(host, inbox);
+  public UpgradedDataSwitch upgrade() {
+    return new UpgradedDataSwitch(host, inbox);
   }
 
   public void swap(NodeEffect.SwapData effect) {

@@ -27,13 +27,13 @@ import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.ReplicationRow;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.status.EtcdReport;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Service;
 import dev.matriarch.protocol.status.Silence;
-import dev.matriarch.protocol.status.StoreReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -67,7 +67,7 @@ public final class StatusPublisher {
   private final Supplier<FormationView.ActorSystemInstance> life;
   private final Membership members;
   private final Latest<SortedMap<NodeId, Silence>> silent;
-  private final Latest<Optional<StoreReport>> store;
+  private final Latest<Optional<EtcdReport>> store;
   private final Latest<Optional<NodeView>> published;
   private final Latest<Optional<ScheduledRestart>> scheduled;
   private final Problems problems = new Problems();
@@ -85,7 +85,7 @@ public final class StatusPublisher {
       Supplier<FormationView.ActorSystemInstance> life,
       Membership members,
       Latest<SortedMap<NodeId, Silence>> silent,
-      Latest<Optional<StoreReport>> store,
+      Latest<Optional<EtcdReport>> store,
       Latest<Optional<NodeView>> published,
       Latest<Optional<ScheduledRestart>> scheduled,
       Problems ofProcess) {
@@ -113,7 +113,7 @@ public final class StatusPublisher {
   }
 
   public Optional<String> storeFailure() {
-    return store.get().flatMap(StoreReport::failure);
+    return store.get().flatMap(EtcdReport::failure);
   }
 
   /** What the REST API answers from. */

@@ -2,7 +2,7 @@ package dev.matriarch.actors.upgrade;
 
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.dynamic.EffectiveParameters;
-import dev.matriarch.postgres.CopySpace;
+import dev.matriarch.postgres.CloneSpace;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
@@ -47,7 +47,7 @@ record MemberCheck(PostgresHost host, UpgradePlan plan, NodeView view) {
     var isWritable = problems.isEmpty();
     var self = view.self().node();
     if (!self.equals(plan.owner()) && !plan.linked().contains(self)) {
-      CopySpace.of(host.dataDir()).flatMap(CopySpace::shortage).ifPresent(problems::add);
+      CloneSpace.of(host.dataDir()).flatMap(CloneSpace::shortage).ifPresent(problems::add);
     } else {
       problems.addAll(CatalogSize.of(host).shortages(directories, self.equals(plan.owner())));
     }

@@ -71,7 +71,7 @@ record StandbyWork(PostgresHost host) {
   }
 
   UpgradeDirectories link(PeerCall.Link call) throws IOException {
-    if (!PreparedData.isConverted(host.dataDir(), call.upgrade())) {
+    if (!UpgradedDataSwitch.isConverted(host.dataDir(), call.upgrade())) {
       throw new StepFailure("its data is not at the leader's shutdown checkpoint.");
     }
     var directories = UpgradeDirectories.of(host, call.plan().suffix());

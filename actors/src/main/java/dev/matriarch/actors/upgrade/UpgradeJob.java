@@ -33,7 +33,7 @@ final class UpgradeJob implements StepRunner.Job<UpgradeSteps, UpgradeWork, Upgr
   private final PostgresHost host;
   private final UpgradeLinks links;
   private final OwnAgent cluster;
-  private final PreparedData prepared;
+  private final UpgradedDataSwitch prepared;
   private final UpgradePlan plan;
   private Optional<Conversion> conversion = Optional.empty();
 
@@ -42,7 +42,7 @@ final class UpgradeJob implements StepRunner.Job<UpgradeSteps, UpgradeWork, Upgr
     this.links = links;
     this.plan = plan;
     cluster = links.cluster();
-    prepared = new PreparedData(host, cluster.inbox());
+    prepared = new UpgradedDataSwitch(host, cluster.inbox());
   }
 
   @Override

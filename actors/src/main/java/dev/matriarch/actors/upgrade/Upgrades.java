@@ -41,7 +41,7 @@ public final class Upgrades {
 
   private final PostgresHost host;
   private final UpgradeLinks links;
-  private final PreparedData prepared;
+  private final UpgradedDataSwitch prepared;
   private final StepFile<UpgradeState> file;
 
   /** Guards the job and the directories. */
@@ -54,7 +54,7 @@ public final class Upgrades {
   public Upgrades(PostgresHost host, UpgradeLinks links) {
     this.host = host;
     this.links = links;
-    prepared = new PreparedData(host, links.cluster().inbox());
+    prepared = new UpgradedDataSwitch(host, links.cluster().inbox());
     file = StepFile.of(host, "upgrade", UpgradeState.class);
   }
 
@@ -134,7 +134,7 @@ public final class Upgrades {
   /** Returns JSON. */
   private String answer(UpgradeRequest request) throws IOException {
     var view = links.cluster().view();
-    var replaced = new ReplacedData(host, view, PreparedData::isOfEarlierVersion);
+    var replaced = new ReplacedData(host, view, UpgradedDataSwitch::isOfEarlierVersion);
     switch (request) {
       case UpgradeRequest.Status() -> {}
       case UpgradeRequest.Check(var options, var isConfirmed) -> {

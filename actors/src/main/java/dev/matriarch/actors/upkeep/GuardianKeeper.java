@@ -9,9 +9,9 @@ import dev.matriarch.postgres.guardian.Watchdog;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.HaView;
 import java.time.Duration;
@@ -56,9 +56,9 @@ public final class GuardianKeeper {
   }
 
   /** Gives the guardian an order, and returns its state afterwards. */
-  public Readings.Guardian tell(GuardianRules.Order order, Duration ttl, Duration now) {
+  public HostObservations.Guardian tell(GuardianRules.Order order, Duration ttl, Duration now) {
     obey(order);
-    return new Readings.Guardian(
+    return new HostObservations.Guardian(
         link.isAttached(), link.protects(), link.deadline(now), link.obstacle(ttl));
   }
 

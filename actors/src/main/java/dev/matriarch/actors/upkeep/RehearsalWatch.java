@@ -110,7 +110,7 @@ public final class RehearsalWatch {
 
   /** A standby that cannot stream repeats these two all the time, and has to rehearse as well. */
   private static boolean disturbs(Operation operation) {
-    return operation != Operation.JUDGE && operation != Operation.FOLLOW;
+    return operation != Operation.COMPARE_WAL && operation != Operation.FOLLOW;
   }
 
   private static Duration delayAfter(Operation operation) {

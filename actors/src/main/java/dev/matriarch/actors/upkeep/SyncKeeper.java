@@ -6,10 +6,10 @@ import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.sync.SyncSettingRollout;
 import dev.matriarch.postgres.sync.SyncSettingWriter;
 import dev.matriarch.protocol.lifecycle.SyncRules;
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncStep;
@@ -38,13 +38,13 @@ public final class SyncKeeper {
     this.reports = reports;
   }
 
-  public Readings.Sync read(NodeState node) {
+  public HostObservations.Sync read(NodeState node) {
     if (!node.holdsLease()) {
       writer.forget();
       logged = "";
     }
     var ours = SyncRules.dependsOnOwner(node) && writer.isManaged();
-    return new Readings.Sync(writer.state(), writer.isWatching(), ours, writer.standbys());
+    return new HostObservations.Sync(writer.state(), writer.isWatching(), ours, writer.standbys());
   }
 
   public void perform(NodeEffect.OnSync effect, NodeState node, Duration now) {

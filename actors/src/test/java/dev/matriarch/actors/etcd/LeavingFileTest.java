@@ -3,9 +3,9 @@ package dev.matriarch.actors.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.matriarch.protocol.etcd.leaving.LeavingNote;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.store.leaving.LeavingNote;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,9 +3,9 @@ package dev.matriarch.actors.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.protocol.etcd.key.StatusKey;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
-import dev.matriarch.protocol.store.key.StatusKey;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

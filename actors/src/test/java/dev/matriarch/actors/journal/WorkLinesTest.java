@@ -52,7 +52,7 @@ class WorkLinesTest {
                 decided(new Decision.CompareWal(B, "")),
                 decided(new Decision.AssignDataId(7, "")),
                 done(Operation.FOLLOW, ""),
-                done(Operation.JUDGE, "")))
+                done(Operation.COMPARE_WAL, "")))
         .extracting(Line::level)
         .containsOnly(Level.DEBUG);
   }
@@ -65,7 +65,7 @@ class WorkLinesTest {
 
     assertThat(
             WorkLines.ended(
-                new OperationResult(Operation.JUDGE, new Outcome.Done("diverged"), diverged)))
+                new OperationResult(Operation.COMPARE_WAL, new Outcome.Done("diverged"), diverged)))
         .isEqualTo(Line.info("WAL comparison completed: diverged"));
   }
 

@@ -51,7 +51,7 @@ class SourceWorkTest {
               HostClock.now().minus(SourceRules.REFUSAL_MAX));
       var rebuild = new Rebuild(host.postgres, _ -> {});
       var work =
-          new SourceWork(
+          new StandbyLeaderOperations(
               host.postgres, node, source, rebuild, refusals, Optional::empty, () -> true, _ -> {});
 
       var result = work.of(new Decision.Rewind(source.id(), "diverged")).orElseThrow().get();

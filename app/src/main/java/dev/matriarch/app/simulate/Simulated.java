@@ -1,12 +1,12 @@
 package dev.matriarch.app.simulate;
 
 import dev.matriarch.simulator.SimulationRun;
-import dev.matriarch.simulator.etcd.mutation.StoreRule;
+import dev.matriarch.simulator.etcd.mutation.EtcdRule;
+import dev.matriarch.simulator.mark.EtcdMark;
 import dev.matriarch.simulator.mark.Feature;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mark.Situation;
-import dev.matriarch.simulator.mark.StoreMark;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.mutation.Rulebook;
 import java.util.Arrays;
@@ -44,7 +44,7 @@ sealed interface Simulated {
 
   static List<Rule> rules(boolean store) {
     return store
-        ? Arrays.stream(StoreRule.values())
+        ? Arrays.stream(EtcdRule.values())
             .map(it ->
                 new Rule(it.text(), it.sentence(), it.isRare(), new WithEtcd(Optional.of(it))))
             .toList()
@@ -77,7 +77,7 @@ sealed interface Simulated {
   }
 
   /** A cluster whose leader lease is in etcd. */
-  record WithEtcd(Optional<StoreRule> off) implements Simulated {
+  record WithEtcd(Optional<EtcdRule> off) implements Simulated {
     @Override
     public RunReport walk(long seed, Optional<Consumer<String>> story) {
       return SimulationRun.withEtcd(seed, off, story);
@@ -90,7 +90,7 @@ sealed interface Simulated {
 
     @Override
     public List<Situation> situations() {
-      return List.of(StoreMark.values());
+      return List.of(EtcdMark.values());
     }
 
     @Override

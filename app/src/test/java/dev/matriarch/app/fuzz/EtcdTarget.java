@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.SettingsChange;
-import dev.matriarch.persistence.store.json.KeyReader;
-import dev.matriarch.persistence.store.json.StoredText;
+import dev.matriarch.persistence.etcd.json.KeyReader;
+import dev.matriarch.persistence.etcd.json.StoredText;
+import dev.matriarch.protocol.etcd.key.EtcdKey;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.store.key.StoreKey;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -38,7 +38,7 @@ final class EtcdTarget implements Target {
   @Override
   public void check(String input) {
     var texts =
-        Stream.concat(Stream.of(StoreKey.values()).map(StoreKey::text), Stream.of("members/a"))
+        Stream.concat(Stream.of(EtcdKey.values()).map(EtcdKey::text), Stream.of("members/a"))
             .map(it -> new StoredText(it, input, 1, 1, 0))
             .toList();
     var keys = KeyReader.read(1, 1, texts);

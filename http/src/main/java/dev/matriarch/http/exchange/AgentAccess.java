@@ -3,13 +3,13 @@ package dev.matriarch.http.exchange;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.actors.etcd.FailsafeEndpoint;
 import dev.matriarch.actors.event.EventLog;
+import dev.matriarch.protocol.etcd.state.EtcdFacts;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.password.RotationRequest;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Progress;
-import dev.matriarch.protocol.store.state.StoreFacts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -51,7 +51,7 @@ public record AgentAccess(
     EventLog events) {
 
   /** The etcd-related status that other members query; empty with the built-in election. */
-  public Optional<StoreFacts> storeFacts() {
+  public Optional<EtcdFacts> storeFacts() {
     return store.flatMap(FailsafeEndpoint::facts);
   }
 }

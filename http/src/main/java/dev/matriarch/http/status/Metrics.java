@@ -3,6 +3,7 @@ package dev.matriarch.http.status;
 import dev.matriarch.config.source.Secrets;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.http.status.NodeSnapshot.SyncPart;
+import dev.matriarch.protocol.etcd.state.EtcdFacts;
 import dev.matriarch.protocol.explain.LeaderLoss;
 import dev.matriarch.protocol.explain.SiteReasons;
 import dev.matriarch.protocol.model.Lsn;
@@ -20,7 +21,6 @@ import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.PoolerReport;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.RestoreTestReport;
-import dev.matriarch.protocol.store.state.StoreFacts;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncSetting;
 import java.time.Duration;
@@ -39,9 +39,9 @@ import java.util.stream.IntStream;
 final class Metrics {
   private final Optional<NodeSnapshot> snapshot;
   private final PrometheusText text;
-  private final Optional<StoreFacts> store;
+  private final Optional<EtcdFacts> store;
 
-  private Metrics(Identity identity, Optional<NodeSnapshot> snapshot, Optional<StoreFacts> store) {
+  private Metrics(Identity identity, Optional<NodeSnapshot> snapshot, Optional<EtcdFacts> store) {
     text = new PrometheusText(identity);
     this.snapshot = snapshot;
     this.store = store;
@@ -60,7 +60,7 @@ final class Metrics {
   static String page(
       Identity identity,
       Optional<NodeSnapshot> snapshot,
-      Optional<StoreFacts> store,
+      Optional<EtcdFacts> store,
       Map<String, Instant> certificates) {
     var metrics = new Metrics(identity, snapshot, store);
     metrics.text.head("patroni_version", "Agent version, with two digits per component", "gauge");
@@ -168,17 +168,17 @@ final class Metrics {
     flag(
         "patroni_failsafe_mode_is_active",
         "1 if failsafe mode is active",
-        _ -> store.filter(StoreFacts::failsafeActive).isPresent());
+        _ -> store.filter(EtcdFacts::failsafeActive).isPresent());
     flag(
         "patroni_failsafe_mode_enabled",
         "1 if failsafe mode is enabled",
-        _ -> store.filter(StoreFacts::failsafe).isPresent());
+        _ -> store.filter(EtcdFacts::failsafe).isPresent());
     flag(
         "patroni_failsafe_member",
         "1 if this member is listed in the failsafe key",
         it ->
             store
-                .flatMap(StoreFacts::failsafeMembers)
+                .flatMap(EtcdFacts::failsafeMembers)
                 .filter(all -> all.containsKey(it.view().self().node()))
                 .isPresent());
     value(

@@ -4,10 +4,10 @@ import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.http.exchange.Query;
+import dev.matriarch.protocol.etcd.state.EtcdFacts;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.store.state.StoreFacts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -142,7 +142,7 @@ public final class StatusApi {
       case "failsafe" ->
           sources
               .storeFacts()
-              .flatMap(StoreFacts::failsafeMembers)
+              .flatMap(EtcdFacts::failsafeMembers)
               .map(it -> Answer.json(200, StatusJson.failsafe(it)))
               .orElseGet(() -> Answer.text(BAD_GATEWAY, "failsafe mode is not enabled"));
       case "metrics" ->

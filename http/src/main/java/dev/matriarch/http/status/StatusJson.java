@@ -1,10 +1,10 @@
 package dev.matriarch.http.status;
 
 import dev.matriarch.http.exchange.Identity;
+import dev.matriarch.protocol.etcd.state.EtcdFacts;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.ReplicationRow;
 import dev.matriarch.protocol.status.InstanceDetail;
-import dev.matriarch.protocol.store.state.StoreFacts;
 import dev.matriarch.protocol.sync.IncarnationName;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -39,7 +39,7 @@ final class StatusJson {
   }
 
   /** Adds the fields that other members check before they compete for the leader key in etcd. */
-  static void putStore(Map<String, Object> status, StoreFacts facts) {
+  static void putStore(Map<String, Object> status, EtcdFacts facts) {
     if (facts.failsafeActive()) {
       status.put("failsafe_mode_is_active", true);
     }

@@ -9,11 +9,11 @@ import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.status.StatusApi;
+import dev.matriarch.protocol.etcd.state.Continuity;
+import dev.matriarch.protocol.etcd.state.EtcdFacts;
+import dev.matriarch.protocol.etcd.state.FailsafeAnswer;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
-import dev.matriarch.protocol.store.state.Continuity;
-import dev.matriarch.protocol.store.state.FailsafeAnswer;
-import dev.matriarch.protocol.store.state.StoreFacts;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -83,7 +83,7 @@ class FailsafeApiTest {
     var self = Views.replica().view().self().node();
     var api = "http://10.0.0.1:8008/patroni";
     failsafe.show(
-        new StoreFacts(
+        new EtcdFacts(
             false, false, false, true, true, Optional.of(Map.of(self, api)), Continuity.UNKNOWN));
 
     assertThat(get("/failsafe")).isEqualTo("{\"%s\": \"%s\"}".formatted(self, api));
@@ -97,7 +97,7 @@ class FailsafeApiTest {
         .allMatch(it -> it.endsWith(" 1"));
 
     failsafe.show(
-        new StoreFacts(
+        new EtcdFacts(
             true,
             true,
             true,

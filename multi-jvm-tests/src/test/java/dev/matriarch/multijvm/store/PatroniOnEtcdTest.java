@@ -9,12 +9,12 @@ import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Reaper;
-import dev.matriarch.persistence.store.EtcdStore;
-import dev.matriarch.persistence.store.StoreException;
+import dev.matriarch.persistence.etcd.EtcdCallException;
+import dev.matriarch.persistence.etcd.EtcdStore;
+import dev.matriarch.protocol.etcd.key.EtcdKeys;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
-import dev.matriarch.protocol.store.key.StoreKeys;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -70,7 +70,7 @@ class PatroniOnEtcdTest {
   }
 
   @Test
-  void threeMembersOfPatroniAreSeenInTheirKeys() throws SQLException, StoreException {
+  void threeMembersOfPatroniAreSeenInTheirKeys() throws SQLException, EtcdCallException {
     var network = closing(Network.of(3));
     var _ = closing(new Reaper(folder));
     closing(() -> OsProcess.killAll(folder));
@@ -147,12 +147,12 @@ class PatroniOnEtcdTest {
               .allMatch(it ->
                   it.status().state() == PgState.RUNNING && it.status().timeline().isPresent())
           && leaderRuns(keys);
-    } catch (StoreException e) {
+    } catch (EtcdCallException e) {
       return false;
     }
   }
 
-  private static boolean leaderRuns(StoreKeys keys) {
+  private static boolean leaderRuns(EtcdKeys keys) {
     return keys.leader()
         .flatMap(it -> Optional.ofNullable(keys.members().get(new NodeId(it.name()))))
         .filter(it -> it.status().role() == PgRole.PRIMARY)

@@ -54,7 +54,7 @@ public final class SourceWatch implements PgCommand.Listener {
   private final AtomicBoolean asking = new AtomicBoolean();
   private volatile long heardAt = System.nanoTime();
   private volatile long outputAt = heardAt;
-  private volatile CopyProgress progress = CopyProgress.NONE;
+  private volatile CloneProgress progress = CloneProgress.NONE;
   private volatile Optional<String> ended = Optional.empty();
 
   /**
@@ -75,7 +75,7 @@ public final class SourceWatch implements PgCommand.Listener {
     return ended;
   }
 
-  CopyProgress progress() {
+  CloneProgress progress() {
     return progress;
   }
 
@@ -84,7 +84,7 @@ public final class SourceWatch implements PgCommand.Listener {
     progress = progress.after(line);
     outputAt = System.nanoTime();
     heardAt = outputAt;
-    var amount = CopyProgress.amount(line);
+    var amount = CloneProgress.amount(line);
     amount.ifPresent(copied);
     return amount.isPresent();
   }

@@ -42,7 +42,7 @@ class LeftoverCleanupTest {
   @Test
   void aCopyThatGoesOnWithoutItsAgentEndsWhenTheNextOneBegins() throws Exception {
     var to = fixture.node("copy");
-    var agent = CopyingAgent.start(fixture.primary("source"), to);
+    var agent = CloningAgent.start(fixture.primary("source"), to);
     try {
       PgFixture.eventually(() -> Files.exists(to.dataDir().resolve("backup_label")));
     } finally {

@@ -8,9 +8,9 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
+import dev.matriarch.protocol.status.EtcdReport;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.StoreReport;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
 import java.util.Collection;
@@ -67,13 +67,13 @@ record ExplanationFacts(
 
   /** Why this node's calls to etcd fail. */
   Optional<String> storeFailure() {
-    return view.store().flatMap(StoreReport::failure);
+    return view.store().flatMap(EtcdReport::failure);
   }
 
   /** Why this node could not take the leader key in etcd now. */
   Optional<String> storeObstacle() {
     return storeFailure()
-        .or(() -> view.store().filter(_ -> leader.isEmpty()).flatMap(StoreReport::waiting));
+        .or(() -> view.store().filter(_ -> leader.isEmpty()).flatMap(EtcdReport::waiting));
   }
 
   /** Why no candidate could be elected: too few members are reachable, or can be fenced. */

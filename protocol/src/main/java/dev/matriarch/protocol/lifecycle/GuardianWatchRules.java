@@ -1,10 +1,10 @@
 package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.PinnedData;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.MaintenanceRules;
@@ -38,7 +38,7 @@ final class GuardianWatchRules {
         now);
   }
 
-  static void read(NodeTurn turn, Readings readings) {
+  static void read(NodeTurn turn, HostObservations readings) {
     var isLost = turn.readings.guardian().present() && !readings.guardian().present();
     turn.readings = readings;
     if (isLost && turn.postgres.postmaster().isPresent()) {

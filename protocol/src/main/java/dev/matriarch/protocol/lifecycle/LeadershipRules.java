@@ -31,7 +31,7 @@ final class LeadershipRules {
   private static final Duration SUCCESSOR_FIRST = Duration.ofMillis(400);
 
   private static final List<Operation> REJOINING =
-      List.of(Operation.JUDGE, Operation.REWIND, Operation.START_STANDBY);
+      List.of(Operation.COMPARE_WAL, Operation.REWIND, Operation.START_STANDBY);
 
   private LeadershipRules() {}
 

@@ -1,11 +1,11 @@
 package dev.matriarch.protocol.lifecycle;
 
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.NodeStep;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.lifecycle.state.request.Replacement;
 import dev.matriarch.protocol.node.HaPolicy;
 import dev.matriarch.protocol.node.MaintenanceRules;
@@ -127,7 +127,7 @@ public record NodeMachine(
    * Makes one decision. The order matters: each rule sees the state that earlier rules have left,
    * and the caller performs the effects in the order in which they are emitted.
    */
-  private static void decide(NodeTurn turn, Readings readings) {
+  private static void decide(NodeTurn turn, HostObservations readings) {
     // The readings come first, because the rules below use them. If an election needs a fence, a
     // running clone or rewind must not end by connecting to the old leader.
     GuardianWatchRules.read(turn, readings);

@@ -1,11 +1,11 @@
 package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.lifecycle.state.ElectionRequests;
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.NodeStep;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.lifecycle.state.Reported;
 import dev.matriarch.protocol.lifecycle.state.client.ClientRoutes;
 import dev.matriarch.protocol.lifecycle.state.commit.CommitWatch;
@@ -51,7 +51,7 @@ final class NodeTurn {
   final NodeMachine machine;
   final Duration now;
   final LocalMember member;
-  Readings readings;
+  HostObservations readings;
   HeardElection election;
   DynamicSettings dynamic;
   HeardMembers members;

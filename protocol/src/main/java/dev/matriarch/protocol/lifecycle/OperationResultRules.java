@@ -44,7 +44,8 @@ final class OperationResultRules {
       case Outcome.Failed(var reason) -> failed(turn, result.operation(), reason, postmasterRuns);
     }
     // Without a session, an outdated upstream setting cannot be seen, so it is written again.
-    if (result.operation() == Operation.JUDGE && turn.instance() instanceof Instance.Starting) {
+    if (result.operation() == Operation.COMPARE_WAL
+        && turn.instance() instanceof Instance.Starting) {
       turn.walFence = turn.walFence.withUnknownUpstream();
     }
     turn.postgres = turn.postgres.changed();
@@ -98,7 +99,7 @@ final class OperationResultRules {
         switch (operation) {
           case STOP -> RETRY_STOP;
           case FENCE, FETCH -> RETRY_FENCE;
-          case CLONE, RESTORE -> copyFailed(turn);
+          case CLONE, CUSTOM_BOOTSTRAP -> copyFailed(turn);
           default -> RETRY;
         };
     turn.retries = turn.retries.delay(operation, turn.after(wait));

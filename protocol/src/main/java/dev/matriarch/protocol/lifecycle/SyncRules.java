@@ -31,7 +31,10 @@ public final class SyncRules {
 
   private SyncRules() {}
 
-  /** Whether {@link Readings.Sync#ours} matters. Reading it touches the disk, which may hang. */
+  /**
+   * Whether {@link HostObservations.Sync#ours} matters. Reading it touches the disk, which may
+   * hang.
+   */
   public static boolean dependsOnOwner(NodeState node) {
     return leasedPrimary(node).isPresent() && !isConfigured(node);
   }

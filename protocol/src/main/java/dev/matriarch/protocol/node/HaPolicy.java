@@ -127,7 +127,7 @@ public final class HaPolicy {
               switch (operation) {
                 case START_PRIMARY -> WritePathRules.whileStarting(view);
                 case STOP -> handedOver(view);
-                case RESTORE -> whileRestoring(view);
+                case CUSTOM_BOOTSTRAP -> whileRestoring(view);
                 case CONFIGURE -> ConfigureRules.whileConfiguring(view);
                 default -> Optional.<Decision>empty();
               };

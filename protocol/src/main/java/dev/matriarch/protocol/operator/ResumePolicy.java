@@ -1,10 +1,10 @@
 package dev.matriarch.protocol.operator;
 
+import dev.matriarch.protocol.etcd.key.EtcdKeys;
+import dev.matriarch.protocol.etcd.key.StatusKey;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
-import dev.matriarch.protocol.store.key.StatusKey;
-import dev.matriarch.protocol.store.key.StoreKeys;
 import java.util.Map;
 import java.util.Optional;
 
@@ -17,7 +17,7 @@ public final class ResumePolicy {
   private ResumePolicy() {}
 
   /** The other member whose agent must answer before {@code change} is made; empty: none. */
-  public static Optional<NodeId> needs(NodeId self, StoreKeys keys, RecordChange change) {
+  public static Optional<NodeId> needs(NodeId self, EtcdKeys keys, RecordChange change) {
     var resumes =
         change instanceof RecordChange.Configure configure
             && keys.config().value().filter(ClusterRecord::isPause).isPresent()
@@ -30,7 +30,7 @@ public final class ResumePolicy {
   }
 
   /** Its primary may run without a lease already, because {@code keys} can be a second old. */
-  private static Optional<NodeId> leadingAgent(StoreKeys keys) {
+  private static Optional<NodeId> leadingAgent(EtcdKeys keys) {
     return keys.leader()
         .flatMap(leader ->
             keys.members().entrySet().stream()

@@ -58,7 +58,7 @@ public record NodeView(
     String decision,
     WritePathStatus writePath,
     FailoverLog failovers,
-    Optional<StoreReport> store,
+    Optional<EtcdReport> store,
     Map<Condition.Key, Long> conditionsSince,
     List<DiskSpace> disks) {
 
@@ -81,7 +81,7 @@ public record NodeView(
       String decision,
       WritePathStatus writePath,
       FailoverLog failovers,
-      Optional<StoreReport> store) {
+      Optional<EtcdReport> store) {
     this(
         scope,
         self,

@@ -22,13 +22,13 @@ import dev.matriarch.protocol.settings.RoutingSettings;
 import dev.matriarch.protocol.settings.Security;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
+import dev.matriarch.protocol.status.EtcdReport;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
-import dev.matriarch.protocol.status.StoreReport;
 import dev.matriarch.protocol.status.WritePathStatus;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
@@ -96,7 +96,7 @@ public final class Members {
   long end = END;
   List<NodeId> all = List.of(A, B, C);
   InstanceDetail detail = InstanceDetail.NONE;
-  Optional<StoreReport> store = Optional.empty();
+  Optional<EtcdReport> store = Optional.empty();
 
   /** Member a is the leader; b and c stream without lag. */
   public static Members healthy() {

@@ -12,8 +12,8 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.status.Ability;
+import dev.matriarch.protocol.status.EtcdReport;
 import dev.matriarch.protocol.status.Hindrance;
-import dev.matriarch.protocol.status.StoreReport;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.Map;
 import java.util.Optional;
@@ -86,11 +86,11 @@ class OutageTest {
     var members = healthy();
     var waiting = Optional.of("the last leader's lease may not have ended");
 
-    members.store = Optional.of(new StoreReport(Optional.empty(), waiting));
+    members.store = Optional.of(new EtcdReport(Optional.empty(), waiting));
     assertThat(reason(members))
         .isEqualTo("a cannot acquire the leader key: the last leader's lease may not have ended");
 
-    members.store = Optional.of(new StoreReport(Optional.of("etcd is full"), waiting));
+    members.store = Optional.of(new EtcdReport(Optional.of("etcd is full"), waiting));
     assertThat(reason(members)).isEqualTo("etcd is full");
   }
 

@@ -6,9 +6,9 @@ import static dev.matriarch.protocol.lifecycle.DrivenNode.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
@@ -102,7 +102,7 @@ class CatchUpRulesTest {
   private int secondsUntilAlone(IntFunction<StatusBuilder> status, SyncView.Standby... senders) {
     var names = StandbyNames.of(new SyncSetting.Members(BOTH, false), A);
     node.sync =
-        new Readings.Sync(
+        new HostObservations.Sync(
             new SyncState(List.of(names), names, Optional.empty()), true, true, List.of(senders));
     node.leadsAsPrimary(Samples.quorumRecord(A, BOTH));
     for (var second = 0; second < 60; second++) {

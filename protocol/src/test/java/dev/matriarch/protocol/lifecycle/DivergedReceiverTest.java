@@ -28,7 +28,9 @@ class DivergedReceiverTest {
     var node = new DrivenNode();
     node.members(Statuses.primary(DrivenNode.B, LEADER, Samples.TIMELINE + 1));
     node.lease(new LeaseView.Theirs(DrivenNode.B, Samples.record(Samples.TIMELINE + 1)));
-    for (var tenths = 0; !node.state.work().busy().equals(Optional.of(Operation.JUDGE)); tenths++) {
+    for (var tenths = 0;
+        !node.state.work().busy().equals(Optional.of(Operation.COMPARE_WAL));
+        tenths++) {
       assertThat(tenths).isLessThan(70);
       if (!node.state.work().isIdle()) {
         node.end();

@@ -7,11 +7,11 @@ import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.FencedVoters;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.NodeId;
@@ -56,15 +56,15 @@ public final class DrivenNode {
 
   public NodeState state;
   public Duration now = Duration.ofHours(1);
-  Readings.Guardian guardian =
-      new Readings.Guardian(
+  HostObservations.Guardian guardian =
+      new HostObservations.Guardian(
           true, true, new HaView.GuardianDeadline.In(Duration.ofSeconds(4)), Optional.empty());
   Set<NodeId> present = Set.of(A, B, C);
   boolean storeFull;
   FencedVoters fenced = FencedVoters.NONE;
   public long incarnation = 1;
   Tags tags = Tags.NONE;
-  public Readings.Sync sync = Readings.Sync.UNKNOWN;
+  public HostObservations.Sync sync = HostObservations.Sync.UNKNOWN;
 
   private final NodeMachine machine;
   private final boolean decides;
@@ -149,7 +149,8 @@ public final class DrivenNode {
     take(
         new NodeInput.Decide(
             now,
-            new Readings(guardian, sync, tags, false, Optional.empty(), PrimaryDuties.NONE, 0)));
+            new HostObservations(
+                guardian, sync, tags, false, Optional.empty(), PrimaryDuties.NONE, 0)));
   }
 
   /** The effects of this type since the last call for it. */

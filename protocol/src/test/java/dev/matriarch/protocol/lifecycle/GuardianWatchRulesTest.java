@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.VoterSet;
@@ -30,7 +30,8 @@ class GuardianWatchRulesTest {
             new LocalMember(self, false, Set.of(self), Map.of(), false, Optional.of(Samples.ID)),
             true);
     adopting.guardian =
-        new Readings.Guardian(false, false, new HaView.GuardianDeadline.None(), Optional.empty());
+        new HostObservations.Guardian(
+            false, false, new HaView.GuardianDeadline.None(), Optional.empty());
     adopting.see(Samples.primary());
     adopting.leads(
         new ClusterRecord(
@@ -59,7 +60,8 @@ class GuardianWatchRulesTest {
     node.leadsAsPrimary(Samples.record(3));
     var protecting = node.guardian;
     var withoutWatchdog =
-        new Readings.Guardian(true, false, new HaView.GuardianDeadline.None(), Optional.empty());
+        new HostObservations.Guardian(
+            true, false, new HaView.GuardianDeadline.None(), Optional.empty());
     for (var guardian : List.of(withoutWatchdog, protecting, withoutWatchdog)) {
       node.guardian = guardian;
       node.decide();
@@ -75,7 +77,7 @@ class GuardianWatchRulesTest {
   @Test
   void aPrimaryThatLosesItsGuardianIsAdoptedUnderTheLease() {
     node.leadsAsPrimary(Samples.record(3));
-    node.guardian = Readings.Guardian.ABSENT;
+    node.guardian = HostObservations.Guardian.ABSENT;
     node.decide();
     node.pass(Duration.ofMillis(100));
     var until = ((LeaseView.Mine) node.state.lease()).until();

@@ -10,9 +10,9 @@ import static dev.matriarch.protocol.lifecycle.Samples.streaming;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Against;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
@@ -242,7 +242,7 @@ class NodeMachineTest {
     node.see(standby());
     assertThat(node.report().promotable()).isTrue();
     node.guardian =
-        new Readings.Guardian(
+        new HostObservations.Guardian(
             true, false, new HaView.GuardianDeadline.None(), Optional.of("no watchdog"));
     node.decide();
     assertThat(node.report().promotable()).isFalse();
@@ -306,7 +306,7 @@ class NodeMachineTest {
     for (var rejoin : Rejoin.values()) {
       var walCompared =
           new Learned.WalCompared(rejoin, new Against(OTHER, node.state.term()), Optional.empty());
-      var result = new OperationResult(Operation.JUDGE, new Outcome.Done(""), walCompared);
+      var result = new OperationResult(Operation.COMPARE_WAL, new Outcome.Done(""), walCompared);
       node.end(result);
       node.see(standby());
       assertThat(node.view().rejoin()).contains(rejoin);

@@ -134,7 +134,7 @@ class OperationResultRulesTest {
         "replica creation failed: pg_basebackup: error: could not write to file \"base/1\": No"
             + " space left on device";
     assertThat(node.state.failures().last()).contains(why);
-    failed(Operation.JUDGE, "the leader gave no history");
+    failed(Operation.COMPARE_WAL, "the leader gave no history");
     succeeded(Operation.FENCE);
     assertThat(node.state.failures().last()).contains(why);
     failed(Operation.START_STANDBY, "PostgreSQL ended while starting: it printed nothing");

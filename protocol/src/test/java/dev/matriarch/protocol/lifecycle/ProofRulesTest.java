@@ -10,9 +10,9 @@ import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.FencedVoters;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
@@ -159,7 +159,7 @@ class ProofRulesTest {
 
   private static void uses(DrivenNode node, StandbyNames names, SyncView.Standby... standbys) {
     node.sync =
-        new Readings.Sync(
+        new HostObservations.Sync(
             new SyncState(List.of(names), names, Optional.empty()), true, true, List.of(standbys));
   }
 

@@ -108,7 +108,7 @@ class GuardianRulesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"INITIALISE", "START_PRIMARY", "PROMOTE"})
+  @EnumSource(names = {"INITDB", "START_PRIMARY", "PROMOTE"})
   void aStandbyThatMayBeBecomingPrimaryKeepsItsDeadline(Operation operation) {
     assertThat(GuardianRules.order(VACANT, STANDBY, Optional.of(operation), false, FENCE, NOW))
         .isEqualTo(new GuardianRules.Order.Nothing());

@@ -81,7 +81,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
     everywhere(view ->
         view.busy()
                 .filter(
-                    EnumSet.of(Operation.PROMOTE, Operation.START_PRIMARY, Operation.INITIALISE)
+                    EnumSet.of(Operation.PROMOTE, Operation.START_PRIMARY, Operation.INITDB)
                         ::contains)
                 .isEmpty()
             || view.lease() instanceof LeaseView.Mine

@@ -59,11 +59,11 @@ class RestoringTest extends HaPolicySpace {
   @Test
   void hoursOfWorkOutlastALeaseUnlessAnotherMemberMakesTheCluster() {
     var lost = view(TO_RESTORE, new LeaseView.Vacant(Optional.of(FOUNDED_JUST_NOW)), NO_GUARDIAN);
-    lost.busy = Optional.of(Operation.RESTORE);
+    lost.busy = Optional.of(Operation.CUSTOM_BOOTSTRAP);
     assertThat(HaPolicy.decide(lost.build())).isInstanceOf(Decision.Stay.class);
 
     var taken = view(TO_RESTORE, new LeaseView.Theirs(OTHER, FOUNDED_JUST_NOW), NO_GUARDIAN);
-    taken.busy = Optional.of(Operation.RESTORE);
+    taken.busy = Optional.of(Operation.CUSTOM_BOOTSTRAP);
     assertThat(HaPolicy.decide(taken.build())).isInstanceOf(Decision.Stop.class);
   }
 

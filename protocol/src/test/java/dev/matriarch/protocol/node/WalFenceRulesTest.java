@@ -90,8 +90,7 @@ class WalFenceRulesTest extends HaPolicySpace {
 
   @Test
   void whoeverIsMakingAPrimaryStopsWhenFenced() {
-    for (var operation :
-        EnumSet.of(Operation.PROMOTE, Operation.START_PRIMARY, Operation.INITIALISE)) {
+    for (var operation : EnumSet.of(Operation.PROMOTE, Operation.START_PRIMARY, Operation.INITDB)) {
       var view = fenced(new Instance.Promoting(TIMELINE), mine(Optional.of(OURS)));
       view.busy = Optional.of(operation);
       assertThat(HaPolicy.decide(view.build()))

@@ -4,7 +4,7 @@ import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
-import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.simulator.mark.EtcdMark;
 
 /**
  * Agents start on stopped servers while etcd has no keys. The last primary starts late, and the
@@ -16,7 +16,7 @@ final class Adoption {
 
   private Adoption() {}
 
-  static void run(StoreWorld world) {
+  static void run(EtcdWorld world) {
     var dice = world.dice;
     var last = dice.of(world.hosts());
     var old = Wal.initial("adopted");
@@ -57,6 +57,6 @@ final class Adoption {
       }
     }
     world.injectsFaults = true;
-    world.marks.reached(StoreMark.ADOPTED);
+    world.marks.reached(EtcdMark.ADOPTED);
   }
 }

@@ -9,18 +9,18 @@ import java.util.Optional;
 
 /** Tracks the commits that were acknowledged to clients. In synchronous mode none may be lost. */
 final class Commits {
-  private final StoreWorld world;
+  private final EtcdWorld world;
   private Optional<Wal> acknowledged = Optional.empty();
 
   /** The leader, if an operator has forced the failover to it. */
-  private Optional<StoreHost> forced = Optional.empty();
+  private Optional<EtcdHost> forced = Optional.empty();
 
-  Commits(StoreWorld world) {
+  Commits(EtcdWorld world) {
     this.world = world;
   }
 
   /** Called when {@code primary} has written WAL or received a confirmation. */
-  void look(StoreHost primary) {
+  void look(EtcdHost primary) {
     if (world.setup.timing().mode() == SyncMode.OFF
         || primary.postgres.phase != Postgres.Phase.PRIMARY
         || forced.filter(it -> it != primary).isPresent()
@@ -44,8 +44,8 @@ final class Commits {
   }
 
   /** Whether a synchronous set has been recorded. */
-  private boolean isPromised(StoreHost primary) {
-    return (primary.agent instanceof StoreAgent agent && agent.own().hasLeft())
+  private boolean isPromised(EtcdHost primary) {
+    return (primary.agent instanceof EtcdAgent agent && agent.own().hasLeft())
         ? agent.view().known().flatMap(ClusterRecord::sync).isPresent()
         : world.service.model.keys().sync().value().isPresent();
   }
@@ -66,7 +66,7 @@ final class Commits {
    * @param isForced whether an operator has accepted the loss of the commits that it does not have,
    *     including later ones of an old primary
    */
-  void taken(StoreHost leader, boolean isForced) {
+  void taken(EtcdHost leader, boolean isForced) {
     forced = Optional.of(leader).filter(_ -> isForced);
     if (isForced) {
       acknowledged =
@@ -84,7 +84,7 @@ final class Commits {
     return acknowledged.isPresent();
   }
 
-  void begun(StoreHost host, Wal wal) {
+  void begun(EtcdHost host, Wal wal) {
     if (acknowledged.filter(it -> !it.isPrefixOf(wal)).isPresent()) {
       throw new Violation(
           "%s is the leader without acknowledged commits: %s, and it has %s"

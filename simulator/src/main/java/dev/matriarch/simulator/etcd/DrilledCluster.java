@@ -9,16 +9,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Lets a {@link StandbyDrill} operate a cluster whose lease is in etcd. */
-record DrilledCluster(StoreWorld world) implements StandbyDrill.Cluster {
-  private Optional<StoreAgent> agent(Host host) {
-    return world.host(host.id).agent instanceof StoreAgent agent && agent.isUp()
+record DrilledCluster(EtcdWorld world) implements StandbyDrill.Cluster {
+  private Optional<EtcdAgent> agent(Host host) {
+    return world.host(host.id).agent instanceof EtcdAgent agent && agent.isUp()
         ? Optional.of(agent)
         : Optional.empty();
   }
 
   @Override
   public Optional<Supervisor> supervisor(Host host) {
-    return agent(host).map(StoreAgent::supervisor);
+    return agent(host).map(EtcdAgent::supervisor);
   }
 
   @Override
@@ -27,7 +27,7 @@ record DrilledCluster(StoreWorld world) implements StandbyDrill.Cluster {
     agent(host)
         .filter(it -> !it.paused())
         .ifPresent(it -> {
-          var _ = StoreFaults.configure(it, Map.of(StandbyCluster.KEY, section));
+          var _ = EtcdFaults.configure(it, Map.of(StandbyCluster.KEY, section));
         });
   }
 

@@ -8,22 +8,22 @@ import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.etcd.leaving.Attempt;
+import dev.matriarch.protocol.etcd.leaving.LeavingEffect;
+import dev.matriarch.protocol.etcd.leaving.LeavingInput;
+import dev.matriarch.protocol.etcd.leaving.LeavingMachine;
+import dev.matriarch.protocol.etcd.leaving.LeavingNote;
+import dev.matriarch.protocol.etcd.leaving.LeavingState;
+import dev.matriarch.protocol.etcd.state.EtcdInput;
+import dev.matriarch.protocol.etcd.state.EtcdMachineState;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.VoterState;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.store.leaving.Attempt;
-import dev.matriarch.protocol.store.leaving.LeavingEffect;
-import dev.matriarch.protocol.store.leaving.LeavingInput;
-import dev.matriarch.protocol.store.leaving.LeavingMachine;
-import dev.matriarch.protocol.store.leaving.LeavingNote;
-import dev.matriarch.protocol.store.leaving.LeavingState;
-import dev.matriarch.protocol.store.state.StoreInput;
-import dev.matriarch.protocol.store.state.StoreState;
 import dev.matriarch.simulator.etcd.mutation.Mutant;
-import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.simulator.mark.EtcdMark;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -32,9 +32,9 @@ import java.util.function.Consumer;
 
 /** One agent's machine for leaving etcd, and the built-in election that it runs for that. */
 final class OwnElection {
-  private final StoreHost host;
-  private final StoreWorld world;
-  private final StoreAgent agent;
+  private final EtcdHost host;
+  private final EtcdWorld world;
+  private final EtcdAgent agent;
   private final Mutant rules;
   private final NodeId self;
   private final ElectionTiming timing;
@@ -50,7 +50,7 @@ final class OwnElection {
   private Optional<ElectionState> electionState = Optional.empty();
   private Optional<ElectionView> shown = Optional.empty();
 
-  OwnElection(StoreHost host, StoreAgent agent, Mutant rules) {
+  OwnElection(EtcdHost host, EtcdAgent agent, Mutant rules) {
     this.host = host;
     this.agent = agent;
     this.rules = rules;
@@ -114,11 +114,11 @@ final class OwnElection {
         .forEach(other -> send(other, it -> it.gossip().hear(status)));
   }
 
-  private void send(StoreHost other, Consumer<StoreAgent> delivery) {
+  private void send(EtcdHost other, Consumer<EtcdAgent> delivery) {
     world.time.after(
         world.dice.between(100, 5_000),
         () -> {
-          if ((host == other || host.reaches(other)) && other.agent instanceof StoreAgent its) {
+          if ((host == other || host.reaches(other)) && other.agent instanceof EtcdAgent its) {
             its.later(0, () -> delivery.accept(its));
           }
         });
@@ -131,7 +131,7 @@ final class OwnElection {
   void hears(ElectionMessage message) {
     var beside = state.note().flatMap(LeavingNote::beside);
     if (beside.filter(it -> !it.accepts(message)).isPresent()) {
-      world.marks.reached(StoreMark.VOTE_OF_ANOTHER_ATTEMPT);
+      world.marks.reached(EtcdMark.VOTE_OF_ANOTHER_ATTEMPT);
       if (!rules.hearsAnotherAttempt()) {
         return;
       }
@@ -168,7 +168,7 @@ final class OwnElection {
           agent.supervisor().show(view);
         }
         case LeavingEffect.Write(var write) ->
-            world.service.write(host, agent, write, _ -> agent.handle(StoreInput.WatchFired::new));
+            world.service.write(host, agent, write, _ -> agent.handle(EtcdInput.WatchFired::new));
         case LeavingEffect.BootstrapWith(var bootstrap) ->
             election =
                 election.map(
@@ -179,14 +179,14 @@ final class OwnElection {
           note = next;
           voter = Optional.empty();
           host.note(() -> "begins a new life: " + because);
-          world.marks.reached(isBeside() ? StoreMark.INVITED_TO_ELECT : StoreMark.STORE_NOT_LEFT);
+          world.marks.reached(isBeside() ? EtcdMark.INVITED_TO_ELECT : EtcdMark.STORE_NOT_LEFT);
           host.restartAgent(world.dice.between(100_000, 1_500_000));
         }
         case LeavingEffect.Leave(var next) -> {
           note = Optional.of(next);
           host.note(() -> "has left the store");
-          world.marks.reached(StoreMark.LEFT_THE_STORE);
-          agent.state = StoreState.started();
+          world.marks.reached(EtcdMark.LEFT_THE_STORE);
+          agent.state = EtcdMachineState.started();
         }
         case LeavingEffect.Log _ -> {}
       }

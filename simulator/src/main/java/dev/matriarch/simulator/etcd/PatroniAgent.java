@@ -1,23 +1,23 @@
 package dev.matriarch.simulator.etcd;
 
+import dev.matriarch.protocol.etcd.key.EtcdChange;
+import dev.matriarch.protocol.etcd.key.EtcdKey;
+import dev.matriarch.protocol.etcd.key.EtcdKeys;
+import dev.matriarch.protocol.etcd.key.EtcdWrite;
+import dev.matriarch.protocol.etcd.key.FailoverKey;
+import dev.matriarch.protocol.etcd.key.LeaderKey;
+import dev.matriarch.protocol.etcd.key.MemberKey;
+import dev.matriarch.protocol.etcd.key.StatusKey;
+import dev.matriarch.protocol.etcd.state.Continuity;
+import dev.matriarch.protocol.etcd.state.PeerAnswer;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
-import dev.matriarch.protocol.store.key.FailoverKey;
-import dev.matriarch.protocol.store.key.LeaderKey;
-import dev.matriarch.protocol.store.key.MemberKey;
-import dev.matriarch.protocol.store.key.StatusKey;
-import dev.matriarch.protocol.store.key.StoreChange;
-import dev.matriarch.protocol.store.key.StoreKey;
-import dev.matriarch.protocol.store.key.StoreKeys;
-import dev.matriarch.protocol.store.key.StoreWrite;
-import dev.matriarch.protocol.store.state.Continuity;
-import dev.matriarch.protocol.store.state.PeerAnswer;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import dev.matriarch.simulator.basis.Wal;
-import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.simulator.mark.EtcdMark;
 import dev.matriarch.simulator.world.Postgres;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +29,7 @@ import java.util.Set;
  * A member that behaves like Patroni: a loop that reads, renews and races. It has no guardian,
  * waits for no lease, and takes the timeline that PostgreSQL would take.
  */
-final class PatroniAgent extends StoreMember {
+final class PatroniAgent extends EtcdMember {
   private static final long LOOP_US = 500_000;
 
   /**
@@ -46,7 +46,7 @@ final class PatroniAgent extends StoreMember {
   private boolean cloning;
   private boolean paused;
 
-  PatroniAgent(StoreHost host) {
+  PatroniAgent(EtcdHost host) {
     super(host);
   }
 
@@ -117,8 +117,8 @@ final class PatroniAgent extends StoreMember {
     }
   }
 
-  private void act(StoreKeys keys, long sentUs) {
-    paused = StoreWorld.isPaused(keys);
+  private void act(EtcdKeys keys, long sentUs) {
+    paused = EtcdWorld.isPaused(keys);
     if (host.postgres.phase == Postgres.Phase.STOPPED) {
       host.postgres.startStandby();
     }
@@ -150,7 +150,7 @@ final class PatroniAgent extends StoreMember {
         isThere -> lease = isThere.equals(Optional.of(false)) ? Optional.empty() : lease);
   }
 
-  private void renew(StoreKeys keys, long sentUs) {
+  private void renew(EtcdKeys keys, long sentUs) {
     var key = keys.leader().orElseThrow();
     var end = host.postgres.wal.map(Wal::position).map(Position::lsn).orElse(Lsn.ZERO);
     var status = new StatusKey(end, Map.of(), Set.of(), Optional.empty(), Optional.empty());
@@ -176,9 +176,9 @@ final class PatroniAgent extends StoreMember {
       world.service.write(
           host,
           this,
-          new StoreWrite(
-              List.of(new StoreWrite.Condition.Unmodified(StoreKey.INITIALIZE, 0)),
-              List.of(new StoreChange.Initialize(identifier))),
+          new EtcdWrite(
+              List.of(new EtcdWrite.Condition.Unmodified(EtcdKey.INITIALIZE, 0)),
+              List.of(new EtcdChange.Initialize(identifier))),
           _ -> {});
     }
     if (keys.failover().value().isPresent()) {
@@ -190,18 +190,18 @@ final class PatroniAgent extends StoreMember {
     var isAlive = world.service.model.keepAlive(key.lease(), world.service.now()).isPresent();
     var wrote =
         world.service.model.write(
-            new StoreWrite(
+            new EtcdWrite(
                 List.of(
-                    new StoreWrite.Condition.LedBy(key.name()),
-                    new StoreWrite.Condition.LedUnder(key.lease())),
-                List.of(new StoreChange.PutStatus(status))));
-    return Optional.of(isAlive && wrote instanceof StoreWrite.Outcome.Done);
+                    new EtcdWrite.Condition.LedBy(key.name()),
+                    new EtcdWrite.Condition.LedUnder(key.lease())),
+                List.of(new EtcdChange.PutStatus(status))));
+    return Optional.of(isAlive && wrote instanceof EtcdWrite.Outcome.Done);
   }
 
-  private static StoreWrite deleted(StoreKeys keys) {
-    return new StoreWrite(
-        List.of(new StoreWrite.Condition.Unmodified(StoreKey.FAILOVER, keys.failover().modified())),
-        List.of(new StoreChange.Delete(StoreKey.FAILOVER)));
+  private static EtcdWrite deleted(EtcdKeys keys) {
+    return new EtcdWrite(
+        List.of(new EtcdWrite.Condition.Unmodified(EtcdKey.FAILOVER, keys.failover().modified())),
+        List.of(new EtcdChange.Delete(EtcdKey.FAILOVER)));
   }
 
   private void follow(NodeId leader) {
@@ -233,11 +233,11 @@ final class PatroniAgent extends StoreMember {
         });
   }
 
-  private void race(StoreKeys keys) {
+  private void race(EtcdKeys keys) {
     var postgres = host.postgres;
     if (lease.isEmpty()
         || !postgres.runs()
-        || StoreWorld.isPaused(keys)
+        || EtcdWorld.isPaused(keys)
         || isOfAnotherCluster(keys)
         || world.time.nowUs() - heardUs < ttl(keys).toNanos() / 1000
         || !isNamed(keys, host)
@@ -247,30 +247,30 @@ final class PatroniAgent extends StoreMember {
     world.service.write(
         host,
         this,
-        new StoreWrite(
-            List.of(new StoreWrite.Condition.Unmodified(StoreKey.LEADER, 0)),
-            List.of(new StoreChange.PutLeader(host.id.value(), lease.get()))),
+        new EtcdWrite(
+            List.of(new EtcdWrite.Condition.Unmodified(EtcdKey.LEADER, 0)),
+            List.of(new EtcdChange.PutLeader(host.id.value(), lease.get()))),
         outcome -> {
-          if (outcome instanceof StoreWrite.Outcome.Done) {
-            world.marks.reached(StoreMark.LED_BY_PATRONI);
+          if (outcome instanceof EtcdWrite.Outcome.Done) {
+            world.marks.reached(EtcdMark.LED_BY_PATRONI);
           }
         });
   }
 
-  private Duration ttl(StoreKeys keys) {
+  private Duration ttl(EtcdKeys keys) {
     return keys.config()
         .value()
-        .flatMap(StoreWorld::ttl)
+        .flatMap(EtcdWorld::ttl)
         .orElseGet(() -> world.setup.timing().ttl());
   }
 
-  private boolean isOfAnotherCluster(StoreKeys keys) {
+  private boolean isOfAnotherCluster(EtcdKeys keys) {
     var ours = keys.initialize().value();
     return ours.isPresent() && !ours.equals(host.postgres.wal.map(Wal::systemIdentifier));
   }
 
   /** Whether the failsafe key lists {@code node}, or is empty. */
-  private static boolean isNamed(StoreKeys keys, StoreHost node) {
+  private static boolean isNamed(EtcdKeys keys, EtcdHost node) {
     return keys.failsafe()
         .value()
         .filter(it -> !it.isEmpty() && !it.containsKey(node.id))
@@ -281,7 +281,7 @@ final class PatroniAgent extends StoreMember {
    * Whether no reachable member takes precedence, as a primary, a requested candidate or by its
    * LSN.
    */
-  private boolean isFirst(StoreKeys keys) {
+  private boolean isFirst(EtcdKeys keys) {
     var wanted = keys.failover().value().flatMap(FailoverKey::member);
     var mine = position().map(Position::lsn).orElse(Lsn.ZERO);
     for (var other : world.hosts()) {

@@ -19,7 +19,7 @@ final class PatroniStatus {
 
   private PatroniStatus() {}
 
-  static MemberStatus of(StoreHost host) {
+  static MemberStatus of(EtcdHost host) {
     var postgres = host.postgres;
     var isPrimary = postgres.phase == Postgres.Phase.PRIMARY;
     var end = postgres.wal.map(Wal::position).map(Position::lsn);

@@ -5,11 +5,10 @@ import java.util.stream.Stream;
 
 /** A feature of the product. A run has exercised it if it has reached one of its situations. */
 public enum Feature {
-  SYNCHRONOUS_MODE(
-      "synchronous mode", Scope.BOTH, Mark.SYNCHRONOUS_WIN, StoreMark.SYNCHRONOUS_HEIR),
-  SWITCHOVER("switchover", Scope.BOTH, Mark.SUCCESSOR_WON, StoreMark.SUCCESSOR_WON),
-  MANUAL_FAILOVER("manual failover", Scope.BOTH, Mark.FORCED, StoreMark.FORCED),
-  PAUSE("pause", Scope.BOTH, Mark.PAUSED, StoreMark.PAUSED),
+  SYNCHRONOUS_MODE("synchronous mode", Scope.BOTH, Mark.SYNCHRONOUS_WIN, EtcdMark.SYNCHRONOUS_HEIR),
+  SWITCHOVER("switchover", Scope.BOTH, Mark.SUCCESSOR_WON, EtcdMark.SUCCESSOR_WON),
+  MANUAL_FAILOVER("manual failover", Scope.BOTH, Mark.FORCED, EtcdMark.FORCED),
+  PAUSE("pause", Scope.BOTH, Mark.PAUSED, EtcdMark.PAUSED),
   CASCADES("cascading replication", Scope.BOTH, Mark.CASCADED),
   STANDBY_CLUSTER("standby cluster", Scope.BOTH, Mark.FOLLOWED_A_SOURCE),
   SLOTS("replication slots", Scope.BOTH, SlotMark.CONSUMER_SERVED),
@@ -32,9 +31,9 @@ public enum Feature {
       Scope.ELECTION,
       RemedyMark.REPAIRED_BY_FAILOVER,
       RemedyMark.REPAIRED_BY_RECOVER_MAJORITY),
-  FAILSAFE_MODE("failsafe mode", Scope.ETCD, StoreMark.WENT_ON_WITHOUT_THE_STORE),
-  PATRONI("Patroni members", Scope.ETCD, StoreMark.LED_BY_PATRONI),
-  LEAVE_ETCD("leave-etcd", Scope.ETCD, StoreMark.LEFT_THE_STORE);
+  FAILSAFE_MODE("failsafe mode", Scope.ETCD, EtcdMark.WENT_ON_WITHOUT_THE_STORE),
+  PATRONI("Patroni members", Scope.ETCD, EtcdMark.LED_BY_PATRONI),
+  LEAVE_ETCD("leave-etcd", Scope.ETCD, EtcdMark.LEFT_THE_STORE);
 
   private enum Scope {
     ELECTION,

@@ -1,11 +1,11 @@
 package dev.matriarch.simulator.world;
 
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.HaView;
+import dev.matriarch.simulator.mark.EtcdMark;
 import dev.matriarch.simulator.mark.Mark;
-import dev.matriarch.simulator.mark.StoreMark;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.time.Duration;
 import java.util.Optional;
@@ -83,7 +83,7 @@ final class GuardianLink {
       case GuardianRules.Order.LetRun() -> {
         if (primary && !open) {
           world.marks.reached(Mark.LEFT_TO_RUN);
-          world.marks.reached(StoreMark.UNBOUND_IN_A_PAUSE);
+          world.marks.reached(EtcdMark.UNBOUND_IN_A_PAUSE);
         }
         deadline = Optional.empty();
         open = true;
@@ -91,20 +91,20 @@ final class GuardianLink {
       }
       case GuardianRules.Order.Nothing() -> {
         if (primary && open) {
-          world.marks.reached(StoreMark.PRIMARY_WITHOUT_A_LEASE);
+          world.marks.reached(EtcdMark.PRIMARY_WITHOUT_A_LEASE);
         }
       }
     }
   }
 
-  Readings.Guardian read() {
+  HostObservations.Guardian read() {
     var runs = host.postgres.runs();
     var state =
         deadline
             .<HaView.GuardianDeadline>map(it -> new HaView.GuardianDeadline.In(left(it)))
             .orElseGet(() ->
                 open ? new HaView.GuardianDeadline.Open() : new HaView.GuardianDeadline.None());
-    return new Readings.Guardian(runs, runs, state, Optional.empty());
+    return new HostObservations.Guardian(runs, runs, state, Optional.empty());
   }
 
   private Duration left(Duration until) {

@@ -3,11 +3,11 @@ package dev.matriarch.simulator.world;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.lifecycle.NodeMachine;
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.Decision;
@@ -291,13 +291,13 @@ public final class Supervisor {
         });
   }
 
-  private Readings readings() {
+  private HostObservations readings() {
     var setting =
         leadership
             .scriptedSync()
-            .map(it -> new Readings.Sync(it, true, true, List.of()))
+            .map(it -> new HostObservations.Sync(it, true, true, List.of()))
             .orElseGet(sync::read);
-    return new Readings(
+    return new HostObservations(
         guardian.read(),
         setting,
         host.tags(),

@@ -1,10 +1,10 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
+import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.Incarnation;
@@ -41,7 +41,7 @@ final class SyncSettingWork {
     replication = host.postgres.replication;
   }
 
-  Readings.Sync read() {
+  HostObservations.Sync read() {
     var inForce = replication.inForce;
     var watched = watchedRun == host.postgres.run();
     if (!supervisor.node().holdsLease()) {
@@ -53,7 +53,7 @@ final class SyncSettingWork {
             inForce.names(),
             proven.filter(it -> watched && it.equals(inForce.names())),
             seen);
-    return new Readings.Sync(state, watched, inForce.wasSet(), standbys);
+    return new HostObservations.Sync(state, watched, inForce.wasSet(), standbys);
   }
 
   void perform(NodeEffect.OnSync effect) {

@@ -11,8 +11,8 @@ import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlValue;
 import dev.matriarch.config.yaml.YamlValue.Mapping;
 import dev.matriarch.config.yaml.YamlValue.Scalar;
-import dev.matriarch.persistence.store.EtcdStore;
-import dev.matriarch.persistence.store.StoreException;
+import dev.matriarch.persistence.etcd.EtcdCallException;
+import dev.matriarch.persistence.etcd.EtcdStore;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.password.Account;
@@ -118,7 +118,7 @@ record KnownAgent(ConfigurationSource source, Section root) {
           .filter(it -> !it.isEmpty())
           .map(Connection::address)
           .toList();
-    } catch (StoreException e) {
+    } catch (EtcdCallException e) {
       if (own().isEmpty()) {
         throw new CliFailure("could not read the members from etcd: " + e.getMessage());
       }

@@ -29,11 +29,13 @@ public sealed interface NodeInput {
   /** The time of {@link NodeEffect.Publish#pollIn} has passed. */
   record Poll(Duration now) implements NodeInput {}
 
-  /** Something has changed that is part of the {@link Readings} or of the member's status. */
+  /**
+   * Something has changed that is part of the {@link HostObservations} or of the member's status.
+   */
   record Changed(Duration now) implements NodeInput {}
 
   /** The answer to {@link NodeEffect.PrepareDecision}. No other input may come between the two. */
-  record Decide(Duration now, Readings readings) implements NodeInput {}
+  record Decide(Duration now, HostObservations readings) implements NodeInput {}
 
   /** The leadership or the election's orders have changed, or the lease was renewed. */
   record Leadership(Duration now, ElectionView view) implements NodeInput {}

@@ -57,7 +57,7 @@ import java.util.stream.Stream;
  */
 public record NodeState(
     LocalMember member,
-    Readings readings,
+    HostObservations readings,
     HeardElection election,
     DynamicSettings dynamic,
     HeardMembers members,
@@ -91,7 +91,7 @@ public record NodeState(
   public static NodeState initial(LocalMember member, DynamicSettings dynamic) {
     return new NodeState(
         member,
-        Readings.NONE,
+        HostObservations.NONE,
         HeardElection.NOTHING,
         dynamic,
         HeardMembers.NOBODY,

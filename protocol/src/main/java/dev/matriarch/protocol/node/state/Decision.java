@@ -88,7 +88,7 @@ public sealed interface Decision {
 
     @Override
     public Optional<Operation> operation() {
-      return Optional.of(Operation.INITIALISE);
+      return Optional.of(Operation.INITDB);
     }
 
     @Override
@@ -104,7 +104,7 @@ public sealed interface Decision {
 
     @Override
     public Optional<Operation> operation() {
-      return Optional.of(Operation.RESTORE);
+      return Optional.of(Operation.CUSTOM_BOOTSTRAP);
     }
   }
 
@@ -203,7 +203,7 @@ public sealed interface Decision {
 
     @Override
     public Optional<Operation> operation() {
-      return Optional.of(Operation.JUDGE);
+      return Optional.of(Operation.COMPARE_WAL);
     }
   }
 

@@ -9,13 +9,13 @@ import java.util.Optional;
  */
 public enum Operation {
   /** Make a new database cluster and start it as primary. */
-  INITIALISE(Wal.WRITTEN, PgState.INITIALIZING),
+  INITDB(Wal.WRITTEN, PgState.INITIALIZING),
 
   /**
    * Run the custom bootstrap method, and recover its data up to the target. No client can connect
    * meanwhile, and the directory counts as empty until it is started as primary.
    */
-  RESTORE(Wal.AS_IT_WAS, PgState.RUNNING_CUSTOM_BOOTSTRAP),
+  CUSTOM_BOOTSTRAP(Wal.AS_IT_WAS, PgState.RUNNING_CUSTOM_BOOTSTRAP),
 
   /** Copy another member's data. */
   CLONE(Wal.RECEIVED_ONCE_OPEN, PgState.CREATING_REPLICA),
@@ -32,7 +32,7 @@ public enum Operation {
   CRASH_RECOVERY(Wal.FLOWS),
 
   /** Compare the local WAL with the leader's. */
-  JUDGE(Wal.AS_IT_WAS),
+  COMPARE_WAL(Wal.AS_IT_WAS),
 
   REWIND(Wal.RECEIVED_ONCE_OPEN, PgState.CREATING_REPLICA),
 
@@ -79,8 +79,8 @@ public enum Operation {
   /** What it is called in the log and in messages. */
   public String noun() {
     return switch (this) {
-      case INITIALISE -> "bootstrap";
-      case RESTORE -> "custom bootstrap";
+      case INITDB -> "bootstrap";
+      case CUSTOM_BOOTSTRAP -> "custom bootstrap";
       case CLONE -> "replica creation";
       case START_PRIMARY -> "startup as primary";
       case START_STANDBY -> "startup as standby";
@@ -88,7 +88,7 @@ public enum Operation {
       case PROMOTE -> "promotion";
       case FOLLOW -> "upstream change";
       case CRASH_RECOVERY -> "crash recovery";
-      case JUDGE -> "WAL comparison";
+      case COMPARE_WAL -> "WAL comparison";
       case REWIND -> "pg_rewind";
       case FENCE -> "fencing";
       case FETCH -> "WAL transfer";
@@ -118,7 +118,7 @@ public enum Operation {
   /** Whether the operation applies the latest settings, except those that need a restart. */
   public boolean writesSettings() {
     return switch (this) {
-      case INITIALISE, START_PRIMARY, START_STANDBY, FOLLOW, CONFIGURE -> true;
+      case INITDB, START_PRIMARY, START_STANDBY, FOLLOW, CONFIGURE -> true;
       default -> false;
     };
   }
@@ -126,9 +126,9 @@ public enum Operation {
   /** Whether the WAL still reaches a position that was known before the operation. */
   public boolean keepsPosition() {
     return switch (this) {
-      case PROMOTE, FOLLOW, JUDGE, TAKE_INCARNATION, CONFIGURE -> true;
-      case INITIALISE,
-          RESTORE,
+      case PROMOTE, FOLLOW, COMPARE_WAL, TAKE_INCARNATION, CONFIGURE -> true;
+      case INITDB,
+          CUSTOM_BOOTSTRAP,
           CLONE,
           START_PRIMARY,
           START_STANDBY,

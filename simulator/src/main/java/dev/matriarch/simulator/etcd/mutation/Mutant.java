@@ -1,32 +1,32 @@
 package dev.matriarch.simulator.etcd.mutation;
 
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.etcd.EtcdMachine;
+import dev.matriarch.protocol.etcd.EtcdTiming;
+import dev.matriarch.protocol.etcd.key.EtcdChange;
+import dev.matriarch.protocol.etcd.key.EtcdKey;
+import dev.matriarch.protocol.etcd.key.EtcdWrite;
+import dev.matriarch.protocol.etcd.key.EtcdWrite.Condition;
+import dev.matriarch.protocol.etcd.key.StatusKey;
+import dev.matriarch.protocol.etcd.leaving.LeavingEffect;
+import dev.matriarch.protocol.etcd.leaving.LeavingInput;
+import dev.matriarch.protocol.etcd.leaving.LeavingMachine;
+import dev.matriarch.protocol.etcd.leaving.LeavingNote;
+import dev.matriarch.protocol.etcd.leaving.LeavingState;
+import dev.matriarch.protocol.etcd.leaving.LeavingStep;
+import dev.matriarch.protocol.etcd.state.Continuity;
+import dev.matriarch.protocol.etcd.state.EtcdCall;
+import dev.matriarch.protocol.etcd.state.EtcdEffect;
+import dev.matriarch.protocol.etcd.state.EtcdInput;
+import dev.matriarch.protocol.etcd.state.EtcdMachineState;
+import dev.matriarch.protocol.etcd.state.EtcdMemory;
+import dev.matriarch.protocol.etcd.state.EtcdRole;
+import dev.matriarch.protocol.etcd.state.EtcdStep;
+import dev.matriarch.protocol.etcd.state.PeerAnswer;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.PgRole;
-import dev.matriarch.protocol.store.StoreMachine;
-import dev.matriarch.protocol.store.StoreTiming;
-import dev.matriarch.protocol.store.key.StatusKey;
-import dev.matriarch.protocol.store.key.StoreChange;
-import dev.matriarch.protocol.store.key.StoreKey;
-import dev.matriarch.protocol.store.key.StoreWrite;
-import dev.matriarch.protocol.store.key.StoreWrite.Condition;
-import dev.matriarch.protocol.store.leaving.LeavingEffect;
-import dev.matriarch.protocol.store.leaving.LeavingInput;
-import dev.matriarch.protocol.store.leaving.LeavingMachine;
-import dev.matriarch.protocol.store.leaving.LeavingNote;
-import dev.matriarch.protocol.store.leaving.LeavingState;
-import dev.matriarch.protocol.store.leaving.LeavingStep;
-import dev.matriarch.protocol.store.state.Continuity;
-import dev.matriarch.protocol.store.state.PeerAnswer;
-import dev.matriarch.protocol.store.state.StoreCall;
-import dev.matriarch.protocol.store.state.StoreEffect;
-import dev.matriarch.protocol.store.state.StoreInput;
-import dev.matriarch.protocol.store.state.StoreMemory;
-import dev.matriarch.protocol.store.state.StoreRole;
-import dev.matriarch.protocol.store.state.StoreState;
-import dev.matriarch.protocol.store.state.StoreStep;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,32 +39,32 @@ import java.util.Set;
  *
  * @param off the disabled rule; absent for the shipped behavior
  */
-public record Mutant(Optional<StoreRule> off) {
+public record Mutant(Optional<EtcdRule> off) {
   private static final Duration LONG_AGO = Duration.ofDays(-1);
 
-  public StoreTiming timing(StoreTiming timing) {
-    return is(StoreRule.DRIFT)
-        ? new StoreTiming(timing.ttl(), timing.loopWait(), 0, timing.mode())
+  public EtcdTiming timing(EtcdTiming timing) {
+    return is(EtcdRule.DRIFT)
+        ? new EtcdTiming(timing.ttl(), timing.loopWait(), 0, timing.mode())
         : timing;
   }
 
-  private boolean is(StoreRule rule) {
+  private boolean is(EtcdRule rule) {
     return off.filter(it -> it == rule).isPresent();
   }
 
-  public StoreStep step(StoreMachine machine, StoreState before, StoreInput input) {
+  public EtcdStep step(EtcdMachine machine, EtcdMachineState before, EtcdInput input) {
     if (off.isEmpty()) {
       return machine.step(before, input);
     }
-    var known = is(StoreRule.HEIRS_WAIT) ? withLeaderSeenLongAgo(before) : before;
+    var known = is(EtcdRule.HEIRS_WAIT) ? withLeaderSeenLongAgo(before) : before;
     var step = machine.step(known, input(input, everybody(before)));
     var after = state(before, input, step.state());
-    return new StoreStep(after, step.effects().stream().map(it -> effect(it, machine)).toList());
+    return new EtcdStep(after, step.effects().stream().map(it -> effect(it, machine)).toList());
   }
 
   public LeavingStep step(LeavingMachine machine, LeavingState before, LeavingInput input) {
     var step = machine.step(before, input);
-    return switch (off.orElse(StoreRule.DRIFT)) {
+    return switch (off.orElse(EtcdRule.DRIFT)) {
       case EARLIER_OF_BOTH -> new LeavingStep(forgetful(step.state()), step.effects());
       case MARK_STAYS ->
           new LeavingStep(step.state(), step.effects().stream().map(Mutant::expiring).toList());
@@ -74,7 +74,7 @@ public record Mutant(Optional<StoreRule> off) {
   }
 
   public boolean hearsAnotherAttempt() {
-    return is(StoreRule.OWN_ATTEMPT);
+    return is(EtcdRule.OWN_ATTEMPT);
   }
 
   private static boolean isElectedBeside(LeavingState state, LeavingInput input) {
@@ -118,55 +118,53 @@ public record Mutant(Optional<StoreRule> off) {
   private static LeavingEffect expiring(LeavingEffect effect) {
     return effect instanceof LeavingEffect.Write(var write)
         ? new LeavingEffect.Write(
-            new StoreWrite(
+            new EtcdWrite(
                 write.conditions(),
                 write.changes().stream()
                     .map(it ->
-                        it instanceof StoreChange.PutLeader(var name, _)
-                            ? new StoreChange.PutLeader(name, lease(write))
+                        it instanceof EtcdChange.PutLeader(var name, _)
+                            ? new EtcdChange.PutLeader(name, lease(write))
                             : it)
                     .toList()))
         : effect;
   }
 
-  private static long lease(StoreWrite write) {
+  private static long lease(EtcdWrite write) {
     return write.conditions().stream()
         .mapToLong(it -> it instanceof Condition.LedUnder(var lease) ? lease : 0)
         .max()
         .orElse(0);
   }
 
-  private StoreInput input(StoreInput input, Set<NodeId> everybody) {
-    if (is(StoreRule.ALL_AGREE)
-        && input instanceof StoreInput.FailsafeAgreed(var now, var sentAt, _)) {
-      return new StoreInput.FailsafeAgreed(now, sentAt, everybody);
+  private EtcdInput input(EtcdInput input, Set<NodeId> everybody) {
+    if (is(EtcdRule.ALL_AGREE)
+        && input instanceof EtcdInput.FailsafeAgreed(var now, var sentAt, _)) {
+      return new EtcdInput.FailsafeAgreed(now, sentAt, everybody);
     }
-    if (is(StoreRule.HEARD_WITHOUT_STORE)
-        && input instanceof StoreInput.FailsafeAccepted(var now)) {
-      return new StoreInput.Tick(now);
+    if (is(EtcdRule.HEARD_WITHOUT_STORE) && input instanceof EtcdInput.FailsafeAccepted(var now)) {
+      return new EtcdInput.Tick(now);
     }
-    if (is(StoreRule.WAIT_AFTER_FULL)
-        && input instanceof StoreInput.Written(var now, var call, StoreWrite.Outcome.Full full)
-        && call != StoreCall.LEASE) {
-      return new StoreInput.Written(now, call, new StoreWrite.Outcome.Unknown(full.reason()));
+    if (is(EtcdRule.WAIT_AFTER_FULL)
+        && input instanceof EtcdInput.Written(var now, var call, EtcdWrite.Outcome.Full full)
+        && call != EtcdCall.LEASE) {
+      return new EtcdInput.Written(now, call, new EtcdWrite.Outcome.Unknown(full.reason()));
     }
-    if (is(StoreRule.VOTES) && input instanceof StoreInput.Answered(var at, var answers)) {
+    if (is(EtcdRule.VOTES) && input instanceof EtcdInput.Answered(var at, var answers)) {
       var agreeing = new HashMap<>(answers);
       agreeing.replaceAll((_, it) -> agreeing(it));
-      return new StoreInput.Answered(at, agreeing);
+      return new EtcdInput.Answered(at, agreeing);
     }
-    if (is(StoreRule.COPY_HAS_NO_VOTE)
-        && input instanceof StoreInput.Answered(var at, var answers)) {
+    if (is(EtcdRule.COPY_HAS_NO_VOTE) && input instanceof EtcdInput.Answered(var at, var answers)) {
       var trusted = new HashMap<>(answers);
       trusted.replaceAll((_, it) -> notRecreated(it));
-      return new StoreInput.Answered(at, trusted);
+      return new EtcdInput.Answered(at, trusted);
     }
-    return is(StoreRule.FROM_SENDING) && input instanceof StoreInput.Renewed(var now, _, var lease)
-        ? new StoreInput.Renewed(now, now, lease)
+    return is(EtcdRule.FROM_SENDING) && input instanceof EtcdInput.Renewed(var now, _, var lease)
+        ? new EtcdInput.Renewed(now, now, lease)
         : input;
   }
 
-  private static Set<NodeId> everybody(StoreState state) {
+  private static Set<NodeId> everybody(EtcdMachineState state) {
     return state
         .memory()
         .flatMap(it -> it.keys().failsafe().value())
@@ -197,30 +195,30 @@ public record Mutant(Optional<StoreRule> off) {
         Continuity.CAUGHT_UP);
   }
 
-  private StoreState state(StoreState before, StoreInput input, StoreState after) {
-    if (is(StoreRule.FIRST_READING) && before.memory().isEmpty()) {
+  private EtcdMachineState state(EtcdMachineState before, EtcdInput input, EtcdMachineState after) {
+    if (is(EtcdRule.FIRST_READING) && before.memory().isEmpty()) {
       return withLeaderSeenLongAgo(after);
     }
-    if (is(StoreRule.RENEWAL_CONFIRMED)
-        && input instanceof StoreInput.Renewed
-        && after.role() instanceof StoreRole.Leading(var tenure, _, var renewal, var retake)
+    if (is(EtcdRule.RENEWAL_CONFIRMED)
+        && input instanceof EtcdInput.Renewed
+        && after.role() instanceof EtcdRole.Leading(var tenure, _, var renewal, var retake)
         && renewal.isPresent()) {
       return with(
           after,
           after.memory(),
-          new StoreRole.Leading(tenure, renewal.get().until(), renewal, retake),
+          new EtcdRole.Leading(tenure, renewal.get().until(), renewal, retake),
           after.due());
     }
     return after;
   }
 
   /** Pretends that a leader was last seen long ago. */
-  private static StoreState withLeaderSeenLongAgo(StoreState state) {
+  private static EtcdMachineState withLeaderSeenLongAgo(EtcdMachineState state) {
     var memory =
         state
             .memory()
             .map(it ->
-                new StoreMemory(
+                new EtcdMemory(
                     it.keys(),
                     it.readAt(),
                     LONG_AGO,
@@ -231,13 +229,16 @@ public record Mutant(Optional<StoreRule> off) {
                     it.failoverTimings(),
                     it.full()));
     var due = new HashMap<>(state.due());
-    due.remove(StoreCall.LEAD);
+    due.remove(EtcdCall.LEAD);
     return with(state, memory, state.role(), due);
   }
 
-  private static StoreState with(
-      StoreState it, Optional<StoreMemory> memory, StoreRole role, Map<StoreCall, Duration> due) {
-    return new StoreState(
+  private static EtcdMachineState with(
+      EtcdMachineState it,
+      Optional<EtcdMemory> memory,
+      EtcdRole role,
+      Map<EtcdCall, Duration> due) {
+    return new EtcdMachineState(
         it.local(),
         it.ownStatus(),
         it.announced(),
@@ -257,57 +258,57 @@ public record Mutant(Optional<StoreRule> off) {
         it.catchUp());
   }
 
-  private StoreEffect effect(StoreEffect effect, StoreMachine machine) {
-    return effect instanceof StoreEffect.Write(var call, var write)
-        ? new StoreEffect.Write(
+  private EtcdEffect effect(EtcdEffect effect, EtcdMachine machine) {
+    return effect instanceof EtcdEffect.Write(var call, var write)
+        ? new EtcdEffect.Write(
             call,
-            new StoreWrite(
+            new EtcdWrite(
                 write.conditions().stream().filter(this::isKept).toList(),
                 write.changes().stream()
-                    .filter(it -> !(dropsSyncKey(write) && it instanceof StoreChange.PutSync))
+                    .filter(it -> !(dropsSyncKey(write) && it instanceof EtcdChange.PutSync))
                     .filter(it -> !hidesStoppedPrimary(it))
                     .map(it -> change(it, machine))
                     .toList()))
         : effect;
   }
 
-  private boolean hidesStoppedPrimary(StoreChange change) {
-    return is(StoreRule.BOOTSTRAP_POSITION)
-        && change instanceof StoreChange.Announce(var status, _)
+  private boolean hidesStoppedPrimary(EtcdChange change) {
+    return is(EtcdRule.BOOTSTRAP_POSITION)
+        && change instanceof EtcdChange.Announce(var status, _)
         && status.role() == PgRole.DEMOTED;
   }
 
-  private boolean dropsSyncKey(StoreWrite write) {
-    return is(StoreRule.SET_OF_HEIR)
-        && write.changes().stream().anyMatch(StoreChange.PutLeader.class::isInstance);
+  private boolean dropsSyncKey(EtcdWrite write) {
+    return is(EtcdRule.SET_OF_HEIR)
+        && write.changes().stream().anyMatch(EtcdChange.PutLeader.class::isInstance);
   }
 
   private boolean isKept(Condition condition) {
     return switch (condition) {
       case Condition.Unmodified(var key, _) ->
-          key != StoreKey.STATUS || !is(StoreRule.STATUS_UNCHANGED);
+          key != EtcdKey.STATUS || !is(EtcdRule.STATUS_UNCHANGED);
       case Condition.LedBy _, Condition.LedUnder _, Condition.LedSince _ ->
-          !is(StoreRule.OWN_LEADERSHIP);
+          !is(EtcdRule.OWN_LEADERSHIP);
     };
   }
 
-  private StoreChange change(StoreChange change, StoreMachine machine) {
-    if (!(change instanceof StoreChange.PutStatus(var status))) {
+  private EtcdChange change(EtcdChange change, EtcdMachine machine) {
+    if (!(change instanceof EtcdChange.PutStatus(var status))) {
       return change;
     }
     var lease =
-        is(StoreRule.TOLD_LEASE)
+        is(EtcdRule.TOLD_LEASE)
             ? status.lease().map(it -> it.isZero() ? it : machine.timing().ttl())
             : status.lease();
-    var timeline = is(StoreRule.TOLD_TIMELINE) ? Optional.<Integer>empty() : status.timeline();
-    return new StoreChange.PutStatus(
+    var timeline = is(EtcdRule.TOLD_TIMELINE) ? Optional.<Integer>empty() : status.timeline();
+    return new EtcdChange.PutStatus(
         new StatusKey(
             status.end(),
             status.slots(),
             status.retained(),
             lease,
             timeline,
-            is(StoreRule.TOLD_UNBOUND) ? Optional.empty() : status.unbound(),
+            is(EtcdRule.TOLD_UNBOUND) ? Optional.empty() : status.unbound(),
             status.reason()));
   }
 }

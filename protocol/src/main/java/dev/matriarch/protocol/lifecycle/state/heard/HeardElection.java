@@ -13,7 +13,8 @@ import java.util.Set;
  *
  * @param predecessor the last leader other than this node
  */
-public record HeardElection(ElectionView view, Present present, Optional<NodeId> predecessor) {
+public record HeardElection(
+    ElectionView view, ReachableMembers present, Optional<NodeId> predecessor) {
   public static final HeardElection NOTHING =
       new HeardElection(
           new ElectionView(
@@ -24,7 +25,7 @@ public record HeardElection(ElectionView view, Present present, Optional<NodeId>
               false,
               false,
               Optional.empty()),
-          Present.NOBODY,
+          ReachableMembers.NOBODY,
           Optional.empty());
 
   public HeardElection heard(ElectionView next, Duration now) {

@@ -71,9 +71,17 @@ public record Failures(Optional<String> last, Map<Operation, String> problems) {
       case FOLLOW -> Optional.of("could not follow the leader");
       case CONFIGURE -> Optional.of("could not apply the configuration");
       case CRASH_RECOVERY -> Optional.of("could not complete crash recovery");
-      case JUDGE -> Optional.of("could not compare its WAL with the leader's");
+      case COMPARE_WAL -> Optional.of("could not compare its WAL with the leader's");
       case TAKE_INCARNATION -> Optional.of("could not write to the data directory");
-      case INITIALISE, RESTORE, CLONE, START_PRIMARY, START_STANDBY, STOP, REWIND, FENCE, FETCH ->
+      case INITDB,
+          CUSTOM_BOOTSTRAP,
+          CLONE,
+          START_PRIMARY,
+          START_STANDBY,
+          STOP,
+          REWIND,
+          FENCE,
+          FETCH ->
           Optional.empty();
     };
   }

@@ -12,7 +12,7 @@ class PresentTest {
   private static final NodeId OTHER = new NodeId("b");
   private static final Duration SILENCE = Duration.ofMillis(500);
 
-  private Present present = Present.NOBODY;
+  private ReachableMembers present = ReachableMembers.NOBODY;
   private Duration now = Duration.ofHours(1);
 
   @Test

@@ -77,7 +77,7 @@ class TasksTest {
     assertThat(tasks.restarting()).isFalse();
     tasks = tasks.ask(NodeTask.RESTART);
     tasks = tasks.begun(Operation.STOP, OLD);
-    tasks = tasks.begun(Operation.JUDGE, OLD);
+    tasks = tasks.begun(Operation.COMPARE_WAL, OLD);
     assertThat(tasks.restarting()).isTrue();
     tasks = tasks.begun(Operation.START_STANDBY, OLD);
     assertThat(tasks.restarting()).isFalse();

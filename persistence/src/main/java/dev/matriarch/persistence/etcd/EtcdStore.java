@@ -1,0 +1,169 @@
+package dev.matriarch.persistence.etcd;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.matriarch.config.settings.EtcdSettings;
+import dev.matriarch.persistence.etcd.client.EtcdClient;
+import dev.matriarch.persistence.etcd.client.EtcdException;
+import dev.matriarch.persistence.etcd.client.Transaction;
+import dev.matriarch.persistence.etcd.json.KeyReader;
+import dev.matriarch.persistence.etcd.json.KeyWriter;
+import dev.matriarch.persistence.etcd.json.StoredText;
+import dev.matriarch.protocol.etcd.key.EtcdKey;
+import dev.matriarch.protocol.etcd.key.EtcdKeys;
+import dev.matriarch.protocol.etcd.key.EtcdWrite;
+import dev.matriarch.protocol.etcd.key.EtcdWrite.Condition;
+import dev.matriarch.protocol.etcd.key.EtcdWrite.Outcome;
+import dev.matriarch.protocol.etcd.key.KeyLease;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+
+/**
+ * A cluster's keys in etcd 3.4 or later. If an etcd member does not respond in time, the next one
+ * is tried. A write that may have been applied is not repeated, and returns {@link
+ * Outcome.Unknown}.
+ */
+public final class EtcdStore implements Store {
+  private static final JsonMapper JSON = new JsonMapper();
+
+  private final String prefix;
+  private final EtcdClient etcd;
+
+  /** For a command. */
+  public EtcdStore(EtcdSettings settings) {
+    this(settings, Thread::startVirtualThread);
+  }
+
+  /** Connects at the first request. The tasks of {@code background} block. */
+  public EtcdStore(EtcdSettings settings, Executor background) {
+    prefix = settings.prefix();
+    etcd = new EtcdClient(settings, background);
+  }
+
+  @Override
+  public EtcdKeys read() throws EtcdCallException {
+    try {
+      var answer = etcd.read(prefix);
+      var stored = new ArrayList<StoredText>();
+      for (var key : answer.path("kvs")) {
+        stored.add(
+            new StoredText(
+                Transaction.decode(key.path("key").asText()).substring(prefix.length()),
+                Transaction.decode(key.path("value").asText("")),
+                key.path("create_revision").asLong(),
+                key.path("mod_revision").asLong(),
+                key.path("lease").asLong()));
+      }
+      return KeyReader.read(revision(answer), epoch(answer), stored);
+    } catch (EtcdException e) {
+      throw failure(e);
+    }
+  }
+
+  @Override
+  public Optional<KeyLease> renew(long lease) throws EtcdCallException {
+    try {
+      var request = JSON.createObjectNode().put("ID", String.valueOf(lease));
+      return lease(etcd.ask("/v3/lease/keepalive", request));
+    } catch (EtcdException e) {
+      if (e.kind() == EtcdException.Kind.LEASE_GONE) {
+        return Optional.empty();
+      }
+      throw failure(e);
+    }
+  }
+
+  @Override
+  public KeyLease grant(Duration ttl) throws EtcdCallException {
+    var seconds = ttl.plusSeconds(1).minusNanos(1).toSeconds();
+    try {
+      var request = JSON.createObjectNode().put("TTL", String.valueOf(seconds));
+      return lease(etcd.ask("/v3/lease/grant", request))
+          .orElseThrow(() ->
+              new EtcdCallException(
+                  "etcd granted a lease that has already expired", EtcdException.Kind.LEASE_GONE));
+    } catch (EtcdException e) {
+      throw failure(e);
+    }
+  }
+
+  /** The TTL of an expired lease is zero, which etcd omits from the response. */
+  private static Optional<KeyLease> lease(JsonNode answer) {
+    var ttl = Duration.ofSeconds(answer.path("TTL").asLong());
+    return ttl.isPositive()
+        ? Optional.of(new KeyLease(answer.path("ID").asLong(), ttl, epoch(answer)))
+        : Optional.empty();
+  }
+
+  @Override
+  public Outcome write(EtcdWrite write) {
+    var transaction = new Transaction();
+    write.conditions().forEach(it -> add(transaction, it));
+    for (var change : write.changes()) {
+      var written = KeyWriter.write(change);
+      var key = prefix + written.key();
+      var _ =
+          written
+              .text()
+              .map(it -> transaction.put(key, it, written.lease()))
+              .orElseGet(() -> transaction.delete(key));
+    }
+    try {
+      var answer = etcd.change(transaction);
+      return answer.path("succeeded").asBoolean()
+          ? new Outcome.Done(revision(answer), epoch(answer))
+          : new Outcome.Refused();
+    } catch (EtcdException e) {
+      return switch (e.kind()) {
+        case LEASE_GONE -> new Outcome.Refused();
+        case FULL -> new Outcome.Full(e.sentence());
+        case SILENT, REFUSED -> new Outcome.Unknown(e.sentence());
+      };
+    }
+  }
+
+  private void add(Transaction transaction, Condition condition) {
+    var leader = prefix + EtcdKey.LEADER.text();
+    var _ =
+        switch (condition) {
+          case Condition.Unmodified(var key, var modified) ->
+              transaction.ifModified(prefix + key.text(), modified);
+          case Condition.LedBy(var name) -> transaction.ifValue(leader, name);
+          case Condition.LedUnder(var lease) -> transaction.ifLease(leader, lease);
+          case Condition.LedSince(var created) -> transaction.ifCreated(leader, created);
+        };
+  }
+
+  @Override
+  public void watch(Runnable onChange) {
+    etcd.watch(prefix, onChange);
+  }
+
+  /** Deletes all keys of the cluster. */
+  public void deleteAll() throws EtcdCallException {
+    try {
+      etcd.deleteAll(prefix);
+    } catch (EtcdException e) {
+      throw failure(e);
+    }
+  }
+
+  private static long revision(JsonNode answer) {
+    return answer.path("header").path("revision").asLong();
+  }
+
+  private static long epoch(JsonNode answer) {
+    return answer.path("header").path("raft_term").asLong();
+  }
+
+  private static EtcdCallException failure(EtcdException e) {
+    return new EtcdCallException(e.sentence(), e.kind());
+  }
+
+  @Override
+  public void close() {
+    etcd.close();
+  }
+}

@@ -1,5 +1,0 @@
-/** Reads and writes the keys of a cluster in Patroni's JSON formats. */
-@NullMarked
-package dev.matriarch.persistence.store.json;
-
-import org.jspecify.annotations.NullMarked;

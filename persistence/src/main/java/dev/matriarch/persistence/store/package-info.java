@@ -1,5 +1,0 @@
-/** Access to the DCS, etcd, which holds a cluster's leader lease and keys. */
-@NullMarked
-package dev.matriarch.persistence.store;
-
-import org.jspecify.annotations.NullMarked;

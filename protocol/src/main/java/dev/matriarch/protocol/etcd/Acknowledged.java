@@ -1,0 +1,119 @@
+package dev.matriarch.protocol.etcd;
+
+import dev.matriarch.protocol.etcd.key.SyncKey;
+import dev.matriarch.protocol.etcd.state.Continuity;
+import dev.matriarch.protocol.etcd.state.PeerAnswer;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.sync.SyncMode;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Decides whether this member has every acknowledged commit, in synchronous mode.
+ *
+ * <p>A commit is missing on at most {@code quorum} members of the synchronous set. A member whose
+ * WAL reaches as far as that of {@code quorum + 1} of them, counting itself, therefore has all
+ * commits. Positions are compared by timeline first: WAL of an older timeline beyond the fork was
+ * never acknowledged, and the history key may not show that fork yet.
+ */
+record Acknowledged(RaceView view, SyncKey sync) {
+  /** Empty if the sync key names no leader, as in asynchronous mode. */
+  static Optional<Acknowledged> of(RaceView view) {
+    return view.memory()
+        .keys()
+        .sync()
+        .value()
+        .filter(it -> it.leader().isPresent())
+        .map(it -> new Acknowledged(view, it));
+  }
+
+  /** Why this member cannot be promoted, as far as that is clear without querying the others. */
+  Optional<String> obstacle() {
+    var isOutsideSet = view.timing().mode() == SyncMode.PRIORITY && !isMember(view.self());
+    return isOutsideSet
+        ? Optional.of("this member was not a synchronous standby and may be missing commits")
+        : Optional.empty();
+  }
+
+  boolean isMember(NodeId node) {
+    return sync.members().contains(node);
+  }
+
+  /**
+   * Whether this member defers to {@code node} if that has more WAL. It does not defer to the last
+   * leader, whose additional WAL was never acknowledged.
+   */
+  boolean isRival(NodeId node) {
+    return isMember(node) && !isLastLeader(node);
+  }
+
+  private boolean isLastLeader(NodeId node) {
+    return sync.leader().equals(Optional.of(node));
+  }
+
+  /** Whether the answers prove that this member has every acknowledged commit. */
+  boolean hasAllCommits(Map<NodeId, PeerAnswer> answers) {
+    return isProven(answers, it -> it != Continuity.RECREATED);
+  }
+
+  /**
+   * Whether the proof holds even if one member's data was restored by hand: it needs only data that
+   * was seen to catch up, or has a vote to spare.
+   */
+  boolean toleratesRestore(Map<NodeId, PeerAnswer> answers) {
+    return isProven(answers, it -> it == Continuity.CAUGHT_UP)
+        || votes(answers, it -> it != Continuity.RECREATED) > sync.quorum() + 1;
+  }
+
+  private boolean isProven(Map<NodeId, PeerAnswer> answers, Predicate<Continuity> trusted) {
+    return (wasLastPrimary() && trusted.test(view.continuity()))
+        || votes(answers, trusted) > sync.quorum();
+  }
+
+  /** Whether enough members have answered for a proof, although some may not be fenced yet. */
+  boolean enoughAnswered(Map<NodeId, PeerAnswer> answers) {
+    return answers.keySet().stream().filter(this::isMember).count() + ownVote() > sync.quorum();
+  }
+
+  /**
+   * The last leader has all commits. A successor would have replaced its name in the sync key
+   * before being promoted.
+   */
+  private boolean wasLastPrimary() {
+    return isLastLeader(view.self())
+        && view.local()
+            .position()
+            .filter(it -> it.timeline() == view.memory().timeline())
+            .isPresent();
+  }
+
+  private long votes(Map<NodeId, PeerAnswer> answers, Predicate<Continuity> trusted) {
+    return (trusted.test(view.continuity()) ? ownVote() : 0)
+        + answers.entrySet().stream()
+            .filter(it -> !it.getKey().equals(view.self()) && isMember(it.getKey()))
+            .filter(it ->
+                trusted.test(it.getValue().continuity()) && counts(it.getKey(), it.getValue()))
+            .count();
+  }
+
+  private int ownVote() {
+    return isMember(view.self()) ? 1 : 0;
+  }
+
+  /**
+   * A Matriarch standby counts only once it is fenced. Otherwise it could confirm more commits to
+   * an old primary that still runs without a lease. Patroni cannot fence, so its members count as
+   * they are.
+   */
+  private boolean counts(NodeId node, PeerAnswer answer) {
+    var mine = view.local().position();
+    var isPatroni =
+        Optional.ofNullable(view.memory().keys().members().get(node))
+            .filter(it -> !it.runsMatriarch())
+            .isPresent();
+    return (answer.fenced() || isPatroni)
+        && mine.isPresent()
+        && answer.position().filter(it -> it.compareTo(mine.get()) <= 0).isPresent();
+  }
+}

@@ -1,0 +1,374 @@
+package dev.matriarch.protocol.etcd;
+
+import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.etcd.key.EtcdKeys;
+import dev.matriarch.protocol.etcd.key.FailoverKey;
+import dev.matriarch.protocol.etcd.key.HistoryRow;
+import dev.matriarch.protocol.etcd.key.StatusKey;
+import dev.matriarch.protocol.etcd.state.Continuity;
+import dev.matriarch.protocol.etcd.state.EtcdMemory;
+import dev.matriarch.protocol.etcd.state.PeerAnswer;
+import dev.matriarch.protocol.etcd.state.RaceVerdict;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.status.BootstrapData;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Decides whether this member may acquire the leader key. The first matching rule applies.
+ *
+ * <p>The rules are those of Patroni's leader race, so that both kinds of agent agree in a mixed
+ * cluster. In addition, Matriarch waits until the last leader's lease has expired by the local
+ * clock, because etcd can revoke a lease early.
+ */
+final class CandidateCheck {
+  /** How soon to check again while waiting for standbys to stop receiving WAL. */
+  private static final Duration RECHECK_INTERVAL = Duration.ofMillis(200);
+
+  private static final Duration SITE_PREFERENCE_TIMEOUT = Duration.ofSeconds(5);
+
+  /** A successor has no position while it is being fenced, and cannot lead until then. */
+  private static final Duration SUCCESSOR_TIMEOUT = Duration.ofSeconds(2);
+
+  private static final Position NOTHING = new Position(0, Lsn.ZERO);
+
+  private static final String LAGS = "the replication lag exceeds maximum_lag_on_failover";
+  private static final String TOO_FEW =
+      "too few synchronous standbys are reachable to confirm that this member has all commits";
+
+  private final RaceView view;
+  private final EtcdKeys keys;
+  private final Optional<FailoverKey> request;
+  private final Optional<Acknowledged> acknowledged;
+
+  private CandidateCheck(RaceView view) {
+    this.view = view;
+    keys = view.memory().keys();
+    request = keys.failover().value().filter(it -> it.scheduledAt().isEmpty());
+    acknowledged = Acknowledged.of(view).filter(_ -> !isForced());
+  }
+
+  static RaceVerdict judge(RaceView view) {
+    return new CandidateCheck(view).judge();
+  }
+
+  /** Why this member cannot become the leader, regardless of the others' WAL positions. */
+  static Optional<String> obstacle(RaceView view) {
+    return new CandidateCheck(view).obstacle();
+  }
+
+  /** Why this member cannot be the leader even if the leader key already has its name. */
+  static Optional<String> unfitness(RaceView view) {
+    return new CandidateCheck(view).unfitness();
+  }
+
+  /** As in Patroni: a primary that has lost the leader key but sends WAL may take it back. */
+  static boolean backsOff(EtcdMemory memory, LocalPostgres local, EtcdTiming timing, Duration now) {
+    return timing.raceBackoff().isPositive()
+        && local.replication().receives()
+        && local.replication().fencedFor().isEmpty()
+        && !memory.released()
+        && !PauseRules.isPaused(memory.keys())
+        && memory.keys().failover().value().flatMap(FailoverKey::member).isEmpty()
+        && now.compareTo(memory.leaseExpiry(timing.ttl()).plus(timing.raceBackoff())) < 0;
+  }
+
+  private RaceVerdict judge() {
+    var obstacle = obstacle();
+    if (obstacle.isPresent()) {
+      return new RaceVerdict.Defer(obstacle.get());
+    }
+    var unbound = PauseRules.unbound(keys).filter(it -> !it.equals(view.self()));
+    if (unbound.isPresent() && !isForced()) {
+      return new RaceVerdict.Defer(
+          ("%s was the last leader, and its PostgreSQL may still be running as primary after a"
+                  + " pause. Start its agent, or fail over to another member.")
+              .formatted(unbound.get()));
+    }
+    // An empty member waits less: its bootstrap leaves the data of a late member untouched.
+    var free =
+        hadLeader() || !view.local().hasNoData()
+            ? view.memory().leaseExpiry(view.timing().ttl())
+            : view.memory().leaderSeenAt().plus(view.timing().loopWait());
+    var isOwn = runsAsPrimary() && PauseRules.unbound(keys).equals(Optional.of(view.self()));
+    if (mustWait() && !isOwn && view.now().compareTo(free) < 0) {
+      return new RaceVerdict.Wait(
+          free,
+          hadLeader()
+              ? "the previous leader's lease may not have expired"
+              : "the bootstrap waits for other members to register, in case they have data");
+    }
+    // A watch can fail unnoticed, and the transaction does not compare the member keys.
+    if (!hadLeader() && mustWait() && view.memory().readAt().compareTo(free) < 0) {
+      return new RaceVerdict.Read(view.now().plus(RECHECK_INTERVAL));
+    }
+    if (backsOff(view.memory(), view.local(), view.timing(), view.now())) {
+      return new RaceVerdict.Wait(
+          view.now().plus(RECHECK_INTERVAL),
+          "the primary is still sending WAL (primary_race_backoff)");
+    }
+    if (acknowledged.isPresent()) {
+      return synchronous(acknowledged.get());
+    }
+    if (isRequested(view.self()) && view.memory().released()) {
+      return new RaceVerdict.Campaign(reason());
+    }
+    if (!isRequested(view.self()) && lag() > view.local().lagMaxBytes()) {
+      return new RaceVerdict.Defer(LAGS, hasDiverged());
+    }
+    return view.answers().map(this::compare).orElseGet(RaceVerdict.Ask::new);
+  }
+
+  /**
+   * Missing WAL is harmless if none of it was acknowledged, so the lag limit only guards against
+   * data that was restored by hand.
+   */
+  private RaceVerdict synchronous(Acknowledged rules) {
+    var obstacle = rules.obstacle();
+    if (obstacle.isPresent()) {
+      return new RaceVerdict.Defer(obstacle.get());
+    }
+    return view.answers()
+        .map(answers -> {
+          if (rules.hasAllCommits(answers)) {
+            return lag() <= view.local().lagMaxBytes() || rules.toleratesRestore(answers)
+                ? compare(answers)
+                : new RaceVerdict.Defer(LAGS, hasDiverged());
+          }
+          return rules.enoughAnswered(answers)
+              ? new RaceVerdict.Wait(view.now().plus(RECHECK_INTERVAL), TOO_FEW)
+              : new RaceVerdict.Defer(TOO_FEW);
+        })
+        .orElseGet(RaceVerdict.Ask::new);
+  }
+
+  private Optional<String> obstacle() {
+    if (view.memory().full()) {
+      return Optional.of("etcd's database is full");
+    }
+    if (PauseRules.isPaused(keys) && !isRequested(view.self()) && !runsAsPrimary()) {
+      return Optional.of("the cluster is paused");
+    }
+    return RaceView.failsafeAllows(view.memory(), view.self())
+        ? unfitness().or(this::bootstrapObstacle)
+        : Optional.of(
+            "this member is not in the etcd key 'failsafe', so a leader may still be running");
+  }
+
+  private Optional<String> bootstrapObstacle() {
+    return isBootstrapped() || runsAsPrimary() || isRequested(view.self())
+        ? Optional.empty()
+        : BootstrapData.obstacle(view.self(), view.memory().knownMembers().values());
+  }
+
+  private Optional<String> unfitness() {
+    var identifier = keys.initialize().value();
+    if (identifier.filter(String::isEmpty).isPresent()) {
+      return Optional.of("another member is bootstrapping the cluster");
+    }
+    if (keys.sync().isUnreadable() || keys.initialize().isUnreadable()) {
+      return Optional.of("could not parse the keys in etcd");
+    }
+    if (identifier.isPresent() && !identifier.equals(view.local().systemIdentifier())) {
+      return Optional.of(
+          view.local().hasData().isEmpty()
+              ? "the data directory has not been examined yet"
+              : "this member has no data of this cluster");
+    }
+    if (identifier.isEmpty()
+        && view.local().hasNoData()
+        && anotherMemberHasData()
+        && !isRequested(view.self())) {
+      return Optional.of("another member has data, from which the cluster will be bootstrapped");
+    }
+    if (view.local().hasData().isEmpty() || (!view.local().promotable() && !runsAsPrimary())) {
+      return Optional.of("this member cannot be promoted at the moment");
+    }
+    if (identifier.isPresent()
+        && acknowledged.isPresent()
+        && view.continuity() == Continuity.RECREATED) {
+      return Optional.of(
+          "this member's data was cloned or restored, and has not caught up with a leader");
+    }
+    return Leaderships.isOutdated(view.local(), view.memory())
+            || (runsAsPrimary() && !SyncKeys.isLedBy(view.self(), keys.sync()))
+        ? Optional.of("another member has been elected since; PostgreSQL must stop first")
+        : Optional.empty();
+  }
+
+  private boolean runsAsPrimary() {
+    return view.local().primaryOn().isPresent();
+  }
+
+  private boolean isBootstrapped() {
+    return keys.initialize().value().isPresent();
+  }
+
+  private boolean hadLeader() {
+    return isBootstrapped()
+        || view.memory().lastLeader().isPresent()
+        || keys.status().modified() > 0;
+  }
+
+  /**
+   * After a leader, all wait for its lease unless it was released. Before the first leader, a
+   * member without a running primary waits for the others to register their data.
+   */
+  private boolean mustWait() {
+    return hadLeader() ? !view.memory().released() : !runsAsPrimary();
+  }
+
+  /** Includes a leader that wrote WAL and failed before it stored the system identifier. */
+  private boolean anotherMemberHasData() {
+    return keys.status().value().filter(it -> it.end().compareTo(Lsn.ZERO) > 0).isPresent()
+        || view.memory().knownMembers().entrySet().stream()
+            .filter(it -> !it.getKey().equals(view.self()))
+            .anyMatch(it -> it.getValue().systemIdentifier().isPresent());
+  }
+
+  private boolean isRequested(NodeId node) {
+    return request.flatMap(FailoverKey::member).equals(Optional.of(node));
+  }
+
+  /**
+   * A request that names no current leader is a manual failover, which accepts the loss of commits.
+   */
+  private boolean isForced() {
+    return isRequested(view.self()) && request.flatMap(FailoverKey::leader).isEmpty();
+  }
+
+  /** How many bytes this member is behind the last position that a leader reported. */
+  private long lag() {
+    var end = keys.status().value().map(StatusKey::end).orElse(Lsn.ZERO);
+    return isBootstrapped()
+        ? view.local().position().map(this::undivergedEnd).orElse(Lsn.ZERO).bytesBehind(end)
+        : 0;
+  }
+
+  private RaceVerdict compare(Map<NodeId, PeerAnswer> answers) {
+    for (var entry : answers.entrySet()) {
+      if (entry.getValue().primary()) {
+        return new RaceVerdict.Defer(entry.getKey() + " is running as primary");
+      }
+    }
+    if (isRequested(view.self())) {
+      return new RaceVerdict.Campaign(reason());
+    }
+    for (var entry : answers.entrySet()) {
+      var node = entry.getKey();
+      var theirs = entry.getValue();
+      var canLead = theirs.running() && theirs.tags().mayLead();
+      if (acknowledged.filter(it -> !it.isRival(node)).isPresent()) {
+        continue;
+      }
+      var ahead = ahead(theirs);
+      // A requested candidate that is behind may lack acknowledged commits, so do not defer to it.
+      var isBehind = acknowledged.isPresent() && ahead < 0;
+      if (canLead && isRequested(node) && !isBehind) {
+        return new RaceVerdict.Defer(node + " is the candidate that an operator requested");
+      }
+      if (isRequested(node) && theirs.tags().mayLead() && wasJustReleased()) {
+        return new RaceVerdict.Wait(
+            view.now().plus(RECHECK_INTERVAL),
+            node + " is the candidate that an operator requested, and is not ready yet");
+      }
+      if (canLead && ahead > 0) {
+        return new RaceVerdict.Defer(node + " has more WAL", endsLaterThan(theirs));
+      }
+      if (canLead && ahead == 0 && theirs.tags().failoverPriority() > view.local().priority()) {
+        return new RaceVerdict.Defer(node + " has a higher priority");
+      }
+      if (canLead
+          && ahead == 0
+          && theirs.tags().failoverPriority() == view.local().priority()
+          && isNearerToLastLeader(node)) {
+        return new RaceVerdict.Defer(node + " is on the site of the last leader");
+      }
+    }
+    return new RaceVerdict.Campaign(reason());
+  }
+
+  private boolean wasJustReleased() {
+    return view.memory().released()
+        && view.now().compareTo(view.memory().leaderSeenAt().plus(SUCCESSOR_TIMEOUT)) < 0;
+  }
+
+  /** Only briefly: members that remember different leaders would wait for each other. */
+  private boolean isNearerToLastLeader(NodeId other) {
+    var memory = view.memory();
+    var site = memory.lastLeader().map(it -> it.name()).flatMap(it -> siteOf(new NodeId(it)));
+    return site.isPresent()
+        && siteOf(other).equals(site)
+        && !siteOf(view.self()).equals(site)
+        && view.now().compareTo(memory.leaseExpiry(Duration.ZERO).plus(SITE_PREFERENCE_TIMEOUT))
+            < 0;
+  }
+
+  private Optional<String> siteOf(NodeId member) {
+    return Optional.ofNullable(view.memory().knownMembers().get(member))
+        .flatMap(it -> it.tags().site());
+  }
+
+  /** Positive if the other member has more WAL of the cluster's current history than this one. */
+  private int ahead(PeerAnswer answer) {
+    var theirs = answer.position();
+    var mine = view.local().position();
+    return acknowledged.isPresent()
+        ? theirs.orElse(NOTHING).compareTo(mine.orElse(NOTHING))
+        : theirs
+            .map(this::undivergedEnd)
+            .orElse(Lsn.ZERO)
+            .compareTo(mine.map(this::undivergedEnd).orElse(Lsn.ZERO));
+  }
+
+  /**
+   * Compares bare LSNs, as Patroni does. Diverged WAL can end later and still contain less of the
+   * current history.
+   */
+  private boolean endsLaterThan(PeerAnswer answer) {
+    return end(view.local().position()).compareTo(end(answer.position())) > 0;
+  }
+
+  private static Lsn end(Optional<Position> position) {
+    return position.map(Position::lsn).orElse(Lsn.ZERO);
+  }
+
+  private boolean hasDiverged() {
+    return view.local()
+        .position()
+        .filter(it -> undivergedEnd(it).compareTo(it.lsn()) < 0)
+        .isPresent();
+  }
+
+  /** The reason for the history. A switchover has the same words as with the built-in election. */
+  private String reason() {
+    var given = view.memory().releaseReason();
+    if (given.isPresent() && isBootstrapped() && !isForced()) {
+      return "the leader handed over: " + given.get();
+    }
+    if (isRequested(view.self())) {
+      return "an operator's order";
+    }
+    var last = view.memory().lastLeader().map(it -> it.name()).orElse("the last leader");
+    if (!isBootstrapped()) {
+      return HistoryEntry.BOOTSTRAP;
+    }
+    return view.memory().released() ? last + " has given up" : "the lease of the leader has ended";
+  }
+
+  /** The position without the diverged WAL beyond the point where the cluster left its timeline. */
+  private Lsn undivergedEnd(Position position) {
+    var end = position.lsn();
+    for (var row : keys.history().value().orElse(List.<HistoryRow>of())) {
+      if (row.timeline() >= position.timeline() && row.fork().compareTo(end) < 0) {
+        end = row.fork();
+      }
+    }
+    return end;
+  }
+}

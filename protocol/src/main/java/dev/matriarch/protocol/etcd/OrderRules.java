@@ -1,0 +1,80 @@
+package dev.matriarch.protocol.etcd;
+
+import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.etcd.key.EtcdKeys;
+import dev.matriarch.protocol.etcd.key.LeaderKey;
+import dev.matriarch.protocol.etcd.state.Continuity;
+import dev.matriarch.protocol.etcd.state.EtcdMachineState;
+import dev.matriarch.protocol.etcd.state.EtcdMemory;
+import dev.matriarch.protocol.record.Ballot;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.sync.SyncMode;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What synchronous mode requires of the local PostgreSQL. While there is no leader, a standby is
+ * fenced: it receives no WAL. Otherwise a primary that has lost its lease could acknowledge commits
+ * beyond the positions that the standbys have reported to a candidate.
+ */
+final class OrderRules {
+  private OrderRules() {}
+
+  static ElectionOrders orders(
+      EtcdMachine machine, EtcdMachineState state, LeaseView lease, Duration now) {
+    if (state.memory().isEmpty()) {
+      return ElectionOrders.NONE;
+    }
+    var memory = state.memory().get();
+    var isSynchronous =
+        machine.timing().mode() != SyncMode.OFF || SyncKeys.set(memory.keys().sync()).isPresent();
+    return isSynchronous
+        ? new ElectionOrders(
+            fence(machine, state, lease, memory, now), Optional.empty(), incarnation(state))
+        : ElectionOrders.NONE;
+  }
+
+  /**
+   * The sync key has only names, so every data directory of a member gets the same incarnation. A
+   * copy gets it once it has caught up.
+   */
+  private static Optional<Long> incarnation(EtcdMachineState state) {
+    var hasCaughtUp =
+        CatchUpRules.continuity(state.local(), state.catchUp()) == Continuity.CAUGHT_UP;
+    return state
+        .local()
+        .replication()
+        .incarnation()
+        .filter(it -> it != Incarnation.OF_MEMBER && (it != Incarnation.COPY || hasCaughtUp))
+        .map(_ -> Incarnation.OF_MEMBER);
+  }
+
+  private static Optional<Ballot> fence(
+      EtcdMachine machine,
+      EtcdMachineState state,
+      LeaseView lease,
+      EtcdMemory memory,
+      Duration now) {
+    var keys = memory.keys();
+    var mustFence =
+        lease instanceof LeaseView.Vacant
+            && keys.leader().isEmpty()
+            && SyncKeys.set(keys.sync()).isPresent()
+            && !isPaused(keys)
+            && state.local().primaryOn().isEmpty()
+            && !state.local().hasNoData()
+            && !CandidateCheck.backsOff(memory, state.local(), machine.timing(), now);
+    return mustFence
+        ? Optional.of(
+            EtcdRecord.ballot(
+                memory.lastLeader().map(LeaderKey::created).orElse(0L), machine.self()))
+        : Optional.empty();
+  }
+
+  private static boolean isPaused(EtcdKeys keys) {
+    return ClusterRecord.isPause(keys.config().value().orElse(Map.of()));
+  }
+}

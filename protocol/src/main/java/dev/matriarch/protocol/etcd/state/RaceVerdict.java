@@ -1,0 +1,29 @@
+package dev.matriarch.protocol.etcd.state;
+
+import java.time.Duration;
+
+/** What a member does while the leader key is vacant. {@code because} is shown to operators. */
+public sealed interface RaceVerdict {
+  /** Acquire the leader key. */
+  record Campaign(String because) implements RaceVerdict {}
+
+  /**
+   * Do not campaign now, and check again soon.
+   *
+   * @param diverged whether the cause is that this member's WAL has diverged from the cluster's
+   *     history
+   */
+  record Defer(String because, boolean diverged) implements RaceVerdict {
+    public Defer(String because) {
+      this(because, false);
+    }
+  }
+
+  record Wait(Duration until, String because) implements RaceVerdict {}
+
+  /** Read the keys, because the known ones are too old for a decision. */
+  record Read(Duration recheckAt) implements RaceVerdict {}
+
+  /** Query the other members' WAL positions. */
+  record Ask() implements RaceVerdict {}
+}

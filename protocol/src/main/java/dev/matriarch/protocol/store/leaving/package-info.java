@@ -1,5 +1,0 @@
-/** Migrates a running cluster from etcd to the built-in election. */
-@NullMarked
-package dev.matriarch.protocol.store.leaving;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,127 @@
+package dev.matriarch.simulator.etcd;
+
+import dev.matriarch.protocol.etcd.key.StatusKey;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.etcd.mutation.EtcdRule;
+import dev.matriarch.simulator.mark.EtcdMark;
+import dev.matriarch.simulator.world.Postgres;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Wipes data directories or replaces them with an old backup, often as the leader fails. */
+final class EtcdLosses {
+  private static final long SECOND_US = 1_000_000;
+
+  private final EtcdWorld world;
+  private final Dice dice;
+  private Optional<Wal> backup = Optional.empty();
+
+  /** The hosts that have lost their data, and have not followed a leader since. */
+  private final Set<EtcdHost> lost = new HashSet<>();
+
+  EtcdLosses(EtcdWorld world) {
+    this.world = world;
+    dice = world.dice.stream("losses");
+  }
+
+  void begin() {
+    if (world.setup.patroni() == 0
+        && !world.leaves
+        && world.off.map(EtcdRule::needsLostData).orElseGet(() -> dice.hits(0.5))) {
+      world.repeatDuringFaults(2 * SECOND_US, () -> leader().ifPresent(this::backUpOrLose));
+    }
+  }
+
+  private Optional<EtcdHost> leader() {
+    return world.hosts().stream()
+        .filter(it -> it.agent.leads() && it.postgres.phase == Postgres.Phase.PRIMARY)
+        .findFirst();
+  }
+
+  private void backUpOrLose(EtcdHost leader) {
+    lost.removeIf(it -> it == leader || it.postgres.replication.isFedBy(leader));
+    if (!world.hosts().stream().allMatch(this::hasClusterData)) {
+      return;
+    }
+    if (backup.isEmpty() || dice.hits(0.2)) {
+      backup = leader.postgres.wal;
+      return;
+    }
+    var host = dice.of(world.hosts());
+    var lagging = dice.of(world.hosts().stream().filter(it -> it != host && it != leader).toList());
+    lagging.stalled = true;
+    world.time.after(
+        dice.between(0, SECOND_US / 2),
+        () -> {
+          lagging.stalled = false;
+          if (world.injectsFaults && lost.isEmpty()) {
+            lose(host, leader);
+          }
+        });
+  }
+
+  private void lose(EtcdHost host, EtcdHost leader) {
+    lost.add(host);
+    host.crash(dice.between(SECOND_US / 10, 2 * SECOND_US));
+    if (dice.hits(0.3)) {
+      host.note(() -> "its data is wiped");
+      world.marks.reached(EtcdMark.DIRECTORY_WIPED);
+      host.postgres.wiped();
+    } else {
+      host.note(() -> "its data is replaced by an old backup");
+      world.marks.reached(EtcdMark.BACKUP_RESTORED);
+      host.postgres.has(backup.orElseThrow());
+    }
+    if (!world.off.equals(Optional.of(EtcdRule.COPY_CATCHES_UP))) {
+      host.postgres.replication.incarnation = Incarnation.COPY;
+    }
+    if (host != leader && dice.hits(0.6)) {
+      leader.note(() -> "the host dies");
+      leader.crash(dice.between(SECOND_US, 20 * SECOND_US));
+    }
+  }
+
+  private boolean hasClusterData(EtcdHost host) {
+    var cluster = world.service.model.keys().initialize().value();
+    return cluster.isPresent() && cluster.equals(host.postgres.wal.map(Wal::systemIdentifier));
+  }
+
+  /** The member that an operator must fail over to, if too much was lost for an election. */
+  Optional<EtcdHost> lastResort() {
+    return world.hosts().stream()
+        .filter(this::hasClusterData)
+        .max(Comparator.comparing(it -> it.postgres.position()))
+        .filter(this::hasLostTooMuch);
+  }
+
+  private boolean hasLostTooMuch(EtcdHost best) {
+    var keys = world.service.model.keys();
+    var lacksQuorum =
+        keys.sync()
+            .value()
+            .filter(it -> it.members().stream().filter(this::isIntact).count() <= it.quorum())
+            .isPresent();
+    return lacksQuorum || (!lost.isEmpty() && lag(best) > world.setup.lagMaxBytes());
+  }
+
+  private boolean isIntact(NodeId member) {
+    return world.host(member).postgres.replication.incarnation != Incarnation.COPY;
+  }
+
+  /** Behind the last leader's report, without WAL that has diverged. */
+  private long lag(EtcdHost host) {
+    var keys = world.service.model.keys();
+    var end = keys.status().value().map(StatusKey::end).orElse(Lsn.ZERO);
+    return keys.history().value().orElse(List.of()).stream()
+        .filter(it -> it.timeline() >= host.postgres.timeline())
+        .mapToLong(it -> it.fork().bytesBehind(end))
+        .reduce(host.postgres.position().lsn().bytesBehind(end), Math::max);
+  }
+}

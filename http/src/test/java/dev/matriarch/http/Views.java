@@ -460,52 +460,45 @@ public final class Views {
       Optional<String> itsReplicationState,
       Tags itsTags) {
     var host = "10.0.0." + node.value().substring(2);
-    return new MemberStatus(
-        node,
-        "0.1.0",
-        "http://" + host + ":8008/patroni",
-        Optional.of(new Endpoint(host, 5432)),
-        itsState,
-        itsRole,
-        rebuilding.filter(_ -> node.equals(DB3)),
-        Optional.of(3).filter(_ -> itsState == PgState.RUNNING),
-        location,
-        itsReceived,
-        itsReplayed,
-        itsReplicationState,
-        Optional.of("7412345678901234567"),
-        Optional.of("7412345678901234567"),
-        Optional.of(150_012)
-            .filter(_ -> itsState == PgState.RUNNING && !(hangs && node.equals(self))),
-        itsTags,
-        pendingRestart && node.equals(self),
-        pause,
-        false,
-        "pekko://matriarch@" + host + ":7400#1",
-        Set.of("pekko://matriarch@" + host + ":7400#1"),
-        incarnation
-            .filter(_ -> node.equals(self))
-            .or(() -> Optional.of(Long.valueOf(node.value().substring(2))))
-            .filter(_ -> sync.isPresent()),
-        Optional.of(node.equals(self) ? ability : Ability.FREE),
-        trouble.filter(_ -> node.equals(self)),
-        Optional.empty(),
-        Optional.empty(),
-        leaderEnd.filter(_ -> node.equals(self)),
-        Optional.of(List.of(new PendingParameter("max_connections", "100", "200")))
-            .filter(_ -> pendingRestart && node.equals(self)),
-        scheduledRestart.filter(_ -> node.equals(self)),
-        Optional.of(node.equals(self) ? rehearsal : Rehearsal.PASSED),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        backup.filter(_ -> node.equals(self)),
-        slots.filter(_ -> node.equals(self)),
-        Optional.empty(),
-        poolers.filter(_ -> node.equals(self)),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty());
+    return MemberStatus.builder(node)
+        .version("0.1.0")
+        .apiUrl("http://" + host + ":8008/patroni")
+        .postgres(Optional.of(new Endpoint(host, 5432)))
+        .state(itsState)
+        .role(itsRole)
+        .rebuilding(rebuilding.filter(_ -> node.equals(DB3)))
+        .timeline(Optional.of(3).filter(_ -> itsState == PgState.RUNNING))
+        .location(location)
+        .received(itsReceived)
+        .replayed(itsReplayed)
+        .replicationState(itsReplicationState)
+        .systemIdentifier(Optional.of("7412345678901234567"))
+        .cluster(Optional.of("7412345678901234567"))
+        .serverVersion(
+            Optional.of(150_012)
+                .filter(_ -> itsState == PgState.RUNNING && !(hangs && node.equals(self))))
+        .tags(itsTags)
+        .pendingRestart(pendingRestart && node.equals(self))
+        .paused(pause)
+        .transport("pekko://matriarch@" + host + ":7400#1")
+        .transportPeers(Set.of("pekko://matriarch@" + host + ":7400#1"))
+        .incarnation(
+            incarnation
+                .filter(_ -> node.equals(self))
+                .or(() -> Optional.of(Long.valueOf(node.value().substring(2))))
+                .filter(_ -> sync.isPresent()))
+        .ability(Optional.of(node.equals(self) ? ability : Ability.FREE))
+        .trouble(trouble.filter(_ -> node.equals(self)))
+        .leaderEnd(leaderEnd.filter(_ -> node.equals(self)))
+        .pendingParameters(
+            Optional.of(List.of(new PendingParameter("max_connections", "100", "200")))
+                .filter(_ -> pendingRestart && node.equals(self)))
+        .scheduledRestart(scheduledRestart.filter(_ -> node.equals(self)))
+        .rehearsal(Optional.of(node.equals(self) ? rehearsal : Rehearsal.PASSED))
+        .backup(backup.filter(_ -> node.equals(self)))
+        .slots(slots.filter(_ -> node.equals(self)))
+        .poolers(poolers.filter(_ -> node.equals(self)))
+        .build();
   }
 
   public Views missing(NodeId server) {

@@ -72,63 +72,70 @@ public final class MemberReport {
     var primary = node.postgres().primary();
     var pending = status.map(InstanceStatus::pendingRestart).filter(it -> !it.isEmpty());
     var conditions = conditions(node, agent, now);
-    return new MemberStatus(
-        node.self(),
-        agent.version(),
-        agent.apiUrl(),
-        agent.postgres(),
-        node.reported().state(),
-        node.reported().role(),
-        node.work().rebuilding().map(it -> it.with(agent.copied())),
-        primary
-            .map(InstanceStatus.Primary::timeline)
-            .or(() -> standby.map(InstanceStatus.Standby::timeline)),
-        primary.map(InstanceStatus.Primary::flushed),
-        standby.map(it -> it.position().lsn()).filter(it -> !it.equals(Lsn.ZERO)),
-        standby.flatMap(InstanceStatus.Standby::replayed),
-        standby.flatMap(it -> replicationState(node, it)),
-        status
-            .map(InstanceStatus::systemIdentifier)
-            .or(() ->
-                node.data()
-                    .systemIdentifier()
-                    .filter(_ -> node.reported().state() == PgState.STARTING)),
-        node.record().flatMap(ClusterRecord::systemIdentifier),
-        status.map(InstanceStatus::serverVersion),
-        tags(node),
-        pending.isPresent(),
-        node.dynamic().pause(),
-        agent.ready(),
-        agent.actorSystem().id(),
-        agent.actorSystem().joinedWith(),
-        node.reported().local().flatMap(it -> it.replication().incarnation()),
-        Optional.of(ability(node, now)),
-        WriteRules.status(node, now)
-            .trouble()
-            .or(() -> StallRules.trouble(node, trouble(node), now)),
-        node.instance(now) instanceof Instance.Standby it
-            ? it.source().map(WalSource::node).filter(source -> !receivesFromOther(node, source))
-            : Optional.empty(),
-        node.reported().earlyFollowers(),
-        standby.flatMap(it -> leaderEnd(node, it)),
-        pending,
-        agent.scheduledRestart(),
-        agent.rehearsal(),
-        agent.replacedAlive(),
-        Optional.of(
-                conditions.stream()
-                    .filter(it -> it.severity() != Severity.NOTE)
-                    .map(Condition::textWithAdvice)
-                    .toList())
-            .filter(it -> !it.isEmpty()),
-        primary.flatMap(_ -> agent.archiveBacklog()),
-        agent.backup(),
-        SlotRules.report(node),
-        node.publishedHold(),
-        Optional.of(node.clients().poolers()).filter(it -> !it.isEmpty()),
-        node.replacement().procedure().map(Procedure::command),
-        Optional.of(conditions),
-        agent.serverLog());
+    return MemberStatus.builder(node.self())
+        .version(agent.version())
+        .apiUrl(agent.apiUrl())
+        .postgres(agent.postgres())
+        .state(node.reported().state())
+        .role(node.reported().role())
+        .rebuilding(node.work().rebuilding().map(it -> it.with(agent.copied())))
+        .timeline(
+            primary
+                .map(InstanceStatus.Primary::timeline)
+                .or(() -> standby.map(InstanceStatus.Standby::timeline)))
+        .location(primary.map(InstanceStatus.Primary::flushed))
+        .received(standby.map(it -> it.position().lsn()).filter(it -> !it.equals(Lsn.ZERO)))
+        .replayed(standby.flatMap(InstanceStatus.Standby::replayed))
+        .replicationState(standby.flatMap(it -> replicationState(node, it)))
+        .systemIdentifier(
+            status
+                .map(InstanceStatus::systemIdentifier)
+                .or(() ->
+                    node.data()
+                        .systemIdentifier()
+                        .filter(_ -> node.reported().state() == PgState.STARTING)))
+        .cluster(node.record().flatMap(ClusterRecord::systemIdentifier))
+        .serverVersion(status.map(InstanceStatus::serverVersion))
+        .tags(tags(node))
+        .pendingRestart(pending.isPresent())
+        .paused(node.dynamic().pause())
+        .ready(agent.ready())
+        .transport(agent.actorSystem().id())
+        .transportPeers(agent.actorSystem().joinedWith())
+        .incarnation(node.reported().local().flatMap(it -> it.replication().incarnation()))
+        .ability(Optional.of(ability(node, now)))
+        .trouble(
+            WriteRules.status(node, now)
+                .trouble()
+                .or(() -> StallRules.trouble(node, trouble(node), now)))
+        .upstream(
+            node.instance(now) instanceof Instance.Standby it
+                ? it.source()
+                    .map(WalSource::node)
+                    .filter(source -> !receivesFromOther(node, source))
+                : Optional.empty())
+        .earlyFollowers(node.reported().earlyFollowers())
+        .leaderEnd(standby.flatMap(it -> leaderEnd(node, it)))
+        .pendingParameters(pending)
+        .scheduledRestart(agent.scheduledRestart())
+        .rehearsal(agent.rehearsal())
+        .replacedAlive(agent.replacedAlive())
+        .problems(
+            Optional.of(
+                    conditions.stream()
+                        .filter(it -> it.severity() != Severity.NOTE)
+                        .map(Condition::textWithAdvice)
+                        .toList())
+                .filter(it -> !it.isEmpty()))
+        .archiveBacklog(primary.flatMap(_ -> agent.archiveBacklog()))
+        .backup(agent.backup())
+        .slots(SlotRules.report(node))
+        .hold(node.publishedHold())
+        .poolers(Optional.of(node.clients().poolers()).filter(it -> !it.isEmpty()))
+        .procedure(node.replacement().procedure().map(Procedure::command))
+        .conditions(Optional.of(conditions))
+        .serverLog(agent.serverLog())
+        .build();
   }
 
   private static List<Condition> conditions(NodeState node, Agent agent, Duration now) {

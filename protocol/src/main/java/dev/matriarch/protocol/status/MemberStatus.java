@@ -114,6 +114,10 @@ public record MemberStatus(
     scheduledRestart = scheduledRestart.map(OrderedCopy::map);
   }
 
+  public static MemberStatusBuilder builder(NodeId node) {
+    return new MemberStatusBuilder(node);
+  }
+
   /**
    * Whether this member's data directory is in {@code set}, and the set requires a standby. The set
    * includes the leader.

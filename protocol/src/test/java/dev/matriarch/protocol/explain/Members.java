@@ -296,47 +296,29 @@ public final class Members {
     public MemberStatus status() {
       var primary = role == PgRole.PRIMARY;
       var lsn = end.map(Lsn::new);
-      return new MemberStatus(
-          node,
-          version,
-          "http://10.0.0.1:8008/patroni",
-          witness ? Optional.empty() : Optional.of(new Endpoint("10.0.0.1", 5432)),
-          state,
-          role,
-          Optional.empty(),
-          end.map(_ -> timeline),
-          lsn.filter(_ -> primary),
-          lsn.filter(_ -> !primary),
-          end.map(it -> new Lsn(it - toReplay)).filter(_ -> !primary),
-          streams ? Optional.of("streaming") : Optional.empty(),
-          system,
-          Optional.of(SYSTEM),
-          Optional.of(150_012),
-          tags,
-          false,
-          false,
-          primary,
-          "",
-          Set.of(),
-          Optional.of(incarnation),
-          ability,
-          trouble,
-          Optional.empty(),
-          Optional.empty(),
-          Optional.empty(),
-          Optional.empty(),
-          Optional.empty(),
-          rehearsal,
-          Optional.empty(),
-          problems,
-          Optional.empty(),
-          Optional.empty(),
-          Optional.empty(),
-          Optional.empty(),
-          Optional.empty(),
-          Optional.empty(),
-          conditions,
-          Optional.empty());
+      return MemberStatus.builder(node)
+          .version(version)
+          .apiUrl("http://10.0.0.1:8008/patroni")
+          .postgres(witness ? Optional.empty() : Optional.of(new Endpoint("10.0.0.1", 5432)))
+          .state(state)
+          .role(role)
+          .timeline(end.map(_ -> timeline))
+          .location(lsn.filter(_ -> primary))
+          .received(lsn.filter(_ -> !primary))
+          .replayed(end.map(it -> new Lsn(it - toReplay)).filter(_ -> !primary))
+          .replicationState(streams ? Optional.of("streaming") : Optional.empty())
+          .systemIdentifier(system)
+          .cluster(Optional.of(SYSTEM))
+          .serverVersion(Optional.of(150_012))
+          .tags(tags)
+          .ready(primary)
+          .incarnation(Optional.of(incarnation))
+          .ability(ability)
+          .trouble(trouble)
+          .rehearsal(rehearsal)
+          .problems(problems)
+          .conditions(conditions)
+          .build();
     }
   }
 }

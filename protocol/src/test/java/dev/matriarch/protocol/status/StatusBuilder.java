@@ -8,7 +8,6 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /** Builds a {@link MemberStatus}, by default that of a witness. */
 public final class StatusBuilder {
@@ -145,46 +144,30 @@ public final class StatusBuilder {
 
   public MemberStatus build() {
     var runs = role != PgRole.UNINITIALIZED;
-    return new MemberStatus(
-        node,
-        "0.1.0",
-        "http://10.0.0.1:8008/patroni",
-        postgres,
-        startingOn.isPresent() ? PgState.STARTING : runs ? PgState.RUNNING : PgState.STOPPED,
-        role,
-        rebuilding,
-        timeline,
-        Optional.empty(),
-        received,
-        replayed,
-        replication,
-        startingOn,
-        Optional.empty(),
-        Optional.of(150_000).filter(_ -> runs),
-        tags,
-        false,
-        paused,
-        ready,
-        transport,
-        Set.of(),
-        incarnation,
-        ability,
-        Optional.empty(),
-        upstream,
-        earlyFollowers,
-        leaderEnd,
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        slots,
-        Optional.empty(),
-        poolers,
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty());
+    return MemberStatus.builder(node)
+        .version("0.1.0")
+        .apiUrl("http://10.0.0.1:8008/patroni")
+        .postgres(postgres)
+        .state(startingOn.isPresent() ? PgState.STARTING : runs ? PgState.RUNNING : PgState.STOPPED)
+        .role(role)
+        .rebuilding(rebuilding)
+        .timeline(timeline)
+        .received(received)
+        .replayed(replayed)
+        .replicationState(replication)
+        .systemIdentifier(startingOn)
+        .serverVersion(Optional.of(150_000).filter(_ -> runs))
+        .tags(tags)
+        .paused(paused)
+        .ready(ready)
+        .transport(transport)
+        .incarnation(incarnation)
+        .ability(ability)
+        .upstream(upstream)
+        .earlyFollowers(earlyFollowers)
+        .leaderEnd(leaderEnd)
+        .slots(slots)
+        .poolers(poolers)
+        .build();
   }
 }

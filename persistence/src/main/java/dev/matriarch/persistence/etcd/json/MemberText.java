@@ -128,47 +128,25 @@ final class MemberText {
     // Patroni's standby leader never runs that checkpoint, and keeps reporting it as missing.
     var isCheckpointed =
         leads && !written.equals("promoted") && !fields.has("checkpoint_after_promote");
-    return new MemberStatus(
-        name,
-        LenientJson.text(fields.path("version")).orElse(""),
-        LenientJson.text(fields.path("api_url")).orElse(""),
-        postgres(fields),
-        state,
-        role,
-        Optional.empty(),
-        LenientJson.small(fields.path("timeline")).filter(it -> it > 0),
-        newest.filter(_ -> leads),
-        received.filter(_ -> !leads),
-        replayed.filter(_ -> !leads),
-        LenientJson.text(fields.path("replication_state")).filter(_ -> !leads),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        new Tags(tags(fields.path("tags")), LenientJson.text(fields.path("site"))),
-        LenientJson.isTrue(fields.path("pending_restart")),
-        LenientJson.isTrue(fields.path("pause")),
-        state == PgState.RUNNING && (role == PgRole.STANDBY_LEADER || isCheckpointed),
-        "",
-        Set.of(),
-        Optional.of(Incarnation.OF_MEMBER),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        pendingParameters(fields.path("pending_restart_reason")),
-        scheduledRestart(fields.path("scheduled_restart")),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty());
+    return MemberStatus.builder(name)
+        .version(LenientJson.text(fields.path("version")).orElse(""))
+        .apiUrl(LenientJson.text(fields.path("api_url")).orElse(""))
+        .postgres(postgres(fields))
+        .state(state)
+        .role(role)
+        .timeline(LenientJson.small(fields.path("timeline")).filter(it -> it > 0))
+        .location(newest.filter(_ -> leads))
+        .received(received.filter(_ -> !leads))
+        .replayed(replayed.filter(_ -> !leads))
+        .replicationState(LenientJson.text(fields.path("replication_state")).filter(_ -> !leads))
+        .tags(new Tags(tags(fields.path("tags")), LenientJson.text(fields.path("site"))))
+        .pendingRestart(LenientJson.isTrue(fields.path("pending_restart")))
+        .paused(LenientJson.isTrue(fields.path("pause")))
+        .ready(state == PgState.RUNNING && (role == PgRole.STANDBY_LEADER || isCheckpointed))
+        .incarnation(Optional.of(Incarnation.OF_MEMBER))
+        .pendingParameters(pendingParameters(fields.path("pending_restart_reason")))
+        .scheduledRestart(scheduledRestart(fields.path("scheduled_restart")))
+        .build();
   }
 
   private static PgRole role(String text) {

@@ -199,48 +199,44 @@ class KeyFormsTest {
   }
 
   private static MemberStatus full(PgRole role, boolean ready) {
-    return new MemberStatus(
-        N2,
-        "0.1.0",
-        "http://10.0.0.2:8008/patroni",
-        Optional.of(new Endpoint("10.0.0.2", 5432)),
-        PgState.RUNNING,
-        role,
-        Optional.of(new Rebuilding(true, N1, "diverged", new Rebuilding.Amount(1, 2))),
-        Optional.of(4),
-        Optional.of(new Lsn(300)).filter(_ -> role == PgRole.PRIMARY),
-        Optional.of(new Lsn(256)),
-        Optional.of(new Lsn(128)),
-        Optional.of("streaming"),
-        Optional.of("7123456789012345678"),
-        Optional.of("7123456789012345678"),
-        Optional.of(150_020),
-        new Tags(Map.of("zone", "a")),
-        true,
-        true,
-        ready,
-        "pekko://matriarch@10.0.0.2:7400#123",
-        Set.of("pekko://matriarch@10.0.0.2:7400#123"),
-        Optional.of(5L),
-        Optional.of(
-            new Ability(Set.of(Hindrance.MUTE), Optional.of("7/n1"), true, Optional.of("tired"))),
-        Optional.of("no commit has succeeded for 10 s"),
-        Optional.of(N1),
-        Optional.of(new EarlyFollowers(N1, Set.of(N2))),
-        Optional.of(new Lsn(512)),
-        Optional.of(List.of(new PendingParameter("max_connections", "100", "200"))),
-        Optional.of(Map.of("schedule", "2027-03-14T02:00:00+01:00", "timeout", 30)),
-        Optional.of(new Rehearsal(true, Optional.of("no login"), Optional.empty())),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.of(List.of(ConditionCode.DISK_LOW.of("is low on space").advise("Add some"))),
-        Optional.empty());
+    return MemberStatus.builder(N2)
+        .version("0.1.0")
+        .apiUrl("http://10.0.0.2:8008/patroni")
+        .postgres(Optional.of(new Endpoint("10.0.0.2", 5432)))
+        .state(PgState.RUNNING)
+        .role(role)
+        .rebuilding(Optional.of(new Rebuilding(true, N1, "diverged", new Rebuilding.Amount(1, 2))))
+        .timeline(Optional.of(4))
+        .location(Optional.of(new Lsn(300)).filter(_ -> role == PgRole.PRIMARY))
+        .received(Optional.of(new Lsn(256)))
+        .replayed(Optional.of(new Lsn(128)))
+        .replicationState(Optional.of("streaming"))
+        .systemIdentifier(Optional.of("7123456789012345678"))
+        .cluster(Optional.of("7123456789012345678"))
+        .serverVersion(Optional.of(150_020))
+        .tags(new Tags(Map.of("zone", "a")))
+        .pendingRestart(true)
+        .paused(true)
+        .ready(ready)
+        .transport("pekko://matriarch@10.0.0.2:7400#123")
+        .transportPeers(Set.of("pekko://matriarch@10.0.0.2:7400#123"))
+        .incarnation(Optional.of(5L))
+        .ability(
+            Optional.of(
+                new Ability(
+                    Set.of(Hindrance.MUTE), Optional.of("7/n1"), true, Optional.of("tired"))))
+        .trouble(Optional.of("no commit has succeeded for 10 s"))
+        .upstream(Optional.of(N1))
+        .earlyFollowers(Optional.of(new EarlyFollowers(N1, Set.of(N2))))
+        .leaderEnd(Optional.of(new Lsn(512)))
+        .pendingParameters(
+            Optional.of(List.of(new PendingParameter("max_connections", "100", "200"))))
+        .scheduledRestart(
+            Optional.of(Map.of("schedule", "2027-03-14T02:00:00+01:00", "timeout", 30)))
+        .rehearsal(Optional.of(new Rehearsal(true, Optional.of("no login"), Optional.empty())))
+        .conditions(
+            Optional.of(List.of(ConditionCode.DISK_LOW.of("is low on space").advise("Add some"))))
+        .build();
   }
 
   // --- the cluster's keys

@@ -1,3 +1,4 @@
+import dev.matriarch.app.HelpLayout;
 import dev.matriarch.app.Matriarch;
 import dev.matriarch.app.cli.Version;
 import java.nio.file.Files;
@@ -74,6 +75,11 @@ final class Pages {
         page.add(".SS \"" + text(command.getHelp().synopsis(0).strip().replaceAll("\\s+", " ")) + "\"");
         page.add(sentence(spec));
         options(spec, page);
+        if (command.getSubcommands().isEmpty()) {
+          page.add(".TP\nExamples:\n.nf");
+          HelpLayout.examples(spec).forEach(it -> page.add(text(it).replace("'", "\\(aq")));
+          page.add(".fi");
+        }
         commands(command, page);
       }
     }

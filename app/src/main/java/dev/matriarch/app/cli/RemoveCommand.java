@@ -12,8 +12,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code remove}: removes a member from the voters permanently. */
-@Command(name = "remove", description = "Remove a member from the cluster permanently.")
+/** {@code remove}: revokes a member's vote. {@code member remove} has superseded it. */
+@Command(
+    name = "remove",
+    hidden = true,
+    description = "Revoke a member's vote. It can rejoin; `member remove` removes it permanently.")
 public final class RemoveCommand extends ChangeCommand {
 
   /** The leader needs a few seconds to notice that an agent has stopped. */

@@ -24,7 +24,6 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "init",
     description = "Write the configuration, passwords and certificates of a new cluster.",
-    footer = "%nExample: matriarch init main 10.0.0.1 10.0.0.2 10.0.0.3 --secure",
     mixinStandardHelpOptions = true)
 public final class InitCommand implements Callable<Integer> {
   private static final String SAME_NETWORK = "samenet";

@@ -36,14 +36,7 @@ import picocli.CommandLine.Spec;
       "",
       "Exit status: 0 if all runs passed (with --without: a run detected the disabled rule); 1 if"
           + " an invariant was violated (with --without: no run detected it), or if a large set of"
-          + " runs missed a required situation; 2 on a usage error.",
-      "",
-      "Examples:",
-      "  matriarch simulate --seeds 10000 --jobs 2",
-      "  matriarch simulate --minutes 10 --jobs 2",
-      "  matriarch simulate --seed 17 --trace",
-      "  matriarch simulate --without stop-first",
-      "  matriarch simulate --store --seeds 1000"
+          + " runs missed a required situation; 2 on a usage error."
     },
     mixinStandardHelpOptions = true)
 public final class SimulateCommand implements Callable<Integer> {

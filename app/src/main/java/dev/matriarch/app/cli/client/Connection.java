@@ -29,7 +29,9 @@ public class Connection {
   @Option(
       names = {"-c", "--config-file"},
       paramLabel = "FILE",
-      description = "An agent's configuration file (default: PATRONICTL_CONFIG_FILE).")
+      description =
+          "An agent's configuration file (default: PATRONICTL_CONFIG_FILE, or"
+              + " /etc/matriarch/matriarch.yml).")
   private Optional<Path> file = Optional.empty();
 
   @Option(

@@ -11,8 +11,7 @@ import picocli.CommandLine.Parameters;
 /** {@code member add}. */
 @Command(
     name = "add",
-    description = "Admit a new member, and write its folder for \"matriarch install\".",
-    footer = "%nExample: matriarch member add node4=10.0.0.4")
+    description = "Admit a new member, and write its folder for \"matriarch install\".")
 final class AddMemberCommand extends JoinCommand {
   @Parameters(
       paramLabel = "[NAME=]HOST",

@@ -20,8 +20,7 @@ import picocli.CommandLine.Parameters;
     name = "replace",
     description =
         "Replace a failed member with an empty host, and write its folder for \"matriarch"
-            + " install\".",
-    footer = "%nExample: matriarch member replace node3 10.0.0.9")
+            + " install\".")
 final class ReplaceMemberCommand extends JoinCommand {
   @Mixin private final FormerHost former = new FormerHost();
 

@@ -11,8 +11,7 @@ import picocli.CommandLine.Parameters;
 /** {@code member set-address}. */
 @Command(
     name = "set-address",
-    description = "Change the address of a member, which keeps its data.",
-    footer = "%nExample: matriarch member set-address node3 10.0.1.3")
+    description = "Change the address of a member, which keeps its data.")
 final class SetAddressCommand extends HostCommand {
   @Parameters(
       index = "0",

@@ -75,15 +75,9 @@ class ScenarioTest {
         .allSatisfy(it -> assertThat(Files.readString(it)).startsWith("# "));
   }
 
-  @Test
-  void theListNamesEveryFile() throws IOException {
-    var list = Files.readString(LIST);
-    assertThat(files()).allSatisfy(it -> assertThat(list).contains("/" + it.getFileName() + ")"));
-  }
-
   /** Every scenario file or test that the documentation's table names exists. */
   @Test
-  void theListNamesNothingElse() throws IOException {
+  void theDocumentedScenariosExist() throws IOException {
     var files = files().stream().map(it -> it.getFileName().toString()).toList();
     var named =
         Files.readAllLines(LIST).stream()

@@ -17,7 +17,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Finds what the compiler cannot: leftover markers, sleeping tests and broken links. */
+/**
+ * Finds what the compiler cannot: leftover markers, sleeping tests, broken links, a long manual.
+ */
 class TidyTest {
   private static final Set<String> NOT_SOURCES = Set.of("target", ".git", ".idea", ".vscode");
 
@@ -29,6 +31,9 @@ class TidyTest {
   private static final Pattern LINK = Pattern.compile("\\[[^\\]\\[]*\\]\\(([^)\\s]+)\\)");
   private static final Pattern FENCE = Pattern.compile("(?ms)^ *```.*?^ *```");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.*)$");
+
+  private static final Pattern WORD = Pattern.compile("\\S+");
+  private static final long MANUAL_WORDS_MAX = 52_000;
 
   private static final Path ROOT = root();
 
@@ -82,6 +87,18 @@ class TidyTest {
       }
     }
     assertThat(broken).isEmpty();
+  }
+
+  @Test
+  void theOperatorsManualStaysShort() {
+    var words =
+        files().stream()
+            .filter(it -> name(it).matches("docs/(?!development/).+/.+\\.md"))
+            .mapToLong(it -> WORD.matcher(text(it)).results().count())
+            .sum();
+    assertThat(words)
+        .as("words in the operator's folders, as by wc -w; to make room, cut copies and history")
+        .isBetween(1L, MANUAL_WORDS_MAX);
   }
 
   private static boolean leadsSomewhere(Path document, String link) {

@@ -266,7 +266,7 @@ class ArchitectureTest {
    */
   @Test
   void messagesCarryNoCode() {
-    var unstampedInput = ".*Function<java.time.Duration, .*\\.(Node|Store)Input>|.*\\$NodeRequest";
+    var unstampedInput = ".*Function<java.time.Duration, .*\\.(Node|Etcd)Input>|.*\\$NodeRequest";
     var fields =
         OURS.stream()
             .filter(it -> it.getAllRawInterfaces().stream().anyMatch(ArchitectureTest::isProtocol))

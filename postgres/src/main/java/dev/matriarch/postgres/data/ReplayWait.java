@@ -6,15 +6,14 @@ import dev.matriarch.postgres.os.StallDetector;
 import dev.matriarch.postgres.process.ArchiveCommands;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
+import dev.matriarch.postgres.sql.RecoveryConflicts;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Tags;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,26 +31,6 @@ record ReplayWait(Path dataDir, Connection connection, Duration standstill) {
 
   /** Short queries have ended by then, and so has the replay of most promotions. */
   private static final Duration CONFLICT_GRACE = Duration.ofMillis(200);
-
-  /**
-   * PostgreSQL names the sessions that block replay only for locks, and only in pg_locks. For other
-   * conflicts all that could be the cause are terminated; a cancel would not end an idle
-   * transaction.
-   */
-  private static final String END_CONFLICTS =
-      """
-      SELECT a.pid, s.wait_event, pg_terminate_backend(a.pid)
-        FROM pg_stat_get_activity(NULL) s, pg_stat_get_activity(NULL) a
-       WHERE s.backend_type = 'startup' AND a.backend_type = 'client backend'
-         AND a.pid <> pg_backend_pid()
-         AND CASE WHEN s.wait_event_type = 'Lock'
-                    THEN a.pid IN (
-                      SELECT h.pid FROM pg_locks w JOIN pg_locks h USING (database, relation)
-                       WHERE w.mode = 'AccessExclusiveLock' AND NOT w.granted AND h.granted)
-                  WHEN s.wait_event = 'RecoveryConflictSnapshot' THEN a.backend_xmin IS NOT NULL
-                  WHEN s.wait_event IN ('RecoveryConflictTablespace', 'BufferPin', 'BufferCleanup')
-                    THEN a.xact_start IS NOT NULL END\
-      """;
 
   private static final String REPLAYED =
       "SELECT CASE WHEN pg_is_in_recovery() THEN coalesce(pg_last_wal_replay_lsn(), '0/0') END";
@@ -106,7 +85,7 @@ record ReplayWait(Path dataDir, Connection connection, Duration standstill) {
     var wokenAt = System.nanoTime();
     var loggedAt = wokenAt;
     var graceEnd = wokenAt + CONFLICT_GRACE.toNanos();
-    var terminated = new HashSet<String>();
+    var conflicts = new RecoveryConflicts();
     for (var at = replayed(connection);
         at.isPresent() && !isFarEnough.test(at.get());
         at = replayed(connection)) {
@@ -118,7 +97,7 @@ record ReplayWait(Path dataDir, Connection connection, Duration standstill) {
       }
       if (now - wokenAt > WAKE_EVERY.toNanos()) {
         if (now - graceEnd > 0) {
-          endConflicts(connection, terminated);
+          conflicts.end(connection);
           var hopeless = remedy.apply();
           if (hopeless.isPresent()) {
             return hopeless;
@@ -134,22 +113,6 @@ record ReplayWait(Path dataDir, Connection connection, Duration standstill) {
       Thread.sleep(POLL_EVERY);
     }
     return Optional.empty();
-  }
-
-  /** The cluster accepts no writes while replay waits for {@code max_standby_streaming_delay}. */
-  private static void endConflicts(Connection connection, Set<String> terminated) {
-    try {
-      for (var row : Sql.rows(connection, END_CONFLICTS, Sql::columns)) {
-        if (terminated.add(row.get(0))) {
-          LOG.info(
-              "terminated process {}: a recovery conflict ({}) was delaying the promotion",
-              row.get(0),
-              row.get(1));
-        }
-      }
-    } catch (SQLException e) {
-      LOG.debug("could not terminate the sessions that block WAL replay", e);
-    }
   }
 
   /**
@@ -168,7 +131,7 @@ record ReplayWait(Path dataDir, Connection connection, Duration standstill) {
   /** Checks the privileges for the queries. */
   static void rehearse(Connection connection) throws SQLException {
     var _ = replayed(connection);
-    Sql.execute(connection, "EXPLAIN " + END_CONFLICTS);
+    RecoveryConflicts.rehearse(connection);
   }
 
   /** The replay position; empty once recovery has ended. */

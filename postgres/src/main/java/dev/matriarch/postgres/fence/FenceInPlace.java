@@ -6,6 +6,7 @@ import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.os.StallDetector;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
+import dev.matriarch.postgres.sql.RecoveryConflicts;
 import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.model.Lsn;
 import java.io.IOException;
@@ -16,6 +17,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Fences a running standby without a restart. The empty {@code primary_conninfo} and {@code
@@ -28,11 +31,14 @@ import java.util.concurrent.locks.LockSupport;
  * (xlogrecovery.c, WaitForWALToBecomeAvailable).
  *
  * <p>A startup process with a replay backlog has also read them once it has advanced by a record
- * (PerformWalRecovery). It is left running, since a restart would have more to replay.
+ * (PerformWalRecovery). It is left running, since a restart would have more to replay. A pause and
+ * conflicting queries are ended instead, as a restart would end them too.
  *
  * @param running the postmaster of the standby
  */
 record FenceInPlace(RunningPostmaster running, FenceSessions sessions, WalFiles files) {
+  private static final Logger LOG = LoggerFactory.getLogger(StandbyFence.class);
+
   /** Faster polling would take CPU time from the processes that it waits for. */
   private static final Duration POLL = Duration.ofMillis(2);
 
@@ -103,6 +109,8 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions, WalFiles 
     var ended = new HashSet<ProcessId>();
     var woken = Optional.<ProcessId>empty();
     var replay = new StallDetector<Optional<Lsn>>(MOVES_WITHIN);
+    var conflicts = new RecoveryConflicts();
+    var hasResumed = false;
     while (true) {
       var asleep = woken.flatMap(ProcessId::sleep);
       var state = sessions.state();
@@ -133,7 +141,7 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions, WalFiles 
       replay.observe(state.replayed(), System.nanoTime());
       var isLate = System.nanoTime() >= replayUntil;
       if (receivers == 0
-          && isLate
+          && (isLate || state.hasBacklog())
           && !state.replayIsHeld()
           && replay.isAdvancing(System.nanoTime())) {
         try {
@@ -142,10 +150,17 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions, WalFiles 
           return needsStop("could not read the WAL: " + e.getMessage());
         }
       }
-      // Give up at once on paused replay; a delay or a conflict may end soon. Replay that only
-      // lacks CPU or disk time gets longer, because a restart needs much more of both.
+      if (state.replayIsPaused() && !hasResumed) {
+        LOG.warn("resuming paused WAL replay, because PostgreSQL must be fenced");
+        hasResumed = true;
+        sessions.resumeReplay();
+        ServerProcesses.wakeReplay(running.process());
+      } else if (isLate && state.startupWait().isPresent()) {
+        sessions.end(conflicts);
+      }
+      // Replay that only lacks CPU or disk time gets longer: a restart needs much more of both.
       var givesUp = state.replayIsBlocked() ? isLate : System.nanoTime() >= slowUntil;
-      if (receivers == 0 && (state.replayIsPaused() || givesUp)) {
+      if (receivers == 0 && givesUp) {
         return needsStop("WAL replay did not finish; it is waiting for " + waiting(state));
       }
       pause();

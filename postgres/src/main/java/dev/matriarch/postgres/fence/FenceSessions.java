@@ -5,9 +5,11 @@ import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.sql.MemberSlots;
+import dev.matriarch.postgres.sql.RecoveryConflicts;
 import dev.matriarch.postgres.sql.ReplicationProtocol;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.status.ReplayLead;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -73,13 +75,7 @@ final class FenceSessions implements AutoCloseable {
     private static final String IDLE = "RecoveryRetrieveRetryInterval";
     private static final String PAUSED = "RecoveryPause";
     private static final Set<String> HELD = Set.of("RecoveryApplyDelay", PAUSED);
-    private static final Set<String> BLOCKED =
-        Set.of(
-            "RecoveryConflictSnapshot",
-            "RecoveryConflictTablespace",
-            "BufferPin",
-            "relation",
-            "RestoreCommand");
+    private static final Set<String> BLOCKED = Set.of("RecoveryApplyDelay", "RestoreCommand");
 
     /** Whether replay has reached the end of the WAL on disk, and is waiting to retry. */
     boolean startupIsIdle() {
@@ -101,9 +97,14 @@ final class FenceSessions implements AutoCloseable {
       return startupWait.filter(HELD::contains).isPresent();
     }
 
-    /** Replay is held, or waits for a conflicting query or for the archive. */
+    boolean hasBacklog() {
+      return received.flatMap(end -> replayed.map(it -> it.bytesBehind(end))).orElse(0L)
+          > ReplayLead.BACKLOG_BYTES;
+    }
+
+    /** Replay waits for a delay or for the archive, which a fence cannot end. */
     boolean replayIsBlocked() {
-      return replayIsHeld() || startupWait.filter(BLOCKED::contains).isPresent();
+      return startupWait.filter(BLOCKED::contains).isPresent();
     }
   }
 
@@ -168,6 +169,14 @@ final class FenceSessions implements AutoCloseable {
     var _ = local.release();
     walSender.release().ifPresentOrElse(PgConnection::closeLater, walSender::close);
     return connection;
+  }
+
+  void resumeReplay() throws SQLException {
+    Sql.execute(local.get(), "SELECT pg_wal_replay_resume()");
+  }
+
+  void end(RecoveryConflicts conflicts) throws SQLException {
+    conflicts.end(local.get());
   }
 
   State state() throws SQLException {

@@ -262,14 +262,14 @@ class FenceLifeTest {
     for (var afterMs = 0; afterMs <= 240; afterMs += 40) {
       try (var writer = new SyncWriter(a, "b")) {
         writer.awaitMore(5);
-        b.node.execute("SELECT pg_wal_replay_pause()");
-        eventually(() -> b.startupWaitsFor().equals("RecoveryPause"));
+        delayReplay("1h", "RecoveryApplyDelay"); // so that the fence needs a restart
         writer.awaitMore(5);
 
         var result = cancelled(Duration.ofMillis(afterMs));
 
         assertThat(result).isNotInstanceOf(Result.NotFenced.class);
         var again = b.fenced();
+        delayReplay("0", "RecoveryRetrieveRetryInterval");
         writer.assertNothingLost(again.position(), b.node);
         if (result instanceof Result.Fenced(var position, _, _, _, _)) {
           assertThat(again.position()).isEqualTo(position);
@@ -278,6 +278,12 @@ class FenceLifeTest {
       b.release(a);
       awaitStreaming(b.node, a);
     }
+  }
+
+  private void delayReplay(String delay, String waitEvent) throws Exception {
+    b.node.configure("recovery_min_apply_delay = '%s'".formatted(delay));
+    b.node.execute("SELECT pg_reload_conf()");
+    eventually(() -> b.startupWaitsFor().equals(waitEvent));
   }
 
   /** Cancels fencing as an actor does, by interrupting its thread. */

@@ -133,7 +133,7 @@ class StandbyFenceTest {
   }
 
   @Test
-  void whileReplayIsPausedTheStandbyIsStopped() throws Exception {
+  void pausedReplayIsResumed() throws Exception {
     try (var writer = new SyncWriter(a, "b")) {
       writer.awaitMore(5);
       b.node.execute("SELECT pg_wal_replay_pause()");
@@ -141,9 +141,13 @@ class StandbyFenceTest {
       // They are acknowledged, since they are on the standby's disk.
       writer.awaitMore(20);
 
-      var fenced = b.fencedWhileHeld();
+      var fenced =
+          FencedNode.fenced(
+              b.fence.fence(
+                  new Limits(Duration.ofSeconds(1), Duration.ofSeconds(2), PgFixture.PATIENCE)));
 
-      assertThat(fenced.how()).isEqualTo(How.BY_STOP);
+      assertThat(fenced.how()).as(fenced.detail()).isEqualTo(How.IN_PLACE);
+      eventually(() -> b.startupWaitsFor().equals("RecoveryRetrieveRetryInterval"));
       writer.assertNothingLost(fenced.position(), b.node);
       assertThat(b.position()).isEqualTo(fenced.position());
       b.release(a);
@@ -199,7 +203,7 @@ class StandbyFenceTest {
   }
 
   @Test
-  void whileAQueryHoldsReplayUpTheStandbyIsStopped() throws Exception {
+  void aQueryThatBlocksReplayIsTerminated() throws Exception {
     b.node.configure("max_standby_streaming_delay = -1", "hot_standby_feedback = off");
     b.node.execute("SELECT pg_reload_conf()");
     a.execute("CREATE TABLE old AS SELECT generate_series(1, 100) AS n");
@@ -216,9 +220,13 @@ class StandbyFenceTest {
       eventually(() -> b.startupWaitsFor().equals("RecoveryConflictSnapshot"));
       writer.awaitMore(20);
 
-      var fenced = b.fencedWhileHeld();
+      var fenced =
+          FencedNode.fenced(
+              b.fence.fence(
+                  new Limits(Duration.ofSeconds(1), Duration.ofSeconds(2), PgFixture.PATIENCE)));
 
-      assertThat(fenced.how()).isEqualTo(How.BY_STOP);
+      assertThat(fenced.how()).as(fenced.detail()).isEqualTo(How.IN_PLACE);
+      eventually(() -> b.startupWaitsFor().equals("RecoveryRetrieveRetryInterval"));
       writer.assertNothingLost(fenced.position(), b.node);
     }
   }

@@ -19,6 +19,7 @@ import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Generation;
+import dev.matriarch.protocol.status.ReplayLead;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -218,9 +219,10 @@ public final class Probe {
    * long.
    */
   private Seen up(InstanceStatus status) {
-    if (status.role() instanceof InstanceStatus.Standby) {
+    if (status.role() instanceof InstanceStatus.Standby standby) {
       if (Files.exists(host.dataDir().resolve("promote"))) {
-        return new Seen.Promoting();
+        return new Seen.Promoting(
+            Optional.of(standby).filter(it -> it.toReplay() > ReplayLead.BACKLOG_BYTES));
       }
       consistent();
     }

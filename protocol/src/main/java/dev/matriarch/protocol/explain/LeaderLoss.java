@@ -7,6 +7,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.ReplayLead;
 import dev.matriarch.protocol.status.SuccessorRules;
 import dev.matriarch.protocol.timeline.WalLoss;
 import java.time.Duration;
@@ -53,7 +54,10 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
             .filter(
                 it -> cluster.leads(it.node()) || CandidateReasons.of(cluster, it.node()).holds())
             .toList();
-    return SuccessorRules.best(leader, able, _ -> true, byWal(cluster))
+    var lead =
+        new ReplayLead(
+            cluster.set(), cluster.record().filter(ClusterRecord::isElected).isPresent());
+    return SuccessorRules.soonest(leader, able, _ -> true, lead, byWal(cluster))
         .flatMap(cluster::status)
         .map(it -> withSuccessor(cluster, leader, it))
         .orElseGet(
@@ -84,15 +88,42 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     var isSafe = cluster.set().isPresent(); // a set of one member has no successor
     var bytes = isSafe ? 0 : lostBytes(cluster, leader, successor);
     var lost = isSafe ? "no acknowledged commit would be lost" : lost(bytes);
+    var promoted =
+        successor.toReplay() > ReplayLead.BACKLOG_BYTES
+            ? "promoted after replaying %s of WAL".formatted(amount(successor.toReplay()))
+            : "promoted";
     var outcome =
         RehearsalReasons.unverified(cluster, successor)
-            .map(it -> "would probably be promoted, and %s (%s)".formatted(lost, it))
-            .orElse("would be promoted, and " + lost);
+            .map(it -> "would probably be %s, and %s (%s)".formatted(promoted, lost, it))
+            .orElse("would be %s, and %s".formatted(promoted, lost));
     return new LeaderLoss(
         leader,
         Optional.of(successor.node()),
         bytes,
-        "%s%s %s".formatted(begin(leader), successor.node(), outcome));
+        "%s%s %s".formatted(begin(leader), successor.node(), outcome)
+            + commitDelay(cluster, leader, successor));
+  }
+
+  /** A standby streams from the new primary only after it has replayed what it has. */
+  private static String commitDelay(
+      ExplanationFacts cluster, NodeId leader, MemberStatus successor) {
+    return cluster
+        .set()
+        .filter(set -> set.copies() > 1)
+        .flatMap(set ->
+            cluster.view().members().values().stream()
+                .filter(it ->
+                    it.isIn(set)
+                        && !it.node().equals(leader)
+                        && !it.node().equals(successor.node()))
+                .sorted(Comparator.comparingLong(MemberStatus::toReplay))
+                .skip(set.copies() - 2L)
+                .findFirst())
+        .filter(it -> it.toReplay() > ReplayLead.BACKLOG_BYTES)
+        .map(it ->
+            "; commits could then wait for %s, which has %s of WAL to replay"
+                .formatted(it.node(), amount(it.toReplay())))
+        .orElse("");
   }
 
   private static String lost(long bytes) {

@@ -50,6 +50,7 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
             && !rebuilding
             && !node.eligibility().isBackingOff(now)
             && obstacle(node, now).isEmpty()
+            && node.replay().faster().isEmpty()
             && !SlotRules.yields(node, now);
     var primaryOn = primaryOn();
     return new LocalPostgres(

@@ -69,6 +69,11 @@ public final class MemberReport {
   public static MemberStatus of(NodeState node, Agent agent, Duration now) {
     var status = node.postgres().status();
     var standby = node.postgres().standby();
+    var replaying =
+        node.postgres()
+            .seen()
+            .flatMap(
+                it -> it instanceof Observation.Seen.Promoting(var backlog) ? backlog : standby);
     var primary = node.postgres().primary();
     var pending = status.map(InstanceStatus::pendingRestart).filter(it -> !it.isEmpty());
     var conditions = conditions(node, agent, now);
@@ -84,8 +89,8 @@ public final class MemberReport {
                 .map(InstanceStatus.Primary::timeline)
                 .or(() -> standby.map(InstanceStatus.Standby::timeline)))
         .location(primary.map(InstanceStatus.Primary::flushed))
-        .received(standby.map(it -> it.position().lsn()).filter(it -> !it.equals(Lsn.ZERO)))
-        .replayed(standby.flatMap(InstanceStatus.Standby::replayed))
+        .received(replaying.map(it -> it.position().lsn()).filter(it -> !it.equals(Lsn.ZERO)))
+        .replayed(replaying.flatMap(InstanceStatus.Standby::replayed))
         .replicationState(standby.flatMap(it -> replicationState(node, it)))
         .systemIdentifier(
             status

@@ -27,6 +27,7 @@ import dev.matriarch.protocol.lifecycle.state.server.Failures;
 import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
 import dev.matriarch.protocol.lifecycle.state.server.Health;
 import dev.matriarch.protocol.lifecycle.state.server.Rejoining;
+import dev.matriarch.protocol.lifecycle.state.server.ReplayWatch;
 import dev.matriarch.protocol.lifecycle.state.server.Retries;
 import dev.matriarch.protocol.lifecycle.state.server.SeenPostgres;
 import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
@@ -77,6 +78,7 @@ final class NodeTurn {
   Health health;
   Cures cures;
   SlotWatch slots;
+  ReplayWatch replay;
   ClientRoutes clients;
   ElectionRequests requests;
   Reported reported;
@@ -114,6 +116,7 @@ final class NodeTurn {
     health = state.health();
     cures = state.cures();
     slots = state.slots();
+    replay = state.replay();
     clients = state.clients();
     requests = state.requests();
     reported = state.reported();
@@ -149,6 +152,7 @@ final class NodeTurn {
         health,
         cures,
         slots,
+        replay,
         clients,
         requests,
         reported);

@@ -90,7 +90,7 @@ final class SlotRules {
    * The head start begins when an election can. In asynchronous mode that is when the lease has
    * expired; with etcd each member waits for that by its own last read.
    */
-  private static Duration endOfHeadStart(NodeTurn turn, NodeState node) {
+  static Duration endOfHeadStart(NodeTurn turn, NodeState node) {
     var end = turn.after(HEAD_START);
     if (node.record().filter(ClusterRecord::isElected).isEmpty()) {
       return end.plus(node.dynamic().loopWait());

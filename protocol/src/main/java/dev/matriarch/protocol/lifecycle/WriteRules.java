@@ -144,7 +144,8 @@ public final class WriteRules {
             tenure.confirmed(),
             node.syncSet(),
             node.dynamic().maximumLagOnFailoverBytes(),
-            needsRoom));
+            needsRoom),
+        node.replayLead().isElected());
   }
 
   private static WritePath path(NodeState node, Duration now) {

@@ -106,6 +106,11 @@ public record InstanceStatus(
       return walReceiver.filter(it -> it.status().equals("streaming")).isPresent();
     }
 
+    /** Bytes of WAL that it has received and not replayed. */
+    public long toReplay() {
+      return replayed.map(it -> it.bytesBehind(position().lsn())).orElse(0L);
+    }
+
     /** The end of the WAL that it has, as far as is known. */
     public Position position() {
       var end = received.orElse(Lsn.ZERO);

@@ -134,8 +134,16 @@ public record Observation(
      */
     record Up(InstanceStatus status, boolean needsHigherLimits) implements Seen {}
 
-    /** A standby that was told to promote itself. */
-    record Promoting() implements Seen {}
+    /**
+     * A standby that was told to promote itself.
+     *
+     * @param replaying its status, if the promotion waits for a replay backlog
+     */
+    record Promoting(Optional<InstanceStatus.Standby> replaying) implements Seen {
+      public Promoting() {
+        this(Optional.empty());
+      }
+    }
 
     /**
      * A postmaster that does not answer.

@@ -50,6 +50,17 @@ public final class SuccessorRules {
             .thenComparing(BY_REPORTED_POSITION));
   }
 
+  /** As {@link #best}, among the members that would accept writes soonest after a failure. */
+  public static Optional<NodeId> soonest(
+      NodeId leader,
+      Collection<MemberStatus> members,
+      Predicate<MemberStatus> able,
+      ReplayLead lead,
+      Comparator<MemberStatus> byWal) {
+    var others = members.stream().filter(it -> !it.node().equals(leader)).filter(able).toList();
+    return best(leader, members, lead.soonest(others)::contains, byWal);
+  }
+
   /**
    * Chooses the member with the most WAL. Ties go to the higher priority, then the leader's site,
    * then the first name. A member is skipped if another {@linkplain MemberStatus#isPreferredTo is

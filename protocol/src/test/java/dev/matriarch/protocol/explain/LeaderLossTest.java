@@ -58,6 +58,21 @@ class LeaderLossTest {
   }
 
   @Test
+  void aReplayBacklogChangesTheSuccessorAndIsNamed() {
+    var slow = new One(B).end(200 << 20);
+    slow.toReplay = 105 << 20;
+    var fast = new One(C).end((200 << 20) - 8);
+    var members = healthy().hears(new One(A).primary().end(200 << 20)).hears(slow).hears(fast);
+
+    assertThat(text(members))
+        .as("asynchronous mode keeps the most WAL")
+        .contains("b would be promoted after replaying 105 MB of WAL, and");
+    assertThat(text(members.set(Optional.of(set(2, A, B, C)))))
+        .contains("c would be promoted, and")
+        .endsWith("; commits could then wait for b, which has 105 MB of WAL to replay");
+  }
+
+  @Test
   void amongEqualsThePriorityDecides() {
     assertThat(loss(healthy().hears(new One(C).tags(Map.of("failover_priority", 2)))).successor())
         .contains(C);

@@ -23,6 +23,7 @@ import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
 import dev.matriarch.protocol.lifecycle.state.server.Health;
 import dev.matriarch.protocol.lifecycle.state.server.KnownData;
 import dev.matriarch.protocol.lifecycle.state.server.Rejoining;
+import dev.matriarch.protocol.lifecycle.state.server.ReplayWatch;
 import dev.matriarch.protocol.lifecycle.state.server.Retries;
 import dev.matriarch.protocol.lifecycle.state.server.SeenPostgres;
 import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
@@ -40,6 +41,7 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.Hold;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.ReplayLead;
 import dev.matriarch.protocol.sync.CrossSite;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
@@ -83,6 +85,7 @@ public record NodeState(
     Health health,
     Cures cures,
     SlotWatch slots,
+    ReplayWatch replay,
     ClientRoutes clients,
     ElectionRequests requests,
     Reported reported) {
@@ -117,6 +120,7 @@ public record NodeState(
         Health.UNKNOWN,
         Cures.NONE,
         SlotWatch.NONE,
+        ReplayWatch.NONE,
         ClientRoutes.NONE,
         ElectionRequests.NONE,
         Reported.NOTHING);
@@ -185,6 +189,10 @@ public record NodeState(
 
   public boolean isSynchronous() {
     return syncSet().isPresent();
+  }
+
+  public ReplayLead replayLead() {
+    return new ReplayLead(syncSet(), record().filter(ClusterRecord::isElected).isPresent());
   }
 
   /** The configured policy, with the sites as {@code leader} would see them. */

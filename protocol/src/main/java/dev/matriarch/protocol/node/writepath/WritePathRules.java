@@ -20,6 +20,7 @@ import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.ReplayLead;
 import dev.matriarch.protocol.status.SuccessorRules;
 import java.time.Duration;
 import java.util.Collection;
@@ -52,11 +53,8 @@ public final class WritePathRules {
    */
   private static final Duration HAND_OVER_IS_FASTER = Duration.ofSeconds(3);
 
-  /**
-   * Bytes. Fencing stops a standby with a larger replay backlog, which then replays from an earlier
-   * position.
-   */
-  private static final long REPLAYED_BY_A_FENCE = 32L << 20;
+  /** Bytes. With a larger replay backlog, a promotion may take longer than crash recovery. */
+  private static final long QUICKLY_REPLAYED = 32L << 20;
 
   private WritePathRules() {}
 
@@ -139,7 +137,7 @@ public final class WritePathRules {
         && instance instanceof Instance.Stopped
         && room != WalDiskState.FREED
         && left >= sync.copies()
-        && toReplay <= REPLAYED_BY_A_FENCE;
+        && toReplay <= QUICKLY_REPLAYED;
   }
 
   /** Decides whether the leader stays, restarts PostgreSQL or steps down. */
@@ -369,8 +367,8 @@ public final class WritePathRules {
 
   /** The best failover candidate among the eligible standbys that were streaming. */
   public static Optional<NodeId> successor(
-      Collection<MemberStatus> members, Requirements requirements) {
-    return SuccessorRules.best(
+      Collection<MemberStatus> members, Requirements requirements, boolean isElected) {
+    return SuccessorRules.soonest(
         requirements.self(),
         members,
         it ->
@@ -378,6 +376,7 @@ public final class WritePathRules {
                 && it.inability().isEmpty()
                 && (!requirements.room() || it.ability().filter(Ability::roomForWal).isPresent())
                 && holdsEnough(it, requirements),
+        new ReplayLead(requirements.sync(), isElected),
         Comparator.comparing(it -> requirements.heldBy(it).orElse(Lsn.ZERO)));
   }
 

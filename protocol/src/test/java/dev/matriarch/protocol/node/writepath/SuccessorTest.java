@@ -42,7 +42,7 @@ class SuccessorTest extends HaPolicySpace {
     var requirements =
         new WritePathRules.Requirements(
             ME, Optional.of(new Lsn(1000)), Set.of(OTHER), Map.of(), Optional.empty(), 100, false);
-    assertThat(WritePathRules.successor(List.of(silent(OTHER), silent(THIRD)), requirements))
+    assertThat(WritePathRules.successor(List.of(silent(OTHER), silent(THIRD)), requirements, true))
         .contains(OTHER);
   }
 
@@ -69,7 +69,8 @@ class SuccessorTest extends HaPolicySpace {
         new WritePathRules.Requirements(
             ME, Optional.of(new Lsn(1000)), Set.of(), Map.of(), Optional.of(set), 100, false);
     assertThat(
-            WritePathRules.successor(List.of(member(OTHER, 990), member(THIRD, 10)), requirements))
+            WritePathRules.successor(
+                List.of(member(OTHER, 990), member(THIRD, 10)), requirements, true))
         .contains(THIRD);
   }
 
@@ -77,12 +78,13 @@ class SuccessorTest extends HaPolicySpace {
   void whereNobodyWasSeenToStreamFromANewLeaderItsSetTakesOver() {
     var set = new SyncSet(Set.of(new Incarnation(ME, 1), new Incarnation(OTHER, 1)), 2);
     var members = List.of(silent(OTHER), silent(THIRD));
-    assertThat(WritePathRules.successor(members, after(Set.of(), Optional.of(set))))
+    assertThat(WritePathRules.successor(members, after(Set.of(), Optional.of(set)), true))
         .contains(OTHER);
-    assertThat(WritePathRules.successor(members, after(Set.of(THIRD), Optional.of(set))))
+    assertThat(WritePathRules.successor(members, after(Set.of(THIRD), Optional.of(set)), true))
         .as("it had lost the stream before")
         .isEmpty();
-    assertThat(WritePathRules.successor(members, after(Set.of(), Optional.empty()))).isEmpty();
+    assertThat(WritePathRules.successor(members, after(Set.of(), Optional.empty()), true))
+        .isEmpty();
   }
 
   private static WritePathRules.Requirements after(Set<NodeId> streamed, Optional<SyncSet> sync) {
@@ -94,7 +96,8 @@ class SuccessorTest extends HaPolicySpace {
     return WritePathRules.successor(
         List.of(members),
         new WritePathRules.Requirements(
-            ME, Optional.of(new Lsn(1000)), Set.of(), Map.of(), Optional.empty(), 100, room));
+            ME, Optional.of(new Lsn(1000)), Set.of(), Map.of(), Optional.empty(), 100, room),
+        true);
   }
 
   private static MemberStatus member(NodeId node, long end) {

@@ -57,6 +57,7 @@ public final class Node {
   public static final String OPERATOR = "operator";
   private static final String PASSWORDS = "passwords";
   private static final String WAL = "wal";
+  private static final String PREWARM = "prewarm";
   private static final String SETTINGS = "settings";
   private static final String CERTIFICATES = "certificates";
 
@@ -213,6 +214,14 @@ public final class Node {
     host.ifPresent(it -> context.watch(context.spawn(wal.behavior(it.dataDir()), WAL)));
     supervisor =
         context.spawn(Supervisor.create(node, host, wal::of, election, publisher), "supervisor");
+    host.map(it ->
+            Prewarming.create(
+                it,
+                Peers.of(system, book, PREWARM),
+                parts.view()::get,
+                publisher.warmth(),
+                publisher.problems()))
+        .ifPresent(it -> context.watch(context.spawn(it, PREWARM)));
     var trials =
         new SettingsExchange(
             self,

@@ -37,6 +37,7 @@ import dev.matriarch.protocol.operator.request.SourceRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverSchedule;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
+import dev.matriarch.protocol.prewarm.PrewarmRules;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -400,7 +401,9 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       carryOut(request, false, replyTo::tell);
       return;
     }
-    var id = waiting(request.kind().noun(), replyTo);
+    var patience = patience(request);
+    var id =
+        waiting(replyTo::tell, OperatorAnswer.unknown(request.kind().noun(), patience), patience);
     peer.get().tell(new Forwarded(id, with.self(), request));
   }
 
@@ -413,8 +416,9 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   private void carryOut(
       SwitchoverRequest request, boolean elsewhere, Consumer<OperatorAnswer> reply) {
     // The supervisor gives up on another agent after the same time, and its answer says more.
-    var late = OperatorAnswer.unknown(request.kind().noun(), patience());
-    var id = waiting(reply, late, elsewhere ? patience().plus(TICK) : patience());
+    var patience = patience(request);
+    var late = OperatorAnswer.unknown(request.kind().noun(), patience);
+    var id = waiting(reply, late, elsewhere ? patience.plus(TICK) : patience);
     switching++;
     with.supervisor()
         .tell(new Supervisor.Switch(request, elsewhere, replyAs(it -> new SwitchedOver(id, it))));
@@ -422,6 +426,13 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private Optional<NodeView> view() {
     return with.view().get();
+  }
+
+  private Duration patience(SwitchoverRequest request) {
+    return patience()
+        .plus(
+            PrewarmRules.longestWait(
+                request, view().map(NodeView::settings).orElse(with.bootstrap())));
   }
 
   private Duration patience() {

@@ -58,6 +58,7 @@ import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.RestoreTestReport;
+import dev.matriarch.protocol.status.Warmth;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -500,7 +501,8 @@ class WireMessageTest {
         Optional.empty(),
         Optional.empty(),
         Optional.of(List.of(ConditionCode.DISK_LOW.of("is low on space").advise("Add some"))),
-        Optional.empty());
+        Optional.empty(),
+        Optional.of(new Warmth(3, 2, 1)));
   }
 
   private static MemberStatus emptyStatus() {

@@ -135,6 +135,7 @@ class DefaultsTest {
                 Optional.empty(),
                 RoutingSettings.NONE,
                 Security.OFF,
+                0,
                 0));
   }
 

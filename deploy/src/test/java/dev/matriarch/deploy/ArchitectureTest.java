@@ -228,7 +228,7 @@ class ArchitectureTest {
         .areTopLevelClasses()
         .should()
         .haveNameMatching(
-            ".*\\.(Node|Supervisor|Election|Members|Operator|Passwords|WireMessage|SettingsExchange"
+            ".*\\.(Node|Supervisor|Election|Members|Operator|Passwords|Prewarming|WireMessage|SettingsExchange"
                 + "|WalExchange|CertificateExchange|LeadershipActors|NodeShutdown|package-info)")
         .check(OURS);
   }

@@ -328,6 +328,7 @@ public final class Views {
         Optional.empty(),
         RoutingSettings.NONE,
         Security.OFF,
+        0,
         0);
   }
 

@@ -34,6 +34,7 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Service;
 import dev.matriarch.protocol.status.Silence;
+import dev.matriarch.protocol.status.Warmth;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -72,6 +73,7 @@ public final class StatusPublisher {
   private final Latest<Optional<ScheduledRestart>> scheduled;
   private final Problems problems = new Problems();
   private final Problems ofProcess;
+  private final Latest<Optional<Warmth>> warmth = new Latest<>(Optional.empty());
   private final ConditionLog conditions = new ConditionLog();
   private Map<Condition.Key, Long> since = Map.of();
   private Duration judgeAt = Duration.ZERO;
@@ -102,6 +104,10 @@ public final class StatusPublisher {
 
   public Problems problems() {
     return problems;
+  }
+
+  public Latest<Optional<Warmth>> warmth() {
+    return warmth;
   }
 
   public ConditionLog conditions() {
@@ -168,7 +174,8 @@ public final class StatusPublisher {
                 .toList(),
             upkeep.archiveBacklog(),
             upkeep.backup(),
-            upkeep.files().serverLog());
+            upkeep.files().serverLog(),
+            warmth.get());
     var status = MemberReport.of(node, details, now);
     if (!toldMembers.equals(Optional.of(status))) {
       toldMembers = Optional.of(status);

@@ -81,6 +81,7 @@ final class NewCluster {
     for (var layer :
         List.<Map<String, ?>>of(
             Map.of("postgresql", Map.of("pg_hba", defaultHba())),
+            Map.of("prewarm", true),
             origin.dynamic(defaultHba()),
             options.isStrict() ? Map.of("synchronous_mode_strict", true) : Map.of(),
             options.dynamic(name, members))) {

@@ -143,6 +143,7 @@ class SetupCommandsTest {
     assertThat(succeeds("init main 192.0.2.1 192.0.2.2 192.0.2.3 --dir ./c"))
         .contains("100% of its host");
     assertThat(dynamic(written("node1")).hostPercent()).isEqualTo(100);
+    assertThat(dynamic(written("node1")).prewarmRate()).isEqualTo(16 << 20);
     succeeds("init trial pg1 pg2 --witness pg3 --compose --dir ./trial");
     assertThat(text("trial/pg1/matriarch.yml")).contains("host_percent: 50");
   }

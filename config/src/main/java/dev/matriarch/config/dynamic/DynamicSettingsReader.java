@@ -145,7 +145,8 @@ public final class DynamicSettingsReader {
             StandbyClusterKeys.read(root, warnings, unused),
             RoutingKeys.read(root, warnings, unused),
             security(root, unused),
-            hostPercent(postgresql));
+            hostPercent(postgresql),
+            prewarmRate(root));
     postgresql.finish(unusedOfPostgres(), unused);
     root.finish(UNUSED, unused);
     return new Reading(settings, warnings, unused);
@@ -167,6 +168,17 @@ public final class DynamicSettingsReader {
         key.startsWith("postgresql.")
             || NearestKey.of(key, ours, Math.max(1, key.length() / 4)).isPresent());
     return foreign;
+  }
+
+  private static long prewarmRate(DynamicValues root) {
+    var rate =
+        root.read(
+                "prewarm_rate",
+                "16MB",
+                "a size of at least 1MB",
+                json -> Quantity.bytes(json).filter(it -> it >= 1 << 20))
+            .orElse(16L << 20);
+    return root.flag("prewarm", false) ? rate : 0;
   }
 
   private static int hostPercent(DynamicValues postgresql) {

@@ -15,6 +15,7 @@ import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
+import dev.matriarch.protocol.status.Warmth;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -186,11 +187,22 @@ final class ClusterJson {
           .flatMap(_ -> member.upstream())
           .ifPresent(it -> row.put("upstream", it.value()));
       member.rehearsal().ifPresent(it -> row.put("rehearsal", stateOf(it)));
+      member.warmth().ifPresent(it -> row.put("prewarm", prewarm(it)));
       putLag(row, "receive_lsn", "receive_lag", snapshot, member, member.received());
       putLag(row, "replay_lsn", "replay_lag", snapshot, member, member.replayed());
       putLag(row, "lsn", "lag", snapshot, member, member.newest());
     }
     return row;
+  }
+
+  private static Map<String, Object> prewarm(Warmth warmth) {
+    var json = new LinkedHashMap<String, Object>();
+    json.put("percent", warmth.percent());
+    json.put("hot_bytes", warmth.hotBytes());
+    json.put("cached_bytes", warmth.cachedBytes());
+    json.put("pending_bytes", warmth.pendingBytes());
+    json.put("in_progress", warmth.isRising());
+    return json;
   }
 
   private static String stateOf(Rehearsal rehearsal) {

@@ -117,7 +117,8 @@ record Inspection(TestCluster cluster, Terminal terminal) {
                 .get()
                 .matches(
                     promisesFailover
-                        ? ".* would be promoted, and no acknowledged commit would be lost"
+                        ? ".* would be promoted, and no acknowledged commit would be lost(; its"
+                              + " cache .*)?"
                         : ".* no (automatic )?failover.*"),
         forecast);
   }

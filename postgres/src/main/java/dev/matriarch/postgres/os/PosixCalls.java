@@ -36,6 +36,7 @@ public final class PosixCalls {
   public static final int SIGCONT = 18;
   public static final int SIGSTOP = 19;
 
+  private static final int O_RDONLY = 0;
   private static final int O_WRONLY = 1;
   private static final int O_RDWR = 2;
   private static final int O_NONBLOCK = 0x800;
@@ -127,6 +128,10 @@ public final class PosixCalls {
   /** Opens a device, or a pipe that stands in for one and may lack a reader; never waits. */
   public static int openForBoth(String path) {
     return open(path, O_RDWR);
+  }
+
+  public static int openForReading(String path) {
+    return open(path, O_RDONLY);
   }
 
   private static int open(String path, int mode) {

@@ -101,6 +101,10 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
         Optional.of(successor.node()),
         bytes,
         "%s%s %s".formatted(begin(leader), successor.node(), outcome)
+            + successor
+                .warmth()
+                .map(it -> "; its cache is %d%% warm".formatted(it.percent()))
+                .orElse("")
             + commitDelay(cluster, leader, successor));
   }
 

@@ -34,6 +34,7 @@ import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.Procedure;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
+import dev.matriarch.protocol.status.Warmth;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -64,7 +65,8 @@ public final class MemberReport {
       List<Condition> conditions,
       Optional<ArchiveBacklog> archiveBacklog,
       Optional<BackupReport> backup,
-      Optional<String> serverLog) {}
+      Optional<String> serverLog,
+      Optional<Warmth> warmth) {}
 
   public static MemberStatus of(NodeState node, Agent agent, Duration now) {
     var status = node.postgres().status();
@@ -140,6 +142,7 @@ public final class MemberReport {
         .procedure(node.replacement().procedure().map(Procedure::command))
         .conditions(Optional.of(conditions))
         .serverLog(agent.serverLog())
+        .warmth(agent.warmth())
         .build();
   }
 

@@ -16,8 +16,10 @@ import dev.matriarch.protocol.operator.SwitchoverView;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.prewarm.PrewarmRules;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.Warmth;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
 import java.util.List;
@@ -47,6 +49,14 @@ final class SwitchoverRules {
   }
 
   static void asked(NodeTurn turn, NodeInput.SwitchoverAsked asked) {
+    if (asked.request().kind() == SwitchoverRequest.Kind.FAILOVER) {
+      turn.switchover
+          .filter(it -> it.step() == SwitchoverStep.AWAIT_PREWARM)
+          .filter(_ ->
+              !(SwitchoverPolicy.judge(asked.request(), view(turn.node()))
+                  instanceof SwitchoverPolicy.Verdict.Refuse))
+          .ifPresent(it -> new SwitchoverRules(turn, it).fail("a failover was requested"));
+    }
     var node = turn.node();
     var request = asked.request();
     var self = node.self();
@@ -124,6 +134,14 @@ final class SwitchoverRules {
             EarlyFollowing.of(successor, others(turn.node()).values(), turn.node().syncSet())
                 .map(it -> new SwitchoverOrder(successor, Optional.of(it), Optional.empty()));
       }
+      case AWAIT_PREWARM -> {
+        risingWarmth()
+            .ifPresent(it ->
+                turn.info(
+                    "switchover: waiting up to %d s for %s to prewarm its cache, which is %d%% warm"
+                        .formatted(prewarmWait().toSeconds(), successor, it.percent())));
+        check();
+      }
       case CHECK_SUCCESSOR, AWAIT_QUORUM, HOLD_CLIENTS -> check();
       case STEP_DOWN -> {
         stepDown();
@@ -144,6 +162,11 @@ final class SwitchoverRules {
     switch (current.step()) {
       case CHECKPOINT, STEP_DOWN, FORCE_ELECTION -> {}
       case CHECK_SUCCESSOR -> proceedUnlessRefused();
+      case AWAIT_PREWARM -> {
+        if (risingWarmth().isEmpty()) {
+          proceed();
+        }
+      }
       case AWAIT_QUORUM -> {
         if (isUrgent() || !isQuorumGrowing(turn.node()) || hasLasted(STANDBYS_TIMEOUT)) {
           proceed();
@@ -165,11 +188,28 @@ final class SwitchoverRules {
                   plan.request().kind(),
                   plan.request().candidate().orElse(primary.get()),
                   primary.get()));
-        } else if (hasLasted(patience)) {
+        } else if (hasLasted(patience.plus(prewarmWait()))) {
           fail("the leader did not step down. See the leader's log.");
         }
       }
     }
+  }
+
+  private Duration prewarmWait() {
+    return PrewarmRules.longestWait(plan.request(), turn.dynamic);
+  }
+
+  /** The successor's warmth, as long as the switchover waits for it. */
+  private Optional<Warmth> risingWarmth() {
+    return turn.members
+        .of(successor)
+        .flatMap(MemberStatus::warmth)
+        .filter(Warmth::isRising)
+        .filter(_ ->
+            !hasLasted(prewarmWait())
+                && turn.node().holdsLease()
+                && !turn.stop.asked()
+                && !turn.node().isLost(successor, turn.now));
   }
 
   private boolean isUrgent() {

@@ -35,6 +35,8 @@ import java.util.SortedMap;
  * @param backup present if the leader watches a pgBackRest stanza
  * @param standbyCluster present if this cluster replicates another one
  * @param hostPercent the share of its host for which each member sizes PostgreSQL; zero: none does
+ * @param prewarmRate the bytes per second at which standbys read the leader's hot data; zero: they
+ *     do not
  */
 public record DynamicSettings(
     Duration ttl,
@@ -61,10 +63,11 @@ public record DynamicSettings(
     Optional<StandbyCluster> standbyCluster,
     RoutingSettings routing,
     Security security,
-    int hostPercent) {
+    int hostPercent,
+    long prewarmRate) {
 
   /** Rises with keys and messages that an older agent would ignore. Each agent reports it. */
-  public static final int VERSION = 3;
+  public static final int VERSION = 4;
 
   public DynamicSettings with(SlotSettings other) {
     return new DynamicSettings(
@@ -92,6 +95,7 @@ public record DynamicSettings(
         standbyCluster,
         routing,
         security,
-        hostPercent);
+        hostPercent,
+        prewarmRate);
   }
 }

@@ -61,6 +61,7 @@ import java.util.Set;
  * @param procedure the {@link Procedure#command} that the agent is running
  * @param conditions what only this member can know about itself
  * @param serverLog the path of PostgreSQL's log
+ * @param warmth only on a standby that prewarms its cache
  */
 public record MemberStatus(
     NodeId node,
@@ -102,7 +103,8 @@ public record MemberStatus(
     Optional<List<PoolerReport>> poolers,
     Optional<String> procedure,
     Optional<List<Condition>> conditions,
-    Optional<String> serverLog) {
+    Optional<String> serverLog,
+    Optional<Warmth> warmth) {
 
   /** The replication state of a delayed replica that replays what it holds before it connects. */
   public static final String WAITING = "waiting";

@@ -55,6 +55,7 @@ public final class MemberStatusBuilder {
   private Optional<String> procedure = Optional.empty();
   private Optional<List<Condition>> conditions = Optional.empty();
   private Optional<String> serverLog = Optional.empty();
+  private Optional<Warmth> warmth = Optional.empty();
 
   MemberStatusBuilder(NodeId node) {
     this.node = node;
@@ -255,6 +256,11 @@ public final class MemberStatusBuilder {
     return this;
   }
 
+  public MemberStatusBuilder warmth(Optional<Warmth> value) {
+    warmth = value;
+    return this;
+  }
+
   public MemberStatus build() {
     return new MemberStatus(
         node,
@@ -296,6 +302,7 @@ public final class MemberStatusBuilder {
         poolers,
         procedure,
         conditions,
-        serverLog);
+        serverLog,
+        warmth);
   }
 }

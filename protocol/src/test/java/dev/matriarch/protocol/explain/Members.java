@@ -72,6 +72,7 @@ public final class Members {
         Optional.empty(),
         RoutingSettings.NONE,
         Security.OFF,
+        0,
         0);
   }
 

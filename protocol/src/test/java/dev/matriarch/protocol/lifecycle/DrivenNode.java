@@ -129,7 +129,8 @@ public final class DrivenNode {
             List.of(),
             new TreeMap<>()),
         Security.OFF,
-        0);
+        0,
+        config.containsKey("prewarm") ? 1 << 20 : 0);
   }
 
   /** Every step is taken twice, which shows that it has not changed the state that it was given. */

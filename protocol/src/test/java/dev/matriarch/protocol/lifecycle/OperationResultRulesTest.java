@@ -101,6 +101,7 @@ class OperationResultRulesTest {
             List.of(),
             Optional.empty(),
             Optional.empty(),
+            Optional.empty(),
             Optional.empty());
     assertThat(MemberReport.of(node.state, agent, node.now).rebuilding())
         .contains(new Rebuilding(false, B, why, copied));

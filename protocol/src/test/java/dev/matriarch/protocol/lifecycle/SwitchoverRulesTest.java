@@ -9,9 +9,11 @@ import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.request.SwitchoverStep;
 import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -26,6 +28,7 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.Warmth;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -335,6 +338,60 @@ class SwitchoverRulesTest {
     askThroughEtcd();
     node.pass(PATIENCE);
     assertOver(failed("the leader did not step down. See the leader's log."));
+  }
+
+  @Test
+  void itWaitsUntilTheSuccessorIsWarm() {
+    waitsForPrewarming();
+    node.members(warming(1), C_STREAMS);
+    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+  }
+
+  @Test
+  void itWaitsForPrewarmingAtMostHalfAMinute() {
+    waitsForPrewarming();
+    node.pass(Duration.ofSeconds(29));
+    assertThat(operations()).isEmpty();
+    node.pass(Duration.ofSeconds(1));
+    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+  }
+
+  @Test
+  void turningPrewarmingOffEndsTheWait() {
+    waitsForPrewarming();
+    node.leads(RECORD);
+    assertThat(node.state.switchover().orElseThrow().step())
+        .isNotEqualTo(SwitchoverStep.AWAIT_PREWARM);
+  }
+
+  @Test
+  void aValidFailoverReplacesASwitchoverThatWaitsForPrewarming() {
+    waitsForPrewarming();
+    ask(
+        new SwitchoverRequest(Kind.FAILOVER, Optional.empty(), Optional.of(new NodeId("x"))),
+        false);
+    assertThat(node.answers()).containsExactly(OperatorAnswer.busy());
+    ask(new SwitchoverRequest(Kind.FAILOVER, Optional.empty(), Optional.of(B)), false);
+    assertThat(node.answers()).containsExactly(failed("a failover was requested"));
+    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+  }
+
+  private void waitsForPrewarming() {
+    node = new DrivenNode();
+    node.members(warming(500), C_STREAMS);
+    node.leadsAsPrimary(RECORD.withConfig(Map.of("prewarm", true), 5_000));
+    node.take(
+        new NodeInput.CommitTried(
+            node.now, node.state.commits().attempt().number(), new CommitAnswer.Idle(new Lsn(9))));
+    ask(TO_B, false);
+    assertThat(operations()).isEmpty();
+  }
+
+  private static MemberStatus warming(long pendingMegabytes) {
+    return Statuses.candidate(new Incarnation(B, 2), AT, "0/9")
+        .streaming()
+        .warmth(new Warmth(1L << 30, 0, pendingMegabytes << 20))
+        .build();
   }
 
   private void askThroughEtcd() {

@@ -31,6 +31,7 @@ public final class StatusBuilder {
   private Optional<Ability> ability = Optional.empty();
   private Optional<EarlyFollowers> earlyFollowers = Optional.empty();
   private Optional<SlotReport> slots = Optional.empty();
+  private Optional<Warmth> warmth = Optional.empty();
 
   public StatusBuilder(NodeId node) {
     this.node = node;
@@ -142,6 +143,11 @@ public final class StatusBuilder {
     return this;
   }
 
+  public StatusBuilder warmth(Warmth value) {
+    warmth = Optional.of(value);
+    return this;
+  }
+
   public MemberStatus build() {
     var runs = role != PgRole.UNINITIALIZED;
     return MemberStatus.builder(node)
@@ -168,6 +174,7 @@ public final class StatusBuilder {
         .leaderEnd(leaderEnd)
         .slots(slots)
         .poolers(poolers)
+        .warmth(warmth)
         .build();
   }
 }

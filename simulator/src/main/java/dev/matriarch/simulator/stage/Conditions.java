@@ -82,6 +82,7 @@ public record Conditions(
         Optional.of(SOURCE).filter(_ -> StandbyCluster.isIn(config)),
         RoutingSettings.NONE,
         Security.OFF,
+        0,
         0);
   }
 }

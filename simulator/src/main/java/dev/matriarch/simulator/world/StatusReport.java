@@ -104,6 +104,7 @@ final class StatusReport {
             List.of(),
             archiveBacklog,
             Optional.empty(),
+            Optional.empty(),
             Optional.empty());
     return MemberReport.of(node, details, host.now());
   }

@@ -20,6 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * What {@code switchover} and {@code failover} share: the prompts, the request, and the member list
@@ -77,7 +78,12 @@ record SwitchoverDialog(
   }
 
   private boolean send(Optional<URI> executor, Map<String, String> body) {
-    var reply = agents.post(executor, "/" + action, body);
+    Supplier<AgentClient.Reply> request = () -> agents.post(executor, "/" + action, body);
+    var reply =
+        action == Action.SWITCHOVER && !dialect.isPatroni()
+            ? new PrewarmProgress(agents, Optional.ofNullable(body.get("candidate")), out)
+                .during(request)
+            : request.get();
     if (reply.status() != 200 && reply.status() != 202) {
       var title = action == Action.SWITCHOVER ? "Switchover" : "Failover";
       var failure = "%s failed, details: %d, %s".formatted(title, reply.status(), reply.text());

@@ -6,6 +6,8 @@ import java.util.List;
 public enum SwitchoverStep {
   /** Check that the successor is eligible, and wait briefly if it only lags. */
   CHECK_SUCCESSOR(Undo.NOTHING),
+  /** Wait while the successor reads this server's hot data into its cache. */
+  AWAIT_PREWARM(Undo.NOTHING),
   /**
    * Wait until a standby that has just returned is in the quorum. Otherwise the successor's first
    * commits would wait for the stopped primary until it had changed the set.
@@ -28,6 +30,7 @@ public enum SwitchoverStep {
 
   public static final List<SwitchoverStep> ON_LEADER =
       List.of(
+          AWAIT_PREWARM,
           CHECK_SUCCESSOR,
           AWAIT_QUORUM,
           CHECKPOINT,
@@ -37,7 +40,7 @@ public enum SwitchoverStep {
           STEP_DOWN,
           AWAIT_PRIMARY);
   public static final List<SwitchoverStep> ON_STANDBY_LEADER =
-      List.of(CHECK_SUCCESSOR, STEP_DOWN, AWAIT_PRIMARY);
+      List.of(AWAIT_PREWARM, CHECK_SUCCESSOR, STEP_DOWN, AWAIT_PRIMARY);
   public static final List<SwitchoverStep> WITHOUT_LEADER = List.of(FORCE_ELECTION, AWAIT_PRIMARY);
   public static final List<SwitchoverStep> THROUGH_ETCD = List.of(AWAIT_OTHER_AGENT);
 

@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm.bench;
 
 import dev.matriarch.multijvm.bench.busy.BusyBench;
+import dev.matriarch.multijvm.bench.busy.Comparison;
 import dev.matriarch.multijvm.bench.busy.Product;
 import dev.matriarch.multijvm.bench.clients.ClientsBench;
 import dev.matriarch.multijvm.bench.result.Bench;
@@ -10,7 +11,9 @@ import dev.matriarch.multijvm.bench.result.Outcome;
 import dev.matriarch.multijvm.bench.result.Results;
 import dev.matriarch.multijvm.bench.result.Scenario;
 import dev.matriarch.multijvm.bench.result.Timeouts;
+import dev.matriarch.multijvm.bench.throughput.ThroughputBench;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
+import dev.matriarch.multijvm.cluster.Distribution;
 import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.os.Program;
 import dev.matriarch.multijvm.store.EtcdServers;
@@ -29,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -56,13 +58,14 @@ final class Benchmark extends Program {
   private static final String BUSY = "busy";
   private static final String CLIENTS = "clients";
   private static final String FOOTPRINT = "footprint";
+  private static final String THROUGHPUT = "throughput";
 
   private static final class Scenarios implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
       return Stream.concat(
               Stream.of(Scenario.values()).map(Scenario::option),
-              Stream.of(BUSY, CLIENTS, FOOTPRINT, ALL))
+              Stream.of(BUSY, CLIENTS, FOOTPRINT, THROUGHPUT, ALL))
           .iterator();
     }
   }
@@ -75,7 +78,8 @@ final class Benchmark extends Program {
       completionCandidates = Scenarios.class,
       description =
           "one of, or several with commas: ${COMPLETION-CANDIDATES} (all: every fault; not the"
-              + " soak, idle, busy, clients, footprint and what is done by hand)")
+              + " soak, idle, agent-restart, the comparisons with Patroni and what is done by"
+              + " hand)")
   private List<String> scenarios = List.of();
 
   @Option(names = "--runs", paramLabel = "N", description = "of each scenario (default: 1)")
@@ -154,6 +158,14 @@ final class Benchmark extends Program {
       description = "clients: switchovers under pgbench through PgBouncer (default: 10)")
   private int switchovers = 10;
 
+  @Option(
+      names = "--distribution",
+      paramLabel = "DIR",
+      description =
+          "measure another build, such as deploy/target/matriarch of an older checkout; its AOT"
+              + " cache is kept in DIR/../cache")
+  private Optional<Path> distribution = Optional.empty();
+
   @Mixin private BusyOptions busy = new BusyOptions();
 
   private Benchmark() {}
@@ -169,6 +181,7 @@ final class Benchmark extends Program {
     if (problem.isPresent()) {
       throw wrong("--set " + problem.get());
     }
+    distribution.ifPresent(this::select);
     if (scenarios.contains(BUSY)) {
       return measureBusy() ? 0 : 1;
     }
@@ -176,11 +189,25 @@ final class Benchmark extends Program {
       return measureClients() ? 0 : 1;
     }
     if (scenarios.contains(FOOTPRINT)) {
-      measureFootprint();
+      compare(
+          FOOTPRINT,
+          (product, count, results) ->
+              new Footprint(results, busy.isSmall()).measure(product, count, set));
+      return 0;
+    }
+    if (scenarios.contains(THROUGHPUT)) {
+      var plan = busy.isSmall() ? ThroughputBench.Plan.SMALL : ThroughputBench.Plan.FULL;
+      compare(
+          THROUGHPUT,
+          (product, count, results) -> ThroughputBench.run(plan, product, count, set, results));
       return 0;
     }
     var chosen = chosen();
     var mode = mode();
+    if (chosen.contains(Scenario.AGENT_RESTART)
+        && (chosen.size() > 1 || mode != Mode.QUORUM || nodes != 3 || !set.isEmpty())) {
+      throw wrong("--scenario agent-restart runs alone, without --mode, --nodes and --set");
+    }
     require("--nodes", nodes, 3, 7);
     require("--freeze", freeze, 1, 600);
     require("--minutes", minutes, 1, 10_000);
@@ -211,6 +238,13 @@ final class Benchmark extends Program {
     }
   }
 
+  private void select(Path home) {
+    if (!Files.isExecutable(home.resolve("bin/matriarch"))) {
+      throw wrong("--distribution: %s has no bin/matriarch".formatted(home));
+    }
+    System.setProperty(Distribution.PROPERTY, home.toAbsolutePath().normalize().toString());
+  }
+
   /** Checks the options of a scenario that compares systems, and describes where it runs. */
   private String comparison(String scenario, Set<Product> systems) {
     if (scenarios.size() > 1 || mode() != Mode.QUORUM || nodes != 3) {
@@ -239,14 +273,17 @@ final class Benchmark extends Program {
     }
   }
 
-  private void measureFootprint() {
+  private interface Measurement {
+    void run(Product product, int runs, Comparison results);
+  }
+
+  private void compare(String scenario, Measurement measurement) {
     var counts = busy.runs(this, runs);
-    var machine = comparison(FOOTPRINT, counts.keySet());
+    var machine = comparison(scenario, counts.keySet());
     try (var lines = lines()) {
-      var footprint = new Footprint(new JsonLines(lines));
-      counts.forEach((product, count) ->
-          IntStream.range(0, count).forEach(_ -> footprint.measure(product, set)));
-      say("%n%s%n%n%s".formatted(machine, footprint.table()));
+      var results = new Comparison(scenario, new JsonLines(lines));
+      counts.forEach((product, count) -> measurement.run(product, count, results));
+      say("%n%s%n%n%s".formatted(machine, results.table()));
     }
   }
 

@@ -35,13 +35,14 @@ final class BusyOptions {
       names = "--systems",
       split = ",",
       paramLabel = "NAME",
-      description = "busy, clients, footprint: matriarch, patroni or both (default: both)")
+      description =
+          "busy, clients, footprint, throughput: matriarch, patroni or both (default: both)")
   private List<String> systems = List.of();
 
   @Option(
       names = "--patroni-runs",
       paramLabel = "N",
-      description = "busy, clients, footprint: runs with Patroni (default: --runs)")
+      description = "busy, clients, footprint, throughput: runs with Patroni (default: --runs)")
   private Optional<Integer> patroniRuns = Optional.empty();
 
   @Option(
@@ -52,13 +53,18 @@ final class BusyOptions {
 
   @Option(
       names = "--small",
-      description = "busy: 15 MB of data and a few sessions, to try the benchmark itself")
+      description =
+          "busy, footprint, throughput: little data and load, to try the benchmark itself")
   private boolean small;
 
   @Option(
       names = "--no-capabilities",
       description = "busy: run the agents without CPU priority and locked memory")
   private boolean noCapabilities;
+
+  boolean isSmall() {
+    return small;
+  }
 
   Map<Product, Integer> runs(Program program, int runs) {
     patroniRuns.ifPresent(it -> program.require("--patroni-runs", it, 1, 1000));

@@ -38,6 +38,7 @@ final class Round implements AutoCloseable {
   private final WriteLog log;
   private final SlowFsync slowFsync;
   private final IdleSessions idle = new IdleSessions();
+  private final ReplayBacklog backlog = new ReplayBacklog();
   private final RoleWatch<ServerProbe.Role> roles;
 
   /** The newest connection before the fault. */
@@ -149,6 +150,9 @@ final class Round implements AutoCloseable {
   private void warmUp() {
     idle.open(old, bench.idleSessions());
     workload.awaitRows(cluster, old);
+    if (scenario == Scenario.DEAD_HOST_BACKLOG) {
+      backlog.build(cluster, old);
+    }
     Await.pause(WARM_UP);
   }
 
@@ -171,7 +175,21 @@ final class Round implements AutoCloseable {
     return Instant.now();
   }
 
+  /** Milliseconds from the fault until another server has left recovery. */
+  private Optional<Double> untilPromotion() {
+    return cluster.others(old).stream()
+        .flatMap(it -> roles.of(it.name()).stream())
+        .filter(it -> it.answered() > fault && it.role().isPrimary())
+        .map(it -> (it.answered() - fault) / 1e6)
+        .min(Double::compare);
+  }
+
   private void awaitRecovery() {
+    if (scenario == Scenario.DEAD_HOST_BACKLOG) {
+      cluster.await("a promotion", WHOLE, () -> untilPromotion().isPresent());
+      // Commits may wait for the slow standby, which is not measured.
+      backlog.close();
+    }
     if (scenario.expect() != Scenario.Expect.NOTHING) {
       cluster.await("a row on the new primary", RECOVERY, () -> firstOfNewPrimary().isPresent());
       var first = firstOfNewPrimary().orElseThrow();
@@ -229,6 +247,7 @@ final class Round implements AutoCloseable {
     firstOfNewPrimary()
         .flatMap(it -> untilFirstReplica(it.node()))
         .ifPresent(it -> figures.put(Figure.FIRST_REPLICA, it));
+    untilPromotion().ifPresent(it -> figures.put(Figure.PROMOTED, it));
     var probes = workload.stayingOn(old);
     var backoffEnds = fault + bench.timeouts().earliestBackoff().toNanos();
     figures.put(Figure.COMMIT_STALL, workload.longestGapOfOne(probes, fault, healed));
@@ -270,6 +289,7 @@ final class Round implements AutoCloseable {
   @Override
   public void close() {
     idle.close();
+    backlog.close();
     slowFsync.close();
     stopClients();
   }

@@ -8,6 +8,7 @@ import dev.matriarch.multijvm.bench.result.Results;
 import dev.matriarch.multijvm.bench.result.Run;
 import dev.matriarch.multijvm.bench.result.Scenario;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
+import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.Processors;
@@ -78,7 +79,10 @@ final class Session implements AutoCloseable {
   /** A cluster that could not be measured is no longer trusted, and the next run gets a new one. */
   private Outcome outcome(Scenario scenario) {
     try {
-      var current = current();
+      var current = current(scenario);
+      if (scenario == Scenario.AGENT_RESTART) {
+        return AgentRestart.run(current, bench.mode());
+      }
       if (scenario == Scenario.PGBENCH_SOAK) {
         return Soak.run(current, bench);
       }
@@ -109,12 +113,15 @@ final class Session implements AutoCloseable {
     }
   }
 
-  private TestCluster current() {
+  private TestCluster current(Scenario scenario) {
     if (cluster.isEmpty()) {
       awaitEndIfEnding();
       clusters++;
       cluster =
-          Optional.of(TestCluster.onVirtualNetwork("bench-" + clusters, bench.nodes(), settings));
+          Optional.of(
+              scenario == Scenario.AGENT_RESTART
+                  ? TestCluster.initialized("bench-" + clusters, Network.Family.IPV4)
+                  : TestCluster.onVirtualNetwork("bench-" + clusters, bench.nodes(), settings));
     }
     return cluster.get();
   }

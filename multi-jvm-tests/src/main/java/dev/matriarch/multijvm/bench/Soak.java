@@ -21,9 +21,6 @@ final class Soak {
   /** How much longer than asked pgbench may take before it counts as hanging. */
   private static final Duration GRACE = Duration.ofMinutes(2);
 
-  private static final Workload.Pace LIGHT =
-      new Workload.Pace(1, Duration.ofMillis(50), Duration.ofMillis(20));
-
   private Soak() {}
 
   static Outcome run(TestCluster cluster, Bench bench) {
@@ -31,7 +28,7 @@ final class Soak {
     Pgbench.createTables(cluster, primary, bench.scale());
     Round.ready(cluster, bench.mode());
     var timeline = cluster.awaitTimeline(primary);
-    try (var workload = new Workload(cluster, primary, LIGHT)) {
+    try (var workload = new Workload(cluster, primary, Workload.Pace.LIGHT)) {
       workload.awaitRows(cluster, primary);
       var from = System.nanoTime();
       var pgbench =

@@ -37,6 +37,8 @@ final class Workload implements AutoCloseable {
    * @param probe the pause of a probe after a row, and {@code writer} that of a writer
    */
   record Pace(int writers, Duration probe, Duration writer) {
+    static final Pace LIGHT = new Pace(1, Duration.ofMillis(50), Duration.ofMillis(20));
+
     static Pace of(int writers) {
       return new Pace(writers, PROBE_PAUSE, Duration.ofMillis(5));
     }

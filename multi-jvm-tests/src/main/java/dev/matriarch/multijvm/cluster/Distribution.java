@@ -8,16 +8,19 @@ import java.util.concurrent.TimeUnit;
 
 /** The distribution that the build has made, with an AOT cache as an installation has one. */
 public final class Distribution {
+  /** The system property that selects another distribution, if set before the first use. */
+  public static final String PROPERTY = "tests.distribution";
+
   private static final Path DEPLOY =
       Path.of(System.getProperty("basedir", ""))
           .toAbsolutePath()
           .resolve("../deploy/target")
           .normalize();
-  static final Path HOME = DEPLOY.resolve("matriarch");
+  static final Path HOME = DEPLOY.resolve(System.getProperty(PROPERTY, "matriarch"));
   private static final Path PROGRAM = HOME.resolve("bin/matriarch");
 
   /** Where the AOT cache lies; the demo uses it too, if it exists. */
-  public static final Path CACHE = DEPLOY.resolve("cache");
+  public static final Path CACHE = HOME.resolveSibling("cache");
 
   private static boolean prepared;
 

@@ -356,6 +356,20 @@ public final class JvmNode {
     }
   }
 
+  /** Runs statements that may take minutes, each in its own transaction. */
+  public void executeSlow(String... statements) {
+    try (var link = target().connect();
+        var statement = link.connection().createStatement()) {
+      link.setTimeout(Duration.ofMinutes(10));
+      for (var sql : statements) {
+        statement.execute(sql);
+      }
+    } catch (SQLException e) {
+      throw new IllegalStateException(
+          "%s on %s: %s".formatted(List.of(statements), name, e.getMessage()), e);
+    }
+  }
+
   /** The first column of all rows. */
   public List<String> query(String sql) {
     try (var connection = connect();

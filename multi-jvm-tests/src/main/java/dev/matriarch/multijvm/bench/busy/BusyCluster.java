@@ -5,6 +5,7 @@ import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.Launch;
+import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.store.EtcdServers;
 import dev.matriarch.multijvm.store.PatroniMember;
 import java.time.Duration;
@@ -30,6 +31,7 @@ public final class BusyCluster implements AutoCloseable {
 
   private final TestCluster hosts;
   private final Map<JvmNode, PatroniMember> patroni = new HashMap<>();
+  private Optional<EtcdServers> etcdServers = Optional.empty();
 
   /** Creates the hosts; nothing runs on them yet. */
   public BusyCluster(String scenario, Product product, ClusterSettings settings) {
@@ -39,7 +41,7 @@ public final class BusyCluster implements AutoCloseable {
   }
 
   /** Starts Patroni and an etcd member on each host. */
-  public EtcdServers startPatroni(ClusterSettings settings) {
+  public void startPatroni(ClusterSettings settings) {
     // The shortest lease that Patroni allows, and the most patient retries that fit into it.
     var timed =
         settings
@@ -54,7 +56,7 @@ public final class BusyCluster implements AutoCloseable {
       patroni.put(node, PatroniMember.with(node.name(), node.place(), folder, file));
     }
     patroni.values().forEach(PatroniMember::start);
-    return etcd;
+    etcdServers = Optional.of(etcd);
   }
 
   public TestCluster hosts() {
@@ -73,7 +75,19 @@ public final class BusyCluster implements AutoCloseable {
     member(node).ifPresentOrElse(PatroniMember::killPatroni, node::killAgent);
   }
 
-  public void startAgent(JvmNode node) {
+  public void powerOff(JvmNode node) {
+    hosts.network().unplug(hosts.number(node));
+    OsProcess.signal("KILL", hosts.processes(node));
+    node.crash();
+  }
+
+  public void powerOn(JvmNode node) {
+    hosts.network().renew(hosts.number(node));
+    etcdServers.ifPresent(it -> it.startAgain(hosts.number(node)));
+    startAgent(node);
+  }
+
+  void startAgent(JvmNode node) {
     member(node).ifPresentOrElse(PatroniMember::start, node::start);
   }
 

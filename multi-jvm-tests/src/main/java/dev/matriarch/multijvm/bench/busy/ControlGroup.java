@@ -8,14 +8,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A temporary cgroup with one limit. It confines a disturbance to the processes of one host.
  * Closing it returns its processes to the cgroup of this program, from which they came.
  */
-final class ControlGroup implements AutoCloseable {
+public final class ControlGroup implements AutoCloseable {
   private static final Path ROOT = Path.of("/sys/fs/cgroup");
   private static final String PROCESSES = "cgroup.procs";
+  private static final AtomicInteger CREATED = new AtomicInteger();
 
   private record Limit(String file, String value) {}
 
@@ -48,6 +50,15 @@ final class ControlGroup implements AutoCloseable {
         new Limit("io.max", disk + " wbps=" + bytesPerSecond));
   }
 
+  /** Limits how often its processes read from the disk that holds {@code folder}. */
+  public static ControlGroup withReadRate(Path folder, int readsPerSecond) {
+    var disk = diskOf(folder);
+    return create(
+        "blkio",
+        new Limit("blkio.throttle.read_iops_device", disk + " " + readsPerSecond),
+        new Limit("io.max", disk + " riops=" + readsPerSecond));
+  }
+
   private static String diskOf(Path folder) {
     var number = OsProcess.require(List.of("findmnt", "-fno", "MAJ:MIN", "-T", "" + folder));
     var device = Path.of("/sys/dev/block", number.strip());
@@ -61,7 +72,8 @@ final class ControlGroup implements AutoCloseable {
   }
 
   private static ControlGroup create(String controller, Limit version1, Limit version2) {
-    var name = "matriarch-bench-" + ProcessHandle.current().pid();
+    var name =
+        "matriarch-bench-%d-%d".formatted(ProcessHandle.current().pid(), CREATED.incrementAndGet());
     var unified = ROOT;
     for (var line : lines(Path.of("/proc/self/cgroup"))) {
       var fields = line.split(":", 3);
@@ -87,13 +99,13 @@ final class ControlGroup implements AutoCloseable {
     } catch (IOException e) {
       close();
       throw new IllegalStateException(
-          "could not set %s: %s. Enable that cgroup controller, or leave the disturbance out."
+          "could not set %s: %s. Enable that cgroup controller."
               .formatted(group.resolve(limit.file()), e),
           e);
     }
   }
 
-  void add(long... pids) {
+  public void add(long... pids) {
     for (var pid : pids) {
       move(Long.toString(pid), group);
     }

@@ -10,7 +10,6 @@ import dev.matriarch.multijvm.cluster.Router;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.cluster.VirtualIp;
 import dev.matriarch.multijvm.os.Await;
-import dev.matriarch.multijvm.os.OsProcess;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -39,6 +38,7 @@ public final class ClientsBench {
       Map<Product, Integer> runs, int switchovers, Map<String, String> set, Duration suspicion) {}
 
   private final Product product;
+  private final BusyCluster cluster;
   private final TestCluster hosts;
   private final Installation installation;
   private final ClientsResults results;
@@ -48,12 +48,13 @@ public final class ClientsBench {
 
   private ClientsBench(
       Product product,
-      TestCluster hosts,
+      BusyCluster cluster,
       Installation installation,
       ClientsResults results,
       JsonLines lines) {
     this.product = product;
-    this.hosts = hosts;
+    this.cluster = cluster;
+    hosts = cluster.hosts();
     this.installation = installation;
     this.results = results;
     this.lines = lines;
@@ -82,7 +83,7 @@ public final class ClientsBench {
                   case MATRIARCH -> new MatriarchInstallation(cluster);
                   case PATRONI -> new PatroniInstallation(cluster, settings);
                 };
-            new ClientsBench(product, cluster.hosts(), installation, results, lines)
+            new ClientsBench(product, cluster, installation, results, lines)
                 .measure(runs, plan.switchovers());
           } catch (RuntimeException | AssertionError e) {
             System.err.printf("clients, %s: %s%n", product.option(), e);
@@ -113,7 +114,6 @@ public final class ClientsBench {
         }
         var dead = measure(Event.DEAD_HOST, number, router);
         if (number < runs) {
-          hosts.network().renew(hosts.number(dead));
           installation.boot(dead);
           installation.awaitReady();
           forgotten = System.nanoTime() + MEMORY.toNanos();
@@ -180,12 +180,7 @@ public final class ClientsBench {
       case AGENT_STOP -> primary.stop(TestCluster.TIMEOUT);
       case ROLLING_RESTART -> primary.operate("restart", "--rolling", "--force");
       case LONG_TRANSACTION -> switchOverInVain(primary);
-      case DEAD_HOST -> {
-        hosts.network().unplug(hosts.number(primary));
-
-        OsProcess.signal("KILL", hosts.processes(primary));
-        primary.crash();
-      }
+      case DEAD_HOST -> cluster.powerOff(primary);
     }
   }
 

@@ -24,8 +24,8 @@ final class MatriarchInstallation implements Installation {
 
   @Override
   public void boot(JvmNode host) {
+    cluster.powerOn(host);
     address.boot(cluster.hosts().number(host));
-    host.start();
   }
 
   @Override

@@ -8,7 +8,6 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.cluster.VirtualIp;
 import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.UncheckedFiles;
-import dev.matriarch.multijvm.store.EtcdServers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -19,13 +18,12 @@ final class PatroniInstallation implements Installation {
 
   private final BusyCluster cluster;
   private final TestCluster hosts;
-  private final EtcdServers etcd;
   private final Optional<VirtualIp> address;
 
   PatroniInstallation(BusyCluster cluster, ClusterSettings settings) {
     this.cluster = cluster;
     hosts = cluster.hosts();
-    etcd = cluster.startPatroni(settings);
+    cluster.startPatroni(settings);
     address = vipManager(hosts);
     cluster.awaitHealthyPrimary();
     address.ifPresent(it -> hosts.nodes().forEach(host -> it.boot(hosts.number(host))));
@@ -74,8 +72,7 @@ final class PatroniInstallation implements Installation {
 
   @Override
   public void boot(JvmNode host) {
-    etcd.startAgain(hosts.number(host));
-    cluster.startAgent(host);
+    cluster.powerOn(host);
     address.ifPresent(it -> it.boot(hosts.number(host)));
   }
 

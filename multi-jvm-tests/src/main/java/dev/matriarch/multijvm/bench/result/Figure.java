@@ -5,6 +5,8 @@ import java.util.Locale;
 
 /** What is measured. Times are since the fault unless said otherwise. */
 public enum Figure {
+  PROMOTED("a standby is promoted", "ms"),
+  AGENT_BACK("agent is the leader again, since its start", "ms"),
   NEW_PRIMARY("new primary accepts writes", "ms"),
   CLIENT_OUTAGE("write outage of a client that tries all nodes", "ms"),
   WRITE_GAP("nobody's write acknowledged", "ms"),

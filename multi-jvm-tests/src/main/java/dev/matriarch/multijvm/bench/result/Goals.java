@@ -43,7 +43,12 @@ final class Goals {
       case DOUBLY_ACKNOWLEDGED, OVERLAP -> ZERO;
       case LOST -> mayLose(scenario, mode) ? NONE : ZERO;
       case FAIL_OVERS -> scenario == Scenario.POSTGRES_CRASH ? NONE : ZERO;
-      case WRITER_OUTAGE, WHOLE, HEAL_GAP, ROWS, TRANSACTIONS -> NONE;
+      case PROMOTED ->
+          scenario == Scenario.DEAD_HOST_BACKLOG
+              ? of(Scenario.DEAD_HOST, mode, timeouts, Figure.NEW_PRIMARY)
+                  .map(it -> new Limit(1.5 * it.median(), 1.5 * it.worst()))
+              : NONE;
+      case AGENT_BACK, WRITER_OUTAGE, WHOLE, HEAL_GAP, ROWS, TRANSACTIONS -> NONE;
     };
   }
 
@@ -62,6 +67,8 @@ final class Goals {
           SYNC_STANDBY_DEAD,
           SWITCHOVER_BY_HAND,
           POSTGRES_CRASH_BY_HAND,
+          DEAD_HOST_BACKLOG,
+          AGENT_RESTART,
           PGBENCH_SOAK,
           IDLE ->
           NONE;
@@ -83,6 +90,8 @@ final class Goals {
           SYNC_STANDBY_DEAD,
           SWITCHOVER_BY_HAND,
           POSTGRES_CRASH_BY_HAND,
+          DEAD_HOST_BACKLOG,
+          AGENT_RESTART,
           PGBENCH_SOAK,
           IDLE ->
           NONE;

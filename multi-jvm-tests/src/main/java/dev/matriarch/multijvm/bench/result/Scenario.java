@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.bench.result;
 
+import static dev.matriarch.multijvm.bench.result.Figure.AGENT_BACK;
 import static dev.matriarch.multijvm.bench.result.Figure.CLIENT_OUTAGE;
 import static dev.matriarch.multijvm.bench.result.Figure.COMMIT_STALL;
 import static dev.matriarch.multijvm.bench.result.Figure.DOUBLY_ACKNOWLEDGED;
@@ -12,6 +13,7 @@ import static dev.matriarch.multijvm.bench.result.Figure.NEW_PRIMARY;
 import static dev.matriarch.multijvm.bench.result.Figure.OLD_CUT_OFF;
 import static dev.matriarch.multijvm.bench.result.Figure.OVERLAP;
 import static dev.matriarch.multijvm.bench.result.Figure.PRIMARY_CPU;
+import static dev.matriarch.multijvm.bench.result.Figure.PROMOTED;
 import static dev.matriarch.multijvm.bench.result.Figure.ROWS;
 import static dev.matriarch.multijvm.bench.result.Figure.STANDBY_CPU;
 import static dev.matriarch.multijvm.bench.result.Figure.TRANSACTIONS;
@@ -29,6 +31,7 @@ import java.util.stream.Stream;
 /** What happens to the cluster; {@code docs/development/benchmark-method.md} describes each. */
 public enum Scenario implements Choice {
   DEAD_HOST(Expect.SUCCESSOR, 3),
+  DEAD_HOST_BACKLOG(Expect.SUCCESSOR, 3),
   DEAD_HOST_FSYNC_300MS(Expect.SUCCESSOR, 3),
   DEAD_HOST_FSYNC_2S(Expect.SUCCESSOR, 3),
   POSTGRES_CRASH(Expect.PRIMARY, 3),
@@ -41,6 +44,7 @@ public enum Scenario implements Choice {
   SYNC_STANDBY_DEAD(Expect.NOTHING, 10),
   SWITCHOVER_BY_HAND(Expect.SUCCESSOR, 3),
   POSTGRES_CRASH_BY_HAND(Expect.PRIMARY, 3),
+  AGENT_RESTART(Expect.NOTHING, 0),
   PGBENCH_SOAK(Expect.NOTHING, 0),
   IDLE(Expect.NOTHING, 0);
 
@@ -76,7 +80,11 @@ public enum Scenario implements Choice {
   /** The fault to inject; empty if the agents have nothing to respond to. */
   public Optional<FaultKind> fault() {
     return switch (this) {
-      case DEAD_HOST, DEAD_HOST_FSYNC_300MS, DEAD_HOST_FSYNC_2S, SYNC_STANDBY_DEAD ->
+      case DEAD_HOST,
+          DEAD_HOST_BACKLOG,
+          DEAD_HOST_FSYNC_300MS,
+          DEAD_HOST_FSYNC_2S,
+          SYNC_STANDBY_DEAD ->
           Optional.of(FaultKind.POWER_LOSS);
       case POSTGRES_CRASH -> Optional.of(FaultKind.POSTMASTER_KILLED);
       case AGENT_AND_POSTGRES_KILLED -> Optional.of(FaultKind.HOST_KILLED);
@@ -85,7 +93,8 @@ public enum Scenario implements Choice {
       case PARTITION_TWO_WAY -> Optional.of(FaultKind.ISOLATED);
       case PARTITION_ONE_WAY -> Optional.of(FaultKind.MUTE);
       case SWITCHOVER -> Optional.of(FaultKind.SWITCHOVER);
-      case SWITCHOVER_BY_HAND, POSTGRES_CRASH_BY_HAND, PGBENCH_SOAK, IDLE -> Optional.empty();
+      case SWITCHOVER_BY_HAND, POSTGRES_CRASH_BY_HAND, AGENT_RESTART, PGBENCH_SOAK, IDLE ->
+          Optional.empty();
     };
   }
 
@@ -94,6 +103,7 @@ public enum Scenario implements Choice {
    */
   public boolean failsOverOnSilence() {
     return this == DEAD_HOST
+        || this == DEAD_HOST_BACKLOG
         || fsyncDelay().isPositive()
         || this == AGENT_KILLED
         || this == AGENT_FROZEN
@@ -127,7 +137,10 @@ public enum Scenario implements Choice {
   public List<Figure> figures() {
     var own =
         switch (this) {
-          case DEAD_HOST, AGENT_AND_POSTGRES_KILLED, SWITCHOVER ->
+          case DEAD_HOST -> List.of(PROMOTED, NEW_PRIMARY, CLIENT_OUTAGE, WRITE_GAP, FIRST_REPLICA);
+          case DEAD_HOST_BACKLOG -> List.of(PROMOTED);
+          case AGENT_RESTART -> List.of(AGENT_BACK, FAIL_OVERS);
+          case AGENT_AND_POSTGRES_KILLED, SWITCHOVER ->
               List.of(NEW_PRIMARY, CLIENT_OUTAGE, WRITE_GAP, FIRST_REPLICA);
           case DEAD_HOST_FSYNC_300MS, DEAD_HOST_FSYNC_2S ->
               List.of(NEW_PRIMARY, CLIENT_OUTAGE, WRITE_GAP);

@@ -1,0 +1,224 @@
+package dev.matriarch.multijvm.bench.throughput;
+
+import dev.matriarch.multijvm.bench.busy.BusyCluster;
+import dev.matriarch.multijvm.bench.busy.Comparison;
+import dev.matriarch.multijvm.bench.busy.ControlGroup;
+import dev.matriarch.multijvm.bench.busy.Product;
+import dev.matriarch.multijvm.cluster.ClusterSettings;
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.LargeTable;
+import dev.matriarch.multijvm.cluster.Mode;
+import dev.matriarch.multijvm.cluster.Rest;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.os.Processors;
+import dev.matriarch.testkit.AcknowledgedRow;
+import dev.matriarch.testkit.WriteLog;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+
+/** Replaces the primary of one cluster again and again, while an application reads from it. */
+public final class ThroughputBench {
+  private static final int VOLUME_READS_PER_SECOND = 3000;
+  private static final double RECOVERED = 0.9;
+  private static final long BASELINE = 5 * Rates.SECOND;
+  private static final long CURVE_STEP = Rates.SECOND / 2;
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+
+  /**
+   * The size of a run.
+   *
+   * @param warming from the eviction on the standbys to the event
+   * @param window how long the throughput is measured with and without warming
+   */
+  public record Plan(int hotMegabytes, String sharedBuffers, Duration warming, Duration window) {
+    /** Its warming also outlasts the doubled timeouts after a failover. */
+    public static final Plan FULL =
+        new Plan(750, "128MB", Duration.ofSeconds(61), Duration.ofSeconds(10));
+
+    public static final Plan SMALL =
+        new Plan(100, "16MB", Duration.ofSeconds(15), Duration.ofSeconds(2));
+  }
+
+  private final Plan plan;
+  private final Product product;
+  private final BusyCluster cluster;
+  private final TestCluster hosts;
+  private final Comparison results;
+  private final LargeTable data;
+  private final WriteLog log;
+  private final Rates rates = new Rates();
+  private final Map<JvmNode, ControlGroup> volumes = new HashMap<>();
+
+  private ThroughputBench(Plan plan, Product product, BusyCluster cluster, Comparison results) {
+    this.plan = plan;
+    this.product = product;
+    this.cluster = cluster;
+    this.results = results;
+    hosts = cluster.hosts();
+    data = new LargeTable(3 * plan.hotMegabytes(), plan.hotMegabytes());
+    for (var node : hosts.nodes()) {
+      var volume = ControlGroup.withReadRate(node.folder(), VOLUME_READS_PER_SECOND);
+      hosts.whenItEnds(() -> {}, volume::close);
+      volumes.put(node, volume);
+    }
+    log = WriteLog.create(cluster.awaitHealthyPrimary().target());
+  }
+
+  /**
+   * Measures one system.
+   *
+   * @param set changes to Matriarch's dynamic configuration
+   */
+  public static void run(
+      Plan plan, Product product, int runs, Map<String, String> set, Comparison results) {
+    var shared =
+        Mode.QUORUM
+            .in(ClusterSettings.defaults())
+            .with("postgresql.parameters.shared_buffers", plan.sharedBuffers());
+    var own = shared.with("prewarm", "true").with(set);
+    System.err.printf("throughput, %s: creating the cluster and its table%n", product.option());
+    try (var cluster = new BusyCluster("throughput", product, own)) {
+      switch (product) {
+        case MATRIARCH -> cluster.hosts().startAll();
+        case PATRONI -> cluster.startPatroni(shared);
+      }
+      new ThroughputBench(plan, product, cluster, results)
+          .measure(runs, product == Product.MATRIARCH && !"false".equals(set.get("prewarm")));
+    }
+  }
+
+  private void measure(int runs, boolean warms) {
+    data.create(hosts, cluster.awaitHealthyPrimary());
+    // What the load has left in the primary's cache would count as hot.
+    LargeTable.evict(cluster.awaitHealthyPrimary());
+    try (var application = new Application(hosts, data, log, rates)) {
+      awaitWarmPrimary();
+      for (var number = 1; number <= runs; number++) {
+        measure("switchover", this::switchOver);
+        if (warms && number == runs) {
+          measureCost(application, runs);
+        }
+        var dead = measure("dead host", cluster::powerOff);
+        if (number < runs) {
+          cluster.powerOn(dead);
+        }
+      }
+    }
+  }
+
+  /** Returns the former primary. */
+  private JvmNode measure(String event, Consumer<JvmNode> action) {
+    var old = prepare();
+    results.add("work_ms", product, Processors.workMs());
+    Await.pause(Duration.ofNanos(BASELINE));
+    var begun = System.nanoTime();
+    var usual = rates.perSecond(begun - BASELINE, BASELINE);
+    if (usual == 0 || !old.rest().isPrimary()) {
+      throw new IllegalStateException("%s stopped serving before the %s".formatted(old, event));
+    }
+    action.accept(old);
+    Supplier<Optional<AcknowledgedRow>> first =
+        () -> log.firstSince(begun, it -> !it.node().equals(old.name()));
+    hosts.await("a commit on a new primary", TIMEOUT, () -> first.get().isPresent());
+    var resumed = first.get().orElseThrow().acknowledged();
+    Supplier<OptionalLong> recovered =
+        () -> rates.reached(RECOVERED * usual, resumed, System.nanoTime());
+    hosts.await("90% of the throughput", TIMEOUT, () -> recovered.get().isPresent());
+
+    var fault = log.acknowledgements().lastOf(old.name()).orElseThrow().acknowledged();
+    results.add("reads a second", product, usual);
+    results.add(event + ": old primary serves, s", product, Math.max(0, fault - begun) / 1e9);
+    results.add(event + ": first commit, s", product, (resumed - fault) / 1e9);
+    var lost = log.lostOn(hosts.awaitPrimary(hosts.others(old), TIMEOUT).target()).keys();
+    if (product == Product.MATRIARCH && !lost.isEmpty()) {
+      throw new AssertionError("the %s lost the rows %s".formatted(event, lost));
+    }
+    results.add(
+        event + ": 90% of throughput, s",
+        product,
+        (recovered.get().orElseThrow() - fault) / 1e9,
+        Map.of("curve", curve(fault, usual)));
+    return old;
+  }
+
+  /** Returns the primary, once the standbys have lost their caches and had time to refill them. */
+  private JvmNode prepare() {
+    var primary = awaitHealthyOnVolumes();
+    hosts.others(primary).forEach(LargeTable::evict);
+    if (product == Product.MATRIARCH) {
+      Await.pause(plan.warming().minusNanos(BASELINE));
+    } else {
+      awaitWarmPrimary();
+    }
+    return primary;
+  }
+
+  private JvmNode awaitHealthyOnVolumes() {
+    var primary = cluster.awaitHealthyPrimary();
+    volumes.forEach((node, volume) -> volume.add(hosts.processes(node)));
+    return primary;
+  }
+
+  private void awaitWarmPrimary() {
+    var since = System.nanoTime();
+    hosts.await(
+        "two reads for each hot page",
+        TIMEOUT,
+        () -> rates.count(since, System.nanoTime() - since) > 2L * data.hotPages());
+  }
+
+  private void switchOver(JvmNode leader) {
+    require(leader.rest().post("/switchover", "{\"leader\": \"%s\"}".formatted(leader), TIMEOUT));
+  }
+
+  /** Pairs of the seconds since the fault and the percentage of the usual throughput. */
+  private List<List<Double>> curve(long fault, double usual) {
+    var last = System.nanoTime() - CURVE_STEP;
+    return LongStream.iterate(fault - BASELINE, it -> it < last, it -> it + CURVE_STEP)
+        .mapToObj(it ->
+            List.of(
+                (it - fault + CURVE_STEP / 2.0) / 1e9,
+                Math.rint(100 * rates.perSecond(it, CURVE_STEP) / usual)))
+        .toList();
+  }
+
+  /** The order alternates, so that a drift of the machine's speed favors neither setting. */
+  private void measureCost(Application application, int runs) {
+    var primary = awaitHealthyOnVolumes();
+    application.setPaced(false);
+    awaitWarmPrimary();
+    for (var number = 0; number < runs; number++) {
+      var warmsFirst = number % 2 == 0;
+      var ratio = throughput(primary, warmsFirst) / throughput(primary, !warmsFirst);
+      results.add("cost of warming, %", product, 100 * (1 - (warmsFirst ? ratio : 1 / ratio)));
+    }
+    application.setPaced(true);
+    setWarming(primary, true);
+  }
+
+  private static void setWarming(JvmNode primary, boolean warms) {
+    require(primary.rest().patch("/config", "{\"prewarm\": %s}".formatted(warms), TIMEOUT));
+  }
+
+  private double throughput(JvmNode primary, boolean warms) {
+    setWarming(primary, warms);
+    Await.pause(Duration.ofSeconds(1));
+    var from = System.nanoTime();
+    Await.pause(plan.window());
+    return rates.perSecond(from, plan.window().toNanos());
+  }
+
+  private static void require(Rest.Answer answer) {
+    if (!answer.ok()) {
+      throw new IllegalStateException("the request failed: " + answer);
+    }
+  }
+}

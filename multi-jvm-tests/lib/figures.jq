@@ -1,22 +1,46 @@
 # Input: the JSON lines of bench-page, as one array. Output: $page with a new table below each <!-- figures: NAME -->.
+# A cell without results is null, and keeps the text that the page has.
 
-def where($wanted):
-  map(select(. as $line | $wanted | to_entries | all($line[.key] == .value)))
-  | if length == 0 then error("no result for \($wanted)") else . end;
+def where($wanted): map(select(. as $line | $wanted | to_entries | all($line[.key] == .value))) | select(length > 0);
+def cell(value): [value][0];
 def median: sort | (.[(length - 1) / 2 | floor] + .[length / 2 | floor]) / 2;
-def tenths: . * 10 | round | "\(. / 10 | floor).\(. % 10)";
-def seconds: median / 1000 | tenths + " s";
+def tenths: . * 10 | round | (if . < 0 then "-" else "" end) + (fabs | "\(. / 10 | floor).\(. % 10)");
+def seconds: tenths + " s";
 def spread: if length == 1 then .[0] | round else "\(median | round) / \(max | round)" end;
-def table($heads; rows): [$heads, ["---"] + ($heads[1:] | map("---:")), rows] | map("| \(map(tostring) | join(" | ")) |\n") | add;
+def table($heads; rows): {$heads, rows: [rows]};
+
+def render($old):
+  ($old | split("\n") | map(.[2:-2] | split(" | "))) as $before
+  | def filled: .[0] as $text | [., ($before[] | select(.[0] == $text))] | transpose | map(.[0] // .[1]) | select(all);
+    if any(.rows[]; .[1] or (.[2] | numbers)) then
+      ([.heads, ["---"] + (.heads[1:] | map("---:")), (.rows[] | filled)] | map("| \(map(tostring) | join(" | ")) |\n") | add) + .picture
+    else $old end;
 
 def figure($part; $scenario; $name): where({$part, $scenario}) | map(.figures[$name] // error("\($part), \($scenario): no \($name)"));
-def outage($part; $scenario): figure($part; $scenario; "client_outage_ms");
-def pause($system; $event; $route): where({$system, $event, $route}) | map(.pause_ms);
-def footprint($system; $figure): where({$system, $figure}) | map(.value) | median;
+def times($part; $scenario; $name): cell(figure($part; $scenario; $name) | spread);
+def outage($part; $scenario): times($part; $scenario; "client_outage_ms");
 def systems: "matriarch", "patroni";
+def compared($text; $figure; format): [$text, (systems as $system | cell(where({$system, $figure}) | map(.value) | median | format))];
+
+def throughput:
+  table(["[750 MB of hot data on a cloud volume](../development/benchmark-method.md#throughput), medians", "Matriarch", "Patroni"];
+    compared("dead host: writes resume after"; "dead host: first commit, s"; seconds),
+    compared("dead host: 90% of throughput after"; "dead host: 90% of throughput, s"; seconds),
+    compared("switchover: preparation, while the old primary serves"; "switchover: old primary serves, s"; seconds),
+    compared("switchover: writes resume after"; "switchover: first commit, s"; seconds),
+    compared("switchover: 90% of throughput after"; "switchover: 90% of throughput, s"; seconds),
+    ["cost of warming to the primary's throughput",
+      cell(where({figure: "cost of warming, %"}) | map(.value) | "\(median | tenths)% (\(min | tenths) to \(max | tenths))"), "no warming"])
+  + {picture: "\n![Read throughput across a failover](../images/throughput.svg)\n"};
+
+def recovery:
+  table(["event", "time"];
+    ["promotion after a dead host", times("common"; "dead-host"; "promoted_ms")],
+    ["the same with one standby a minute behind in replay", times("backlog"; "dead-host-backlog"; "promoted_ms")],
+    ["restart of the leader's agent, with TLS", times("agent-restart"; "agent-restart"; "agent_back_ms")]);
 
 def failover:
-  def row($text; $part; $scenario): [$text, (figure($part; $scenario; "new_primary_ms"), outage($part; $scenario) | spread)];
+  def row($text; $part; $scenario): [$text, times($part; $scenario; "new_primary_ms"), outage($part; $scenario)];
   table(["fault of the primary", "a primary accepts writes after", "write outage"];
     row("dead host"; "common"; "dead-host"),
     row("dead host, five members"; "five-dead"; "dead-host"),
@@ -26,18 +50,18 @@ def failover:
     row("dead host, `fsync` of the agents takes 2 s"; "rare"; "dead-host-fsync-2s"),
     row("two-way partition"; "rare"; "partition-two-way"),
     row("one-way partition"; "rare"; "partition-one-way"),
-    row("agent and PostgreSQL killed"; "common"; "agent-and-postgres-killed"),
+    row("agent and PostgreSQL killed"; "crash"; "agent-and-postgres-killed"),
     row("agent frozen"; "rare"; "agent-frozen"),
-    row("PostgreSQL crash"; "common"; "postgres-crash"),
+    row("PostgreSQL crash"; "crash"; "postgres-crash"),
     row("PostgreSQL crash, 1,500 idle sessions"; "sessions-crash"; "postgres-crash"),
     row("PostgreSQL crash, restarted by a script without agents"; "common-scripted"; "postgres-crash-by-hand"));
 
 def standby:
-  def row($mode; $part): ["`\($mode)`", (figure($part; "sync-standby-dead"; "commit_stall_ms") | spread)];
+  def row($mode; $part): ["`\($mode)`", times($part; "sync-standby-dead"; "commit_stall_ms")];
   table(["`synchronous_mode`", "longest commit"]; row("quorum"; "standby"), row("on"; "mode-on"));
 
 def switchover:
-  def row($text; $part): [$text, (outage($part; "switchover"), outage($part + "-scripted"; "switchover-by-hand") | spread)];
+  def row($text; $part): [$text, outage($part; "switchover"), outage($part + "-scripted"; "switchover-by-hand")];
   table(["cluster", "Matriarch", "script"];
     row("three members"; "common"), row("five members"; "five"), row("seven members"; "seven"),
     row("32 writers"; "writers"), row("1,500 idle sessions"; "sessions"));
@@ -45,7 +69,7 @@ def switchover:
 def routes:
   def row($text; $system; $event):
     [$text, (("libpq", "pgjdbc", "haproxy", "pgbouncer", "virtual-ip") as $route
-      | where({$system, $event, $route})[0] | "\(.pause_ms) (\(.errors))")];
+      | cell(where({$system, $event, $route}) | "\(map(.pause_ms) | median | round) (\(map(.errors) | median | round))"))];
   table(["event", "libpq host list", "pgjdbc host list", "HAProxy", "PgBouncer", "virtual IP"];
     row("dead host"; "matriarch"; "dead-host"), row("dead host with Patroni"; "patroni"; "dead-host"),
     row("switchover"; "matriarch"; "switchover"), row("switchover with Patroni"; "patroni"; "switchover"),
@@ -56,10 +80,10 @@ def routes:
 def series:
   table(["switchovers", "transactions", "failed", "slowest"]; where({kind: "series"})[] | [.switchovers, .transactions, .failed, .slowest_ms]);
 
-def disturbed($text; condition): [$text, (systems as $system | where({scenario: "busy", $system}) | map(select(condition)) | length)];
+def disturbed($text; condition): [$text, (systems as $system | cell(where({scenario: "busy", $system}) | map(select(condition)) | length))];
 
 def busy:
-  def row($text; $disturbance): [$text, (systems as $system | where({$system, $disturbance})[0].longest_commit_ms)];
+  def row($text; $disturbance): [$text, (systems as $system | cell(where({$system, $disturbance})[0].longest_commit_ms))];
   table(["disturbance", "Matriarch", "Patroni"];
     row("`pgbench -i -s 70`"; "bulk-load"), row("200 writers"; "writers"), row("64 clients that connect for each query"; "logins"),
     row("update of two million rows, then a checkpoint"; "bulk-update"), row("150 CPU-bound sessions"; "compute"),
@@ -69,24 +93,30 @@ def busy:
     disturbed("**number of failovers**"; .failover),
     disturbed("**disturbances that ended a session**"; .session_kept and .haproxy_session_kept | not));
 
-def cost($text; $figure; format): [$text, (footprint(systems; $figure) | format)];
 def idleCost:
-  cost("idle CPU time per member and minute"; "idle CPU per member, s a minute"; tenths + " s"),
-  cost("the same with HAProxy's health checks"; "CPU per member with HAProxy, s a minute"; tenths + " s"),
-  cost("idle memory per member"; "idle memory per member (PSS), MiB"; "\(round) MiB"),
-  cost("bootstrap of three members"; "bootstrap, s"; tenths + " s");
+  compared("idle CPU time per member and minute"; "idle CPU per member, s a minute"; seconds),
+  compared("the same with HAProxy's health checks"; "CPU per member with HAProxy, s a minute"; seconds),
+  compared("idle memory per member"; "idle memory per member (PSS), MiB"; "\(round) MiB"),
+  compared("bootstrap of three members"; "bootstrap, s"; seconds);
 
 def headlines:
   table(["", "Matriarch", "Patroni with etcd"];
-    ["**the primary's host dies:** writes through HAProxy resume after", (pause(systems; "dead-host"; "haproxy") | seconds)],
-    ["switchover: writes through PgBouncer pause for", (pause(systems; "switchover"; "pgbouncer") | seconds)],
+    compared("**the primary's host dies:** writes resume after"; "dead host: first commit, s"; seconds),
+    compared("reads of 750 MB on a cloud volume are back at 90% after"; "dead host: 90% of throughput, s"; seconds),
+    compared("**switchover:** writes resume after"; "switchover: first commit, s"; seconds),
+    compared("the same reads are back at 90% after"; "switchover: 90% of throughput, s"; seconds),
+    ["PostgreSQL crashes with 1,500 sessions: writes resume after",
+      cell(figure("sessions-crash"; "postgres-crash"; "client_outage_ms") | median / 1000 | seconds), "not measured"],
     disturbed("failovers in 11 disturbances, such as overload or a 3 s network outage"; .failover),
     idleCost);
 
 if any(.system != "patroni" and .part != "mode-off" and (.lost // .figures.lost // 0) > 0 or (.figures.doubly_acknowledged // 0) > 0)
 then error("a run lost a row, or had two primaries") else . end
 | {
+  throughput: throughput, recovery: recovery,
   failover: failover, standby: standby, switchover: switchover, routes: routes, series: series, busy: busy, headlines: headlines,
-  cost: table(["", "Matriarch", "Patroni with its etcd member"]; idleCost, cost("`list`"; "list, s"; "\(. * 1000 | round) ms"))
+  cost: table(["", "Matriarch", "Patroni with its etcd member"]; idleCost, compared("`list`"; "list, s"; "\(. * 1000 | round) ms"))
 } as $tables
-| $page | gsub("<!-- figures: (?<name>[a-z]+) -->\n(?:[|].*\n)*"; "<!-- figures: \(.name) -->\n\($tables[.name] // error("no table \(.name)"))")
+| $page
+| gsub("<!-- figures: (?<name>[a-z]+) -->\n(?<old>(?:[|].*\n)*(?:\n!.*svg[)]\n)?)";
+    . as {$name, $old} | "<!-- figures: \($name) -->\n\($tables[$name] // error("no table \($name)") | render($old // ""))")

@@ -35,20 +35,21 @@ public final class ThroughputBench {
   /**
    * The size of a run.
    *
-   * @param warming from the eviction on the standbys to the event
+   * @param warming the least time from the eviction on the standbys to the event
    * @param window how long the throughput is measured with and without warming
    */
   public record Plan(int hotMegabytes, String sharedBuffers, Duration warming, Duration window) {
-    /** Its warming also outlasts the doubled timeouts after a failover. */
+    /** Two warmings outlast the doubled timeouts after a failover. */
     public static final Plan FULL =
-        new Plan(750, "128MB", Duration.ofSeconds(61), Duration.ofSeconds(10));
+        new Plan(750, "128MB", Duration.ofSeconds(30), Duration.ofSeconds(10));
 
     public static final Plan SMALL =
-        new Plan(100, "16MB", Duration.ofSeconds(15), Duration.ofSeconds(2));
+        new Plan(100, "16MB", Duration.ofSeconds(5), Duration.ofSeconds(2));
   }
 
   private final Plan plan;
   private final Product product;
+  private final boolean prewarms;
   private final BusyCluster cluster;
   private final TestCluster hosts;
   private final Comparison results;
@@ -57,9 +58,11 @@ public final class ThroughputBench {
   private final Rates rates = new Rates();
   private final Map<JvmNode, ControlGroup> volumes = new HashMap<>();
 
-  private ThroughputBench(Plan plan, Product product, BusyCluster cluster, Comparison results) {
+  private ThroughputBench(
+      Plan plan, Product product, boolean prewarms, BusyCluster cluster, Comparison results) {
     this.plan = plan;
     this.product = product;
+    this.prewarms = prewarms;
     this.cluster = cluster;
     this.results = results;
     hosts = cluster.hosts();
@@ -90,12 +93,12 @@ public final class ThroughputBench {
         case MATRIARCH -> cluster.hosts().startAll();
         case PATRONI -> cluster.startPatroni(shared);
       }
-      new ThroughputBench(plan, product, cluster, results)
-          .measure(runs, product == Product.MATRIARCH && !"false".equals(set.get("prewarm")));
+      var prewarms = product == Product.MATRIARCH && "true".equals(own.dynamic().get("prewarm"));
+      new ThroughputBench(plan, product, prewarms, cluster, results).measure(runs);
     }
   }
 
-  private void measure(int runs, boolean warms) {
+  private void measure(int runs) {
     data.create(hosts, cluster.awaitHealthyPrimary());
     // What the load has left in the primary's cache would count as hot.
     LargeTable.evict(cluster.awaitHealthyPrimary());
@@ -103,7 +106,7 @@ public final class ThroughputBench {
       awaitWarmPrimary();
       for (var number = 1; number <= runs; number++) {
         measure("switchover", this::switchOver);
-        if (warms && number == runs) {
+        if (prewarms && number == runs) {
           measureCost(application, runs);
         }
         var dead = measure("dead host", cluster::powerOff);
@@ -152,13 +155,33 @@ public final class ThroughputBench {
   /** Returns the primary, once the standbys have lost their caches and had time to refill them. */
   private JvmNode prepare() {
     var primary = awaitHealthyOnVolumes();
+    if (prewarms) {
+      // A standby that sees repeated evictions stops reading.
+      setWarming(primary, false);
+      hosts.await("the end of the warming", TIMEOUT, () -> progress(primary).isEmpty());
+    }
     hosts.others(primary).forEach(LargeTable::evict);
-    if (product == Product.MATRIARCH) {
-      Await.pause(plan.warming().minusNanos(BASELINE));
+    var earliest = System.nanoTime() + plan.warming().toNanos();
+    if (prewarms) {
+      setWarming(primary, true);
+      hosts.await(
+          "warm standbys", TIMEOUT, () -> progress(primary).equals(List.of("false", "false")));
     } else {
       awaitWarmPrimary();
     }
+    if (product == Product.MATRIARCH) {
+      Await.pauseUntil(earliest);
+    }
     return primary;
+  }
+
+  /** For each standby that warms its cache, whether it is still reading. */
+  private static List<String> progress(JvmNode primary) {
+    return primary
+        .rest()
+        .json("/cluster")
+        .map(it -> it.findValuesAsText("in_progress"))
+        .orElse(List.of());
   }
 
   private JvmNode awaitHealthyOnVolumes() {
@@ -201,7 +224,6 @@ public final class ThroughputBench {
       results.add("cost of warming, %", product, 100 * (1 - (warmsFirst ? ratio : 1 / ratio)));
     }
     application.setPaced(true);
-    setWarming(primary, true);
   }
 
   private static void setWarming(JvmNode primary, boolean warms) {

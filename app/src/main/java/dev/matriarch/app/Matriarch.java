@@ -1,5 +1,6 @@
 package dev.matriarch.app;
 
+import dev.matriarch.app.cli.ListCommand;
 import dev.matriarch.app.cli.RemoveCommand;
 import dev.matriarch.app.cli.Version;
 import dev.matriarch.app.cli.client.CliFailure;
@@ -8,6 +9,7 @@ import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine;
@@ -61,6 +63,8 @@ public final class Matriarch implements Callable<Integer> {
       var removesCluster = dialect.isPatroni() && command == RemoveCommand.class;
       line.addSubcommand(removesCluster ? RemoveClusterCommand.class : command);
     }
+    Optional.ofNullable(line.getSubcommands().get("member"))
+        .ifPresent(it -> it.addSubcommand(ListCommand.class));
     HelpLayout.apply(line);
     line.getCommandSpec().preprocessor(new FileArgument());
     // For "matriarch -c FILE list"; the commands take the same options behind their name.

@@ -1,6 +1,5 @@
 package dev.matriarch.app.cli.member;
 
-import dev.matriarch.app.cli.ListCommand;
 import picocli.CommandLine.Command;
 
 /** {@code member}: changes the member list of the running cluster. */
@@ -9,7 +8,6 @@ import picocli.CommandLine.Command;
     description = "Add, replace, move or remove a member, without restarting the others.",
     mixinStandardHelpOptions = true,
     subcommands = {
-      ListCommand.class,
       AddMemberCommand.class,
       ReplaceMemberCommand.class,
       SetAddressCommand.class,

@@ -2,9 +2,7 @@ package dev.matriarch.app;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.matriarch.app.cli.Version;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.doctor.BackupEncryptionChecks;
 import dev.matriarch.app.doctor.Check;
 import dev.matriarch.app.doctor.ClusterChecks;
@@ -115,11 +113,7 @@ final class AgentDoctor {
     var ledger =
         tls.flatMap(it -> view.get().map(known -> new RevocationChecks(file.get(), it, known)));
     if (AgentFile.read(file.source()) instanceof AgentFile.Usable next) {
-      var members =
-          overview.stream()
-              .flatMap(it -> it.at("/cluster/members").valueStream())
-              .map(it -> new Member((ObjectNode) it))
-              .toList();
+      var members = overview.map(Overview::membersIn).orElse(List.of());
       var credentials = next.tls().map(AgentTls::credentials);
       report =
           new HostChecks(file.source().path(), next.settings(), credentials, dynamic.get(), members)

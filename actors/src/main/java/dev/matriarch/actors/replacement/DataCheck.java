@@ -1,11 +1,13 @@
 package dev.matriarch.actors.replacement;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.matriarch.actors.response.ResponseJson;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.OfferedData;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Generation;
+import dev.matriarch.protocol.response.DataComparison;
 import dev.matriarch.protocol.status.NodeView;
 import java.util.Comparator;
 import java.util.List;
@@ -40,35 +42,38 @@ record DataCheck(Optional<OfferedData> data, boolean isAccepted, List<String> pr
 
   /** The response of the step {@code check}. */
   String json(NodeView view) {
-    var json = JsonNodeFactory.instance.objectNode();
-    problems.forEach(json.putArray("problems")::add);
-    json.put("accepted", isAccepted);
-    data.ifPresent(it ->
-        json.putObject("new")
-            .put("system_identifier", it.systemIdentifier())
-            .put("major", it.major())
-            .put("timeline", it.position().timeline())
-            .put("lsn", it.position().lsn().toString())
-            .put("fingerprint", it.fingerprint()));
-    var current = json.putObject("current");
-    view.record().ifPresent(it -> current.put("timeline", it.timeline()));
+    var offered =
+        data.map(it ->
+            new DataComparison.Data(
+                Optional.of(it.systemIdentifier()),
+                Optional.of(it.major()),
+                Optional.of(it.position().timeline()),
+                Optional.of(it.position().lsn().toString()),
+                Optional.of(it.fingerprint())));
     var identifier = view.record().flatMap(ClusterRecord::systemIdentifier);
-    identifier.ifPresent(it -> current.put("system_identifier", it));
+
     var running =
         view.members().values().stream()
             .filter(it -> it.systemIdentifier().equals(identifier))
             .toList();
-    running.stream()
-        .flatMap(it -> it.serverVersion().stream())
-        .findFirst()
-        .map(it -> it / 10_000)
-        .or(() -> view.record().flatMap(ClusterRecord::generation).map(Generation::major))
-        .ifPresent(it -> current.put("major", it));
-    Stream.concat(
-            running.stream().flatMap(it -> it.newest().stream()),
-            view.lastLeaderPosition().map(Position::lsn).stream())
-        .max(Comparator.naturalOrder())
-        .ifPresent(it -> current.put("lsn", it.toString()));
-    return json.toString();
+    var major =
+        running.stream()
+            .flatMap(it -> it.serverVersion().stream())
+            .findFirst()
+            .map(it -> it / 10_000)
+            .or(() -> view.record().flatMap(ClusterRecord::generation).map(Generation::major));
+    var end =
+        Stream.concat(
+                running.stream().flatMap(it -> it.newest().stream()),
+                view.lastLeaderPosition().map(Position::lsn).stream())
+            .max(Comparator.naturalOrder());
+    var current =
+        new DataComparison.Data(
+            identifier,
+            major,
+            view.record().map(ClusterRecord::timeline),
+            end.map(Lsn::toString),
+            Optional.empty());
+    return ResponseJson.write(new DataComparison(problems, isAccepted, offered, current));
   }
 }

@@ -1,11 +1,12 @@
 package dev.matriarch.actors.replacement;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.procedure.FinishStep;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.response.ReplacedDirectories;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -60,14 +61,13 @@ public record ReplacedData(PostgresHost host, NodeView view, Choice isReplaced) 
 
   /** The response of the step {@code replaced}. */
   public String json() throws IOException {
-    var json = JsonNodeFactory.instance.objectNode();
-    var directories = json.putArray("directories");
-    var kept = json.putArray("kept");
+    var directories = new ArrayList<String>();
+    var kept = new ArrayList<String>();
     for (var deletion : deletable()) {
       deletion.deleted().forEach(it -> directories.add(it.toString()));
       deletion.kept().forEach(it -> kept.add(it.toString()));
     }
-    return json.toString();
+    return ResponseJson.write(new ReplacedDirectories(directories, kept));
   }
 
   /** Deletes nothing unless all are such directories. */

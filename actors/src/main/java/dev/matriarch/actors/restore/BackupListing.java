@@ -1,8 +1,8 @@
 package dev.matriarch.actors.restore;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.PostgresInstallation;
@@ -11,12 +11,14 @@ import dev.matriarch.protocol.backup.ArchiveCoverage.Status;
 import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.response.BackupCatalog;
 import dev.matriarch.protocol.restore.RestoreRules;
 import dev.matriarch.protocol.restore.RestoreTestRules;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -58,10 +60,8 @@ public record BackupListing(PostgresHost host, NodeView view) {
     var pgBackRest = new PgBackRest(host, view.settings().backup().orElseThrow().stanza());
     var stanza = pgBackRest.info();
     StepFailure.ifAny(BackupRules.unavailable(stanza).stream().toList());
-    var json = JsonNodeFactory.instance.objectNode().put("stanza", stanza.name());
-    var backups = json.putArray("backups");
-    var ranges = json.putArray("ranges");
-    stanza.errors().forEach(json.putArray("errors")::add);
+    var backups = new ArrayList<BackupCatalog.Backup>();
+    var ranges = new ArrayList<BackupCatalog.Range>();
     var coverages = coverages(pgBackRest, stanza);
     coverages.forEach((since, coverage) ->
         coverage
@@ -76,31 +76,32 @@ public record BackupListing(PostgresHost host, NodeView view) {
                   && span.hole().isPresent()) {
                 return; // it ends in the data that this generation has replaced
               }
-              var range = ranges.addObject().put("from", from.toString());
-              until
-                  .filter(it -> !it.isBefore(from))
-                  .ifPresent(it -> range.put("until", it.toString()));
-              range.put("last_segment", last).put("replaced", !since.equals(coverages.lastKey()));
-              span.hole().ifPresent(it -> range.put("hole", it));
+              ranges.add(
+                  new BackupCatalog.Range(
+                      from.toString(),
+                      until.filter(it -> !it.isBefore(from)).map(Instant::toString),
+                      last,
+                      !since.equals(coverages.lastKey()),
+                      span.hole()));
             }));
     var others = new LinkedHashSet<>(stanza.labels());
     stanza.backups().forEach(it -> others.remove(it.summary().label()));
     others.forEach(
-        it -> backups.addObject().put("label", it).put("status", text(Status.OTHER_DATA)));
+        it -> backups.add(BackupCatalog.Backup.withoutDetails(it, text(Status.OTHER_DATA))));
     for (var backup : stanza.backups()) {
       var status =
           coverages.values().stream().map(it -> it.status(backup)).min(Comparator.naturalOrder());
-      backups
-          .addObject()
-          .put("label", backup.summary().label())
-          .put("type", backup.summary().type())
-          .put("repo", backup.database().repository())
-          .put("finished_at", Instant.ofEpochSecond(backup.summary().finishedAt()).toString())
-          .put("timeline", Integer.parseInt(backup.lastSegment(), 0, 8, 16))
-          .put("bytes", backup.bytes())
-          .put("status", text(status.orElse(Status.OTHER_DATA)));
+      backups.add(
+          new BackupCatalog.Backup(
+              backup.summary().label(),
+              Optional.of(backup.summary().type()),
+              Optional.of(backup.database().repository()),
+              Optional.of(Instant.ofEpochSecond(backup.summary().finishedAt()).toString()),
+              Optional.of(Integer.parseInt(backup.lastSegment(), 0, 8, 16)),
+              Optional.of(backup.bytes()),
+              text(status.orElse(Status.OTHER_DATA))));
     }
-    return json.toString();
+    return ResponseJson.write(new BackupCatalog(stanza.name(), backups, ranges, stanza.errors()));
   }
 
   /** For each generation of the data, by the epoch second from which it served. */

@@ -1,11 +1,11 @@
 package dev.matriarch.actors.restore;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.replacement.ReplacedData;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
 import dev.matriarch.actors.replacement.WalSwitch;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.actors.upgrade.UpgradeLinks;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.GenerationFile;
@@ -15,6 +15,7 @@ import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.response.RestoreReport;
 import dev.matriarch.protocol.restore.RestoreRules;
 import dev.matriarch.protocol.restore.RestoreState;
 import dev.matriarch.protocol.restore.RestoreState.Step;
@@ -165,27 +166,26 @@ public final class Restores {
   }
 
   private String status() throws IOException {
-    var json = JsonNodeFactory.instance.objectNode();
     var current = job;
-    if (current.isPresent()) {
-      var state = current.get().state();
-      json.put("step", state.step().name().toLowerCase(Locale.ROOT))
-          .put("running", state.isRunning())
-          .put("to", state.plan().target())
-          .put("backup", state.plan().backup())
-          .put("timeline", state.plan().timeline())
-          .put("directory", current.get().path().toString())
-          .put("port", PrivateServer.PORT)
-          .put("user", host.settings().superuser().username());
-      if (state.isRunning()) {
-        json.put("activity", current.get().runner().activity());
-      }
-      state.lastCommit().ifPresent(it -> json.put("last_commit", it));
-      state.error().ifPresent(it -> json.put("error", it));
-      if (!state.isRunning() && (state.step() == Step.READY || state.step() == Step.DONE)) {
-        Subscriptions.of(host, current.get().path()).forEach(json.putArray("subscriptions")::add);
-      }
-    }
-    return json.toString();
+    return current.isEmpty() ? "{}" : ResponseJson.write(report(current.get()));
+  }
+
+  private RestoreReport report(RestoreJob current) throws IOException {
+    var state = current.state();
+    var isRestored =
+        !state.isRunning() && (state.step() == Step.READY || state.step() == Step.DONE);
+    return new RestoreReport(
+        state.step().name().toLowerCase(Locale.ROOT),
+        state.isRunning(),
+        state.plan().target(),
+        state.plan().backup(),
+        state.plan().timeline(),
+        current.path().toString(),
+        PrivateServer.PORT,
+        host.settings().superuser().username(),
+        state.isRunning() ? Optional.of(current.runner().activity()) : Optional.empty(),
+        state.lastCommit(),
+        state.error(),
+        isRestored ? Optional.of(Subscriptions.of(host, current.path())) : Optional.empty());
   }
 }

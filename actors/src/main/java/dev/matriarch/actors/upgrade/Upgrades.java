@@ -1,11 +1,11 @@
 package dev.matriarch.actors.upgrade;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.matriarch.actors.replacement.NewData;
 import dev.matriarch.actors.replacement.ReplacedData;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
 import dev.matriarch.actors.replacement.StepRunner;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.os.BlockingWork;
@@ -14,6 +14,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
+import dev.matriarch.protocol.response.UpgradeReport;
 import dev.matriarch.protocol.upgrade.RevertSteps;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import dev.matriarch.protocol.upgrade.UpgradePolicy;
@@ -288,26 +289,25 @@ public final class Upgrades {
   }
 
   private String status() {
-    var json = JsonNodeFactory.instance.objectNode();
-    job.ifPresent(current -> {
-      var state = current.state();
-      var plan = state.plan();
-      json.put("id", plan.name())
-          .put("began", plan.suffix().split("\\.", -1)[1])
-          .put("step", state.step().name().toLowerCase(Locale.ROOT))
-          .put("from", plan.from())
-          .put("to", plan.to())
-          .put("leader", plan.owner().value())
-          .put("leads", links.cluster().view().holdsLease())
-          .put("accepted", plan.isAccepted(links.cluster().view()));
-      plan.kept().ifPresent(it -> json.put("kept", it.value()));
-      plan.linked().stream().map(NodeId::value).forEach(json.putArray("linked")::add);
-      state.notes().forEach(json.putArray("notes")::add);
-      state.problems().forEach(json.putArray("problems")::add);
-      if (state.step().isRunning()) {
-        json.put("activity", current.activity());
-      }
-    });
-    return json.toString();
+    return job.map(it -> ResponseJson.write(report(it.state(), it.activity()))).orElse("{}");
+  }
+
+  private UpgradeReport report(UpgradeState state, String activity) {
+    var plan = state.plan();
+    var view = links.cluster().view();
+    return new UpgradeReport(
+        plan.name(),
+        plan.suffix().split("\\.", -1)[1],
+        state.step().name().toLowerCase(Locale.ROOT),
+        plan.from(),
+        plan.to(),
+        plan.owner().value(),
+        view.holdsLease(),
+        plan.isAccepted(view),
+        plan.kept().map(NodeId::value),
+        plan.linked().stream().map(NodeId::value).toList(),
+        state.notes(),
+        state.problems(),
+        Optional.of(activity).filter(_ -> state.step().isRunning()));
   }
 }

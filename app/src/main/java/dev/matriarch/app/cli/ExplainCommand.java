@@ -6,6 +6,7 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.table.FormatOption;
 import dev.matriarch.app.cli.table.Table;
+import dev.matriarch.protocol.response.ExplainReport;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,7 +23,7 @@ import picocli.CommandLine.Parameters;
         "Explain why each member is or is not the leader, a failover candidate and a synchronous"
             + " standby.")
 public final class ExplainCommand extends ClusterCommand {
-  private static final List<String> QUESTIONS = List.of("leader", "candidate", "synchronous");
+
   private static final List<String> COLUMNS = List.of("Member", "Question", "Answer", "Because");
 
   @Mixin private final FormatOption format = new FormatOption();
@@ -36,10 +37,7 @@ public final class ExplainCommand extends ClusterCommand {
       var explanation = agents.explanation();
       var title =
           " Cluster: %s, as seen by %s, term %d "
-              .formatted(
-                  explanation.path("scope").asText(),
-                  explanation.path("seen_by").asText(),
-                  explanation.path("term").asLong());
+              .formatted(explanation.scope(), explanation.seenBy(), explanation.term());
       out().println(rows(explanation, node).render(format.get(), title));
     }
     return 0;
@@ -50,21 +48,22 @@ public final class ExplainCommand extends ClusterCommand {
    *
    * @throws CliFailure if {@code node} is given and is not a member
    */
-  static Table rows(JsonNode explanation, Optional<String> node) {
+  static Table rows(ExplainReport explanation, Optional<String> node) {
     var rows = new ArrayList<SequencedMap<String, JsonNode>>();
     var names = new ArrayList<String>();
-    for (var member : explanation.path("members")) {
-      var name = member.path("name").asText();
+    for (var member : explanation.members()) {
+      var name = member.name();
       names.add(name);
       if (node.isEmpty() || node.get().equals(name)) {
-        QUESTIONS.forEach(it -> rows.add(row(name, it, member.path(it))));
-        member.optional("source").ifPresent(it -> rows.add(row(name, "source", it)));
+        rows.add(row(name, "leader", member.leader()));
+        rows.add(row(name, "candidate", member.candidate()));
+        rows.add(row(name, "synchronous", member.synchronous()));
+        member.source().ifPresent(it -> rows.add(row(name, "source", it)));
       }
     }
     if (node.isEmpty()) {
-      for (var site : explanation.path("sites")) {
-        rows.add(
-            row("site " + site.path("name").asText(), "may be lost", site.path("may_be_lost")));
+      for (var site : explanation.sites()) {
+        rows.add(row("site " + site.name(), "may be lost", site.mayBeLost()));
       }
     }
     if (rows.isEmpty() && node.isPresent()) {
@@ -76,12 +75,12 @@ public final class ExplainCommand extends ClusterCommand {
   }
 
   private static SequencedMap<String, JsonNode> row(
-      String member, String question, JsonNode verdict) {
+      String member, String question, ExplainReport.Verdict verdict) {
     var row = new LinkedHashMap<String, JsonNode>();
     row.put("Member", TextNode.valueOf(member));
     row.put("Question", TextNode.valueOf(question));
-    row.put("Answer", TextNode.valueOf(verdict.path("holds").asBoolean() ? "yes" : "no"));
-    row.put("Because", verdict.path("because"));
+    row.put("Answer", TextNode.valueOf(verdict.holds() ? "yes" : "no"));
+    row.put("Because", TextNode.valueOf(verdict.because()));
     return row;
   }
 }

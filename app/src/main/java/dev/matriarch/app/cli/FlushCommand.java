@@ -3,13 +3,13 @@ package dev.matriarch.app.cli;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterCommand;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.cli.restart.RoleOption;
 import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -75,7 +75,7 @@ public final class FlushCommand extends ClusterCommand {
   private void restarts(AgentClient agents, List<String> names) {
     var chosen =
         ChosenMembers.of(agents.cluster(), names, role.get()).stream()
-            .filter(it -> it.json().has("scheduled_restart"))
+            .filter(it -> it.scheduledRestart().isPresent())
             .toList();
     if (chosen.isEmpty()) {
       out().println("No restart is scheduled");
@@ -92,7 +92,7 @@ public final class FlushCommand extends ClusterCommand {
     var chosen = ChosenMembers.asPatroni(cluster, names, role.get(), it -> !it.isWitness(), err());
     consent.requireFor("flush", chosen, out());
     for (var member : chosen) {
-      if (member.json().has("scheduled_restart")) {
+      if (member.scheduledRestart().isPresent()) {
         flush(agents, List.of(member));
       } else {
         out().println("No scheduled restart for member " + member.name());
@@ -104,7 +104,7 @@ public final class FlushCommand extends ClusterCommand {
     return EachMember.request(
         "flush scheduled restart",
         members,
-        it -> agents.delete(Optional.of(it.agent()), "/restart"),
+        it -> agents.delete(Optional.of(AgentClient.addressOf(it)), "/restart"),
         spec.commandLine());
   }
 }

@@ -3,10 +3,10 @@ package dev.matriarch.app.cli;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.HashMap;
@@ -60,7 +60,7 @@ public final class LeaveStoreCommand extends ChangeCommand {
               + " built-in leader election?",
           "Aborting, nothing was changed",
           out());
-      var reply = agents.post(Optional.of(leader.agent()), PATH, Map.of());
+      var reply = agents.post(leader, PATH, Map.of());
       if (reply.status() != DONE) {
         throw new CliFailure(reply.text());
       }
@@ -112,7 +112,8 @@ public final class LeaveStoreCommand extends ChangeCommand {
   /** A member's progress; empty if it does not respond, as while its actor system restarts. */
   private static Optional<AgentClient.Reply> progress(AgentClient agents, Member member) {
     try {
-      return Optional.of(agents.post(member.agent(), PATH, Map.of("progress", true), ANSWER));
+      return Optional.of(
+          agents.post(AgentClient.addressOf(member), PATH, Map.of("progress", true), ANSWER));
     } catch (CliFailure _) {
       return Optional.empty();
     }

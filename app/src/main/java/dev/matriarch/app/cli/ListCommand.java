@@ -1,12 +1,14 @@
 package dev.matriarch.app.cli;
 
 import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.table.ConditionLines;
 import dev.matriarch.app.cli.table.FormatOption;
 import dev.matriarch.app.cli.table.MemberListing;
 import dev.matriarch.app.cli.table.OutputFormat;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -54,7 +56,7 @@ public final class ListCommand extends ClusterCommand {
 
   private String text(AgentClient agents) {
     var cluster = TargetCluster.cluster(agents, scopes);
-    var shown = site.map(cluster::onSite).orElse(cluster);
+    var shown = site.map(it -> onSite(cluster, it)).orElse(cluster);
     var table =
         dialect().isPatroni()
                 && format.get() != OutputFormat.PRETTY
@@ -69,5 +71,20 @@ public final class ListCommand extends ClusterCommand {
       MemberListing.footer(cluster, dialect()).forEach(line -> text.append('\n').append(line));
     }
     return text.toString();
+  }
+
+  private static ClusterReport onSite(ClusterReport cluster, String site) {
+    var sites =
+        cluster.members().stream().flatMap(it -> it.site().stream()).distinct().sorted().toList();
+    if (!sites.contains(site)) {
+      throw new CliFailure(
+          "no member is on site \"%s\". %s"
+              .formatted(
+                  site,
+                  sites.isEmpty()
+                      ? "Set site in the members' configuration files."
+                      : "Sites: " + String.join(", ", sites) + "."));
+    }
+    return cluster.only(it -> it.site().equals(Optional.of(site)));
   }
 }

@@ -4,8 +4,6 @@ import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.AgentClient.Reply;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.client.Prompt;
@@ -14,6 +12,8 @@ import dev.matriarch.app.cli.restart.ServerStart;
 import dev.matriarch.app.cli.restart.Waiting;
 import dev.matriarch.app.cli.table.MemberListing;
 import dev.matriarch.protocol.operator.RestartPolicy;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -149,7 +149,7 @@ public final class ReinitCommand extends ChangeCommand {
     if (force) {
       body.put("force", true);
     }
-    return agents.post(Optional.of(member.agent()), "/reinitialize", body);
+    return agents.post(member, "/reinitialize", body);
   }
 
   /** Waits without a timeout, because a clone may take hours. */

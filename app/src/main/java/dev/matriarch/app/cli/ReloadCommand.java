@@ -2,14 +2,13 @@ package dev.matriarch.app.cli;
 
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.ClusterReport;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.cli.restart.MemberNames;
 import dev.matriarch.app.cli.restart.RoleOption;
 import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.util.Map;
-import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -63,6 +62,6 @@ public final class ReloadCommand extends ChangeCommand {
   }
 
   private static AgentClient.Reply reload(AgentClient agents, ClusterReport.Member member) {
-    return agents.post(Optional.of(member.agent()), "/reload", Map.of());
+    return agents.post(member, "/reload", Map.of());
   }
 }

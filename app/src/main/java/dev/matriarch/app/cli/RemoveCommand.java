@@ -6,7 +6,6 @@ import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.table.MemberListing;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -52,12 +51,12 @@ public final class RemoveCommand extends ChangeCommand {
           "Aborting, nothing was changed",
           out());
       var deadline = System.nanoTime() + STOP_NOTICED.toNanos();
-      var reply = agents.post(Optional.of(leader.agent()), "/remove", Map.of("member", name));
+      var reply = agents.post(leader, "/remove", Map.of("member", name));
       while (reply.status() == 412
           && cluster.member(name).isPresent()
           && System.nanoTime() < deadline) {
         LockSupport.parkNanos(RETRY.toNanos());
-        reply = agents.post(Optional.of(leader.agent()), "/remove", Map.of("member", name));
+        reply = agents.post(leader, "/remove", Map.of("member", name));
       }
       if (reply.status() != 200) {
         throw new CliFailure(reply.text());

@@ -1,15 +1,16 @@
 package dev.matriarch.app.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.cli.restart.MemberNames;
 import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.protocol.operator.AgentRolloutRules;
+import dev.matriarch.protocol.response.AgentReport;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +27,7 @@ import picocli.CommandLine.Mixin;
           + " no failover: if the timeouts are too short, the cluster is paused during the restart."
     })
 public final class RestartAgentCommand extends ChangeCommand {
-  private static final String STARTED = "agent_start_time";
+
   private static final Duration BACK_WITHIN = Duration.ofMinutes(2);
 
   @Mixin private final Consent consent = new Consent();
@@ -61,11 +62,11 @@ public final class RestartAgentCommand extends ChangeCommand {
    */
   private static void requireSupport(
       AgentClient agents, ClusterReport cluster, List<Member> chosen) {
-    var othersMustWait = !cluster.paused() && chosen.stream().anyMatch(Member::leads);
+    var othersMustWait = !cluster.pause() && chosen.stream().anyMatch(Member::leads);
     var old =
         cluster.members().stream()
             .filter(it -> chosen.contains(it) || (othersMustWait && !it.isUnreachable()))
-            .filter(it -> !status(agents, it).has(STARTED))
+            .filter(it -> status(agents, it).agentStartTime().isEmpty())
             .toList();
     if (!old.isEmpty()) {
       throw new CliFailure(
@@ -77,9 +78,9 @@ public final class RestartAgentCommand extends ChangeCommand {
     }
   }
 
-  private static JsonNode status(AgentClient agents, Member member) {
+  private static AgentReport status(AgentClient agents, Member member) {
     return agents
-        .status(member.agent())
+        .status(member)
         .orElseThrow(
             () -> new CliFailure("the agent of %s is unreachable".formatted(member.name())));
   }
@@ -87,15 +88,16 @@ public final class RestartAgentCommand extends ChangeCommand {
   private static void restart(AgentClient agents, Member member, PrintWriter out) {
     var before = status(agents, member);
     var leader = agents.cluster().leader().map(Member::name);
-    out.println(agents.restartAgent(member.name(), member.agent()));
+    out.println(agents.restartAgent(member.name(), AgentClient.addressOf(member)));
     try {
-      new Waiting(out, Optional.of(BACK_WITHIN)).until(() -> notBack(agents, member, before));
+      new Waiting(out, Optional.of(BACK_WITHIN))
+          .until(() -> AgentRolloutRules.notBack(before, agents.status(member)));
     } catch (CliFailure late) {
       throw new CliFailure(
           "%s. Check the log of %s, and whether `matriarch list` shows a pause."
               .formatted(late.getMessage(), member.name()));
     }
-    var version = status(agents, member).path("patroni").path("version").asText();
+    var version = status(agents, member).version();
     out.println("Success: the agent of %s is back, version %s".formatted(member.name(), version));
     var now = agents.cluster().leader().map(Member::name);
     if (leader.isPresent() && !now.equals(leader)) {
@@ -103,30 +105,5 @@ public final class RestartAgentCommand extends ChangeCommand {
           "the leader changed from %s to %s during the restart. Check `matriarch history`."
               .formatted(leader.get(), now.orElse("none")));
     }
-  }
-
-  /**
-   * The state {@code streaming} is not enough, because PostgreSQL streams without its agent. The
-   * leader needs this agent's vote before the next one goes away.
-   */
-  private static Optional<String> notBack(AgentClient agents, Member member, JsonNode before) {
-    var status =
-        agents
-            .status(member.agent())
-            .filter(it -> !it.path(STARTED).equals(before.path(STARTED)))
-            .filter(it -> !it.path("state").asText().equals("unknown"));
-    if (status.isEmpty()) {
-      return Optional.of("waiting for the new agent");
-    }
-    var now = status.get();
-    if (now.has("cluster_unlocked") && !before.has("cluster_unlocked")) {
-      return Optional.of("waiting for the agent to rejoin the cluster");
-    }
-    if (before.has("postmaster_start_time") && !now.has("postmaster_start_time")) {
-      return Optional.of("waiting for the agent to connect to PostgreSQL");
-    }
-    return now.has("pause") && !before.has("pause")
-        ? Optional.of("waiting for the agent to resume the cluster")
-        : Optional.empty();
   }
 }

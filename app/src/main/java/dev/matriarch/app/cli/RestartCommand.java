@@ -3,8 +3,6 @@ package dev.matriarch.app.cli;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.app.cli.client.ScheduleOption;
@@ -18,6 +16,9 @@ import dev.matriarch.app.cli.table.MemberListing;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.operator.RestartPolicy;
 import dev.matriarch.protocol.postgres.ServerVersion;
+import dev.matriarch.protocol.response.AgentReport;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -129,8 +130,8 @@ public final class RestartCommand extends ChangeCommand {
       return;
     }
     for (var member : chosen) {
-      if (consent.isForced() && member.json().has("scheduled_restart")) {
-        agents.delete(Optional.of(member.agent()), "/restart");
+      if (consent.isForced() && member.scheduledRestart().isPresent()) {
+        agents.delete(Optional.of(AgentClient.addressOf(member)), "/restart");
       }
     }
     schedule(agents, chosen, later.get());
@@ -175,7 +176,7 @@ public final class RestartCommand extends ChangeCommand {
   private List<Member> schedule(AgentClient agents, List<Member> chosen, String at) {
     var body = conditions();
     body.put("schedule", at);
-    return send(chosen, it -> agents.post(Optional.of(it.agent()), "/restart", body));
+    return send(chosen, it -> agents.post(it, "/restart", body));
   }
 
   private List<Member> send(List<Member> members, Function<Member, AgentClient.Reply> request) {
@@ -209,10 +210,7 @@ public final class RestartCommand extends ChangeCommand {
   }
 
   private List<Member> onlyPending(List<Member> members) {
-    return only(
-        members,
-        it -> !pending || it.json().path("pending_restart").asBoolean(),
-        "has a pending restart");
+    return only(members, it -> !pending || it.pendingRestart(), "has a pending restart");
   }
 
   /** Prints the condition if it excludes the last member. */
@@ -233,8 +231,8 @@ public final class RestartCommand extends ChangeCommand {
   private static boolean isOlder(AgentClient agents, Member member, int version) {
     return !member.isUnreachable()
         && agents
-            .status(member.agent())
-            .map(it -> it.path("server_version").asInt(Integer.MAX_VALUE))
+            .status(member)
+            .flatMap(AgentReport::serverVersion)
             .filter(it -> it < version)
             .isPresent();
   }

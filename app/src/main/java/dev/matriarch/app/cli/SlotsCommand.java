@@ -3,14 +3,16 @@ package dev.matriarch.app.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.ClusterName;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.table.FormatOption;
 import dev.matriarch.app.cli.table.Table;
-import java.util.Comparator;
+import dev.matriarch.protocol.response.SlotRow;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SequencedMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -35,28 +37,27 @@ public final class SlotsCommand extends ClusterCommand {
       if (!clusterName.scopes().isEmpty()) {
         TargetCluster.cluster(agents, clusterName.scopes());
       }
-      var rows = agents.slots().valueStream().map(SlotsCommand::row).toList();
+      var rows = agents.slots().stream().map(SlotsCommand::row).toList();
       out().println(new Table(COLUMNS, rows).render(format.get(), ""));
     }
     return 0;
   }
 
   /** Of the members that have the slot, it shows the one on which it retains the most. */
-  private static SequencedMap<String, JsonNode> row(JsonNode slot) {
+  private static SequencedMap<String, JsonNode> row(SlotRow slot) {
     var row = new LinkedHashMap<String, JsonNode>();
-    row.put("Slot", slot.path("name"));
-    row.put("Type", slot.path("type"));
-    slot.optional("database").ifPresent(it -> row.put("Database", it));
-    row.put("Active", slot.path("active"));
-    row.put("State", slot.path("state"));
-    slot.path("retained_bytes")
-        .propertyStream()
-        .max(Comparator.comparingLong(it -> it.getValue().asLong()))
+    row.put("Slot", TextNode.valueOf(slot.name()));
+    row.put("Type", TextNode.valueOf(slot.type()));
+    slot.database().ifPresent(it -> row.put("Database", TextNode.valueOf(it)));
+    row.put("Active", ResponseJson.tree(slot.active()));
+    row.put("State", TextNode.valueOf(slot.state()));
+    slot.retainedBytes().entrySet().stream()
+        .max(Map.Entry.comparingByValue())
         .ifPresent(it -> {
-          row.put("Retained MB", LongNode.valueOf(it.getValue().asLong() >> 20));
+          row.put("Retained MB", LongNode.valueOf(it.getValue() >> 20));
           row.put("Retained On", TextNode.valueOf(it.getKey()));
         });
-    slot.optional("reason").ifPresent(it -> row.put("Reason", it));
+    slot.reason().ifPresent(it -> row.put("Reason", TextNode.valueOf(it)));
     return row;
   }
 }

@@ -2,13 +2,12 @@ package dev.matriarch.app.cli;
 
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ClusterCommand;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.protocol.postgres.ServerVersion;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -57,13 +56,10 @@ public final class VersionCommand extends ClusterCommand {
   }
 
   private static String versions(AgentClient agents, Member member, String form) {
-    return Optional.of(member.text("api_url"))
-        .filter(it -> !it.isEmpty())
+    return member
+        .knownApiUrl()
         .flatMap(it -> agents.status(Connection.address(it)))
-        .map(status ->
-            form.formatted(
-                status.path("patroni").path("version").asText("unknown"),
-                postgres(status.path("server_version").asInt())))
+        .map(status -> form.formatted(status.version(), postgres(status.serverVersion().orElse(0))))
         .orElse("unreachable");
   }
 

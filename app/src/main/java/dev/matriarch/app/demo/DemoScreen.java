@@ -1,11 +1,11 @@
 package dev.matriarch.app.demo;
 
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.table.TextTable;
 import dev.matriarch.app.cli.table.TextTable.Align;
 import dev.matriarch.app.cli.table.TextTable.Column;
 import dev.matriarch.app.demo.DemoCluster.DemoNode;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.status.DisplayText;
 import java.net.URI;
 import java.util.List;
@@ -48,15 +48,14 @@ final class DemoScreen {
         node.name(),
         member.map(Member::role).orElse(""),
         member.map(it -> DisplayText.memberState(it.state())).orElse("unreachable"),
-        member.map(it -> it.text("timeline")).orElse(""),
+        member.flatMap(Member::timeline).map(String::valueOf).orElse(""),
         member.map(DemoScreen::lag).orElse(""),
         Integer.toString(node.postgresPort()),
         Integer.toString(node.restPort()));
   }
 
   private static String lag(Member member) {
-    var lagBytes = member.json().path("lag");
-    return lagBytes.isNumber() ? lagBytes.asLong() + " B" : lagBytes.asText("");
+    return member.lag().map(it -> it instanceof Number ? it + " B" : it.toString()).orElse("");
   }
 
   /** The suggested commands, with the name of the current leader filled in. */

@@ -2,8 +2,8 @@ package dev.matriarch.app.demo;
 
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
 import dev.matriarch.app.demo.DemoCluster.DemoNode;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.io.Console;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -5,8 +5,9 @@ import static dev.matriarch.app.doctor.Check.VERSIONS;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.doctor.Finding.Status;
+import dev.matriarch.protocol.response.ClusterReport.Member;
+import dev.matriarch.protocol.response.ExplainReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -88,9 +89,7 @@ public final class ClusterChecks {
                 .about(it))
         .forEach(findings::add);
     var versions = new TreeMap<String, String>();
-    agents
-        .answering()
-        .forEach(it -> versions.put(it.name(), it.status().at("/patroni/version").asText()));
+    agents.answering().forEach(it -> versions.put(it.name(), it.status().version()));
     findings.add(
         differ(versions, it -> it)
             ? VERSIONS.warning(
@@ -112,26 +111,21 @@ public final class ClusterChecks {
   }
 
   /** Whether the member could take over. The verdict includes its failover rehearsal. */
-  private static Finding takeover(Member member, JsonNode explanation) {
+  private static Finding takeover(Member member, ExplainReport explanation) {
     var verdict =
-        explanation
-            .path("members")
-            .valueStream()
-            .filter(it -> it.path("name").asText().equals(member.name()))
+        explanation.members().stream()
+            .filter(it -> it.name().equals(member.name()))
             .findFirst()
-            .flatMap(it -> it.optional("candidate"));
+            .map(ExplainReport.Member::candidate);
     if (verdict.isEmpty()) {
       return TAKEOVER.unknown(
           "the queried agent does not report failover candidates", "Upgrade the agents.");
     }
-    var because = verdict.get().path("because").asText();
-    if (verdict.get().path("holds").asBoolean()) {
+    var because = verdict.get().because();
+    if (verdict.get().holds()) {
       return TAKEOVER.ok("is a failover candidate: " + because);
     }
-    var tags = member.json().path("tags");
-    var isExcluded =
-        tags.path("nofailover").asBoolean() || tags.path("failover_priority").asInt(1) <= 0;
-    return isExcluded
+    return !member.mayBePromoted()
         ? TAKEOVER.note(
             "is not a failover candidate: " + because, "Change its tags unless that is intended.")
         : TAKEOVER.warning("is not a failover candidate: " + because, SEE_EXPLAIN);

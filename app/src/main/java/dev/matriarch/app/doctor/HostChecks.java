@@ -1,6 +1,5 @@
 package dev.matriarch.app.doctor;
 
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.tls.Credentials;
 import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.settings.AgentSettings;
@@ -10,6 +9,7 @@ import dev.matriarch.postgres.guardian.Watchdog;
 import dev.matriarch.postgres.os.ContainerLimits;
 import dev.matriarch.postgres.os.Priority;
 import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.nio.file.Path;
 import java.time.Duration;

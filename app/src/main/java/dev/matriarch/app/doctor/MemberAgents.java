@@ -1,9 +1,9 @@
 package dev.matriarch.app.doctor;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.ClusterReport;
 import dev.matriarch.app.cli.client.Connection;
+import dev.matriarch.protocol.response.AgentReport;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.net.URI;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,9 +22,9 @@ public record MemberAgents(AgentClient client, ClusterReport cluster, List<Agent
    *
    * @param status the body of {@code GET /patroni}
    */
-  public record Agent(String name, URI address, JsonNode status) {
+  public record Agent(String name, URI address, AgentReport status) {
     public boolean knowsLeader() {
-      return !status.has("cluster_unlocked");
+      return !status.clusterUnlocked();
     }
   }
 
@@ -37,8 +37,7 @@ public record MemberAgents(AgentClient client, ClusterReport cluster, List<Agent
     var cluster = client.cluster();
     var addresses = new LinkedHashSet<>(client.addresses());
     cluster.members().stream()
-        .map(it -> it.text("api_url"))
-        .filter(it -> !it.isEmpty())
+        .flatMap(it -> it.knownApiUrl().stream())
         .forEach(it -> addresses.add(Connection.address(it)));
     var byName = new TreeMap<String, Agent>();
     Concurrently.map(addresses, it -> agent(client, cluster.scope(), it))
@@ -54,8 +53,8 @@ public record MemberAgents(AgentClient client, ClusterReport cluster, List<Agent
   private static Optional<Agent> agent(AgentClient client, String scope, URI address) {
     return client
         .status(address)
-        .filter(it -> it.path("patroni").path("scope").asText().equals(scope))
-        .map(it -> new Agent(it.path("patroni").path("name").asText(), address, it));
+        .filter(it -> it.patroni().map(AgentReport.Program::scope).equals(Optional.of(scope)))
+        .map(it -> new Agent(it.name(), address, it));
   }
 
   public boolean answers(String name) {

@@ -1,9 +1,9 @@
 package dev.matriarch.app.doctor;
 
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -54,7 +54,7 @@ record Peer(String name, Service service, Endpoint address, State state) {
             var member = others.stream().filter(it -> it.name().equals(node.value())).findFirst();
             var runs = member.filter(it -> !it.isUnreachable()).isPresent();
             peers.add(new Peer(node.value(), Service.AGENT, agent, state(runs)));
-            if (member.filter(it -> it.json().has("api_url")).isEmpty()) {
+            if (member.filter(it -> it.apiUrl().isPresent()).isEmpty()) {
               peers.addAll(assumed(settings, node.value(), agent.host()));
             }
           }
@@ -68,12 +68,12 @@ record Peer(String name, Service service, Endpoint address, State state) {
 
   private static List<Peer> reported(Member member) {
     var peers = new ArrayList<Peer>();
-    if (!member.text("api_url").isEmpty()) {
-      var address = Connection.endpoint(Connection.address(member.text("api_url")));
+    if (member.knownApiUrl().isPresent()) {
+      var address = Connection.endpoint(Connection.address(member.apiUrl().orElseThrow()));
       peers.add(new Peer(member.name(), Service.REST, address, state(!member.isUnreachable())));
     }
-    if (member.json().has("host")) {
-      var address = new Endpoint(member.text("host"), member.json().path("port").asInt());
+    if (member.postgres().isPresent()) {
+      var address = member.postgres().orElseThrow();
       var runs = RUNNING.contains(member.state());
       peers.add(new Peer(member.name(), Service.POSTGRESQL, address, state(runs)));
     }

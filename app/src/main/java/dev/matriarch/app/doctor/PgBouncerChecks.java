@@ -6,12 +6,12 @@ import dev.matriarch.actors.pgbouncer.AuthQuery;
 import dev.matriarch.actors.pgbouncer.Console;
 import dev.matriarch.actors.pgbouncer.DatabasesFile;
 import dev.matriarch.actors.pgbouncer.PgBouncerAdvice;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -188,8 +188,8 @@ record PgBouncerChecks(AgentSettings settings, DynamicSettings dynamic, List<Mem
   }
 
   private Finding target(String name, Optional<Endpoint> target) {
-    var leader = members.stream().filter(it -> it.leads() && it.json().has("host")).findFirst();
-    if (leader.filter(it -> it.json().path("role").asText().equals("standby_leader")).isPresent()) {
+    var leader = members.stream().filter(it -> it.leads() && it.postgres().isPresent()).findFirst();
+    if (leader.filter(it -> it.isStandbyLeader()).isPresent()) {
       return PGBOUNCER.note(
           name + " is not used while this is a standby cluster",
           "Connect to the members directly until the cluster is promoted.");
@@ -199,7 +199,7 @@ record PgBouncerChecks(AgentSettings settings, DynamicSettings dynamic, List<Mem
           "the target of %s was not checked: no primary is known".formatted(name),
           "Run `matriarch doctor` again when the cluster has a primary.");
     }
-    var primary = new Endpoint(leader.get().text("host"), leader.get().json().path("port").asInt());
+    var primary = leader.get().postgres().orElseThrow();
     if (target.isEmpty()) {
       return PGBOUNCER.error(
           "%s has not loaded %s".formatted(name, included()),

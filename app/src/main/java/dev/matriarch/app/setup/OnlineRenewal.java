@@ -2,9 +2,9 @@ package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.certificate.CertificateClient;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
 import dev.matriarch.app.tls.Certificates;
 import dev.matriarch.app.tls.ClusterCertificates;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.nio.file.Files;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;

@@ -2,9 +2,9 @@ package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterCommand;
-import dev.matriarch.app.cli.client.ClusterReport;
 import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -39,7 +39,7 @@ public final class PrintConfigCommand extends ClusterCommand {
       var members = agents.cluster().members();
       // A file without this member would route no client to it after a failover.
       for (var member : members) {
-        if (member.text("api_url").isEmpty()) {
+        if (member.knownApiUrl().isEmpty()) {
           throw new CliFailure(
               "%s is unreachable and its address is unknown. Start its agent, or remove the member."
                   .formatted(member.name()));
@@ -59,13 +59,10 @@ public final class PrintConfigCommand extends ClusterCommand {
   private String haproxy(List<ClusterReport.Member> members) {
     var servers =
         members.stream()
-            .filter(it -> it.json().has("host"))
+            .filter(it -> it.postgres().isPresent())
             .map(it ->
                 new HaproxyConfiguration.Server(
-                    it.name(),
-                    new Endpoint(it.text("host"), it.json().path("port").asInt()),
-                    api(it),
-                    usesHttps(it)));
+                    it.name(), it.postgres().orElseThrow(), api(it), usesHttps(it)));
     return new HaproxyConfiguration(servers.toList()).text(pgbouncer);
   }
 
@@ -96,11 +93,11 @@ public final class PrintConfigCommand extends ClusterCommand {
   }
 
   private static boolean usesHttps(ClusterReport.Member member) {
-    return member.text("api_url").startsWith("https:");
+    return member.apiUrl().orElseThrow().startsWith("https:");
   }
 
   private static Endpoint api(ClusterReport.Member member) {
 
-    return Connection.endpoint(Connection.address(member.text("api_url")));
+    return Connection.endpoint(Connection.address(member.apiUrl().orElseThrow()));
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.app.doctor.Finding.Status;
 import dev.matriarch.app.tls.Authority;
 import dev.matriarch.config.SettingsLoader;
@@ -16,6 +16,7 @@ import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -177,7 +178,7 @@ final class ClientChecksTest {
               new PgBouncerChecks(
                       settings,
                       DynamicSettingsReader.read(Map.of()).settings(),
-                      List.of(new Member(leader)))
+                      List.of(ResponseJson.read(leader, Member.class).orElseThrow()))
                   .run(postgres))
           .filteredOn(it -> it.text().contains("log in to database postgres"))
           .singleElement()

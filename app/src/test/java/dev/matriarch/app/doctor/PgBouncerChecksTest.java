@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.matriarch.actors.pgbouncer.AuthQuery;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.app.doctor.Finding.Status;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +36,8 @@ final class PgBouncerChecksTest {
 
   private static List<Member> leader(String role, int port) {
     var json = JsonNodeFactory.instance.objectNode();
-    return List.of(new Member(json.put("role", role).put("host", "127.0.0.1").put("port", port)));
+    json.put("role", role).put("host", "127.0.0.1").put("port", port);
+    return List.of(ResponseJson.read(json, Member.class).orElseThrow());
   }
 
   /** Starts it with the sample, in which the first match of {@code regex} is replaced. */

@@ -5,7 +5,7 @@ import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.BackupRequest;
-import java.util.LinkedHashMap;
+import dev.matriarch.protocol.response.StartedJob;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -71,11 +71,7 @@ final class BackupApi {
     if (answer.result() != OperatorAnswer.Result.DONE) {
       return Answer.text(answer.result() == OperatorAnswer.Result.BUSY ? 409 : 412, answer.text());
     }
-    var job = new LinkedHashMap<String, Object>();
-    job.put("member", member);
-    job.put("id", Long.parseLong(answer.text()));
-    repository.ifPresent(it -> job.put("repo", it));
-    return Answer.json(202, job);
+    return Answer.json(202, new StartedJob(member, Long.parseLong(answer.text()), repository));
   }
 
   private static CompletionStage<Answer> now(int status, String text) {

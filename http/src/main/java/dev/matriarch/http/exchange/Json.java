@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.core.util.MinimalPrettyPrinter;
 import com.fasterxml.jackson.databind.ObjectWriter;
-import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.matriarch.actors.response.ResponseJson;
 import java.io.IOException;
 
 /**
@@ -14,11 +14,13 @@ import java.io.IOException;
  */
 public final class Json {
   private static final ObjectWriter WRITER =
-      JsonMapper.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build().writer(new Spaced());
+      ResponseJson.MAPPER.writer(new Spaced()).with(JsonWriteFeature.ESCAPE_NON_ASCII);
 
   private Json() {}
 
-  /** Maps, lists, texts, numbers, booleans and null; keys in the maps' own order. */
+  /**
+   * Response records, maps, lists, texts, numbers, booleans and null; keys in the maps' own order.
+   */
   public static String write(Object value) {
     try {
       return WRITER.writeValueAsString(value);

@@ -4,6 +4,7 @@ import static java.time.temporal.ChronoUnit.SECONDS;
 
 import dev.matriarch.protocol.explain.LeaderLoss;
 import dev.matriarch.protocol.explain.SiteReasons;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
@@ -11,89 +12,66 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.response.CloneProgress;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ConditionReport;
+import dev.matriarch.protocol.response.ValueChange;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.PoolerReport;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
 import dev.matriarch.protocol.status.Warmth;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 
 /** What a node knows of the cluster: the bodies of {@code /cluster, /history, /config}. */
 final class ClusterJson {
   private static final String UNKNOWN = "unknown";
-  private static final List<String> LAG_KEYS =
-      List.of("receive_lsn", "receive_lag", "replay_lsn", "replay_lag", "lsn", "lag");
 
   private ClusterJson() {}
 
   /** The body of {@code /cluster}, with all members sorted by name, including unreachable ones. */
-  static Map<String, Object> cluster(NodeSnapshot snapshot) {
-    var cluster = new LinkedHashMap<String, Object>();
-    cluster.put(
-        "members",
-        snapshot.view().allMembers().stream()
-            .map(node ->
-                snapshot
-                    .view()
-                    .statusIfReachable(node)
-                    .map(it -> member(snapshot, it))
-                    .orElseGet(() -> unreachable(snapshot, node)))
-            .toList());
-    if (snapshot.view().pause()) {
-      cluster.put("pause", true);
-    }
-    snapshot
-        .view()
-        .record()
-        .flatMap(it -> ScheduledSwitchover.in(it.config()))
-        .ifPresent(it -> cluster.put(ScheduledSwitchover.KEY, it.json()));
-    snapshot.leaderLoss().ifPresent(it -> cluster.put("if_leader_lost", lossOf(it)));
-    SiteReasons.commits(snapshot.view(), snapshot.limits())
-        .ifPresent(it -> cluster.put("cross_site", ExplanationText.json(it)));
-    if (snapshot.view().settings().security().verifyServers()) {
-      cluster.put("sslmode", "verify-full");
-    }
-    cluster.put("conditions", snapshot.conditions().stream().map(ConditionJson::of).toList());
-    snapshot
-        .view()
-        .record()
-        .flatMap(ClusterRecord::systemIdentifier)
-        .ifPresent(it -> cluster.put("system_identifier", it));
-    cluster.put("scope", snapshot.view().scope());
-    return cluster;
+  static ClusterReport cluster(NodeSnapshot snapshot) {
+    var view = snapshot.view();
+    return new ClusterReport(
+        view.allMembers().stream().map(it -> member(snapshot, it)).toList(),
+        view.pause(),
+        view.record().flatMap(it -> ScheduledSwitchover.in(it.config())).map(ClusterJson::planned),
+        snapshot.leaderLoss().map(ClusterJson::forecast),
+        SiteReasons.commits(view, snapshot.limits()).map(ExplanationText::json),
+        Optional.of("verify-full").filter(_ -> view.settings().security().verifyServers()),
+        Optional.of(snapshot.conditions().stream().map(ConditionReport::of).toList()),
+        view.record().flatMap(ClusterRecord::systemIdentifier),
+        view.scope());
   }
 
   /**
    * As {@link #cluster}, with only the members that report a timeline. check_patroni fails on
    * others.
    */
-  static Map<String, Object> withTimelines(NodeSnapshot snapshot) {
-    var cluster = cluster(snapshot);
-    cluster.put(
-        "members",
-        snapshot.view().allMembers().stream()
-            .flatMap(node -> snapshot.view().statusIfReachable(node).stream())
-            .filter(it -> it.timeline().isPresent())
-            .map(it -> member(snapshot, it))
-            .toList());
-    return cluster;
+  static ClusterReport withTimelines(NodeSnapshot snapshot) {
+    return cluster(snapshot).only(it -> it.timeline().isPresent());
   }
 
-  private static Map<String, Object> lossOf(LeaderLoss forecast) {
-    var loss = new LinkedHashMap<String, Object>();
-    forecast.successor().ifPresent(it -> loss.put("successor", it.value()));
-    if (forecast.atRiskBytes() < Long.MAX_VALUE) {
-      loss.put("at_risk_bytes", forecast.atRiskBytes());
-    }
-    loss.put("text", forecast.text());
-    return loss;
+  private static ClusterReport.PlannedSwitchover planned(ScheduledSwitchover switchover) {
+    return new ClusterReport.PlannedSwitchover(
+        switchover.at(),
+        Optional.of(switchover.from().value()),
+        switchover.to().map(NodeId::value));
+  }
+
+  private static ClusterReport.Forecast forecast(LeaderLoss loss) {
+    return new ClusterReport.Forecast(
+        loss.successor().map(NodeId::value),
+        Optional.of(loss.atRiskBytes()).filter(it -> it < Long.MAX_VALUE),
+        loss.text());
   }
 
   /**
@@ -131,78 +109,66 @@ final class ClusterJson {
         .orElseGet(() -> List.of(ended, fork, next.reason()));
   }
 
-  /** The entry of an unreachable member, without its outdated status. */
-  private static Map<String, Object> unreachable(NodeSnapshot snapshot, NodeId node) {
+  private static ClusterReport.Member member(NodeSnapshot snapshot, NodeId node) {
     var leads = snapshot.leads(node);
-    var silence = Optional.ofNullable(snapshot.view().unreachable().get(node));
-    var row = new LinkedHashMap<String, Object>();
-    row.put("name", node.value());
-    row.put("role", leads ? roleOfLeader(snapshot) : "replica");
-    row.put("state", "not heard");
-    silence.ifPresent(it -> row.put("since", it.since().truncatedTo(SECONDS).toString()));
-    silence
-        .flatMap(Silence::last)
-        .ifPresent(last -> {
-          putAddresses(row, last);
-          putTags(row, last);
-        });
-    if (!leads) {
-      LAG_KEYS.forEach(key -> row.put(key, UNKNOWN));
-    }
-    return row;
+    var current = snapshot.view().statusIfReachable(node);
+    var silence =
+        Optional.ofNullable(snapshot.view().unreachable().get(node)).filter(_ -> current.isEmpty());
+    var last = current.or(() -> silence.flatMap(Silence::last));
+    var follower = current.filter(_ -> !leads);
+    var received = position(snapshot, node, MemberStatus::received);
+    var replayed = position(snapshot, node, MemberStatus::replayed);
+    var newest = position(snapshot, node, MemberStatus::newest);
+    return new ClusterReport.Member(
+        node.value(),
+        leads
+            ? roleOfLeader(snapshot)
+            : current.map(it -> roleOfFollower(snapshot, it)).orElse("replica"),
+        current.map(it -> state(it, leads)).orElse(ClusterReport.Member.UNREACHABLE),
+        silence.map(it -> it.since().truncatedTo(SECONDS).toString()),
+        last.map(MemberStatus::apiUrl),
+        last.flatMap(MemberStatus::postgres).map(Endpoint::host),
+        last.flatMap(MemberStatus::postgres).map(Endpoint::port),
+        current.flatMap(MemberStatus::timeline),
+        current.filter(MemberStatus::pendingRestart).isPresent(),
+        current.map(ValueChange::pendingOn).orElse(Map.of()),
+        current.flatMap(MemberStatus::scheduledRestart),
+        last.flatMap(it -> it.tags().site()),
+        new TreeMap<>(last.map(it -> it.tags().values()).orElse(Map.of())),
+        current.flatMap(MemberStatus::rebuilding).map(CloneProgress::of),
+        current.flatMap(MemberStatus::ability).flatMap(Ability::configVersion),
+        current.flatMap(MemberStatus::trouble),
+        current.flatMap(MemberStatus::procedure),
+        current.flatMap(MemberStatus::problems).orElse(List.of()),
+        current.flatMap(MemberStatus::backup).map(it -> BackupJson.of(it, Instant.now())),
+        current.flatMap(MemberStatus::rehearsal).flatMap(Rehearsal::failure),
+        current.filter(snapshot.view()::lacksVote).map(_ -> false),
+        current.flatMap(MemberStatus::poolers).map(ClusterJson::states),
+        follower
+            .filter(it -> it.tags().replicateFrom().isPresent())
+            .flatMap(MemberStatus::upstream)
+            .map(NodeId::value),
+        follower.flatMap(MemberStatus::rehearsal).map(ClusterJson::stateOf),
+        follower.flatMap(MemberStatus::warmth).map(ClusterJson::prewarm),
+        received.map(ShownPosition::lsn),
+        received.map(ShownPosition::lag),
+        replayed.map(ShownPosition::lsn),
+        replayed.map(ShownPosition::lag),
+        newest.map(ShownPosition::lsn),
+        newest.map(ShownPosition::lag));
   }
 
-  private static Map<String, Object> member(NodeSnapshot snapshot, MemberStatus member) {
-    var leads = snapshot.leads(member.node());
-    var row = new LinkedHashMap<String, Object>();
-    row.put("name", member.node().value());
-    row.put("role", leads ? roleOfLeader(snapshot) : roleOfFollower(snapshot, member));
-    row.put(
-        "state",
-        leads && member.role() != PgRole.STANDBY_LEADER
-            ? member.stateText()
-            : stateOfFollower(member));
-    putAddresses(row, member);
-    member.timeline().ifPresent(timeline -> row.put("timeline", timeline));
-    if (member.pendingRestart()) {
-      row.put("pending_restart", true);
-      putReason(row, member);
-    }
-    member.scheduledRestart().ifPresent(it -> row.put("scheduled_restart", it));
-    putTags(row, member);
-    putWork(row, member);
-    if (snapshot.view().lacksVote(member)) {
-      row.put("voting", false);
-    }
-    member
-        .poolers()
-        .ifPresent(it ->
-            row.put(
-                "pgbouncer",
-                it.stream().map(one -> one.state().name().toLowerCase(Locale.ROOT)).toList()));
-    if (!leads) {
-      member
-          .tags()
-          .replicateFrom()
-          .flatMap(_ -> member.upstream())
-          .ifPresent(it -> row.put("upstream", it.value()));
-      member.rehearsal().ifPresent(it -> row.put("rehearsal", stateOf(it)));
-      member.warmth().ifPresent(it -> row.put("prewarm", prewarm(it)));
-      putLag(row, "receive_lsn", "receive_lag", snapshot, member, member.received());
-      putLag(row, "replay_lsn", "replay_lag", snapshot, member, member.replayed());
-      putLag(row, "lsn", "lag", snapshot, member, member.newest());
-    }
-    return row;
+  private static List<String> states(List<PoolerReport> poolers) {
+    return poolers.stream().map(it -> it.state().name().toLowerCase(Locale.ROOT)).toList();
   }
 
-  private static Map<String, Object> prewarm(Warmth warmth) {
-    var json = new LinkedHashMap<String, Object>();
-    json.put("percent", warmth.percent());
-    json.put("hot_bytes", warmth.hotBytes());
-    json.put("cached_bytes", warmth.cachedBytes());
-    json.put("pending_bytes", warmth.pendingBytes());
-    json.put("in_progress", warmth.isRising());
-    return json;
+  private static ClusterReport.Prewarm prewarm(Warmth warmth) {
+    return new ClusterReport.Prewarm(
+        warmth.percent(),
+        warmth.hotBytes(),
+        warmth.cachedBytes(),
+        warmth.pendingBytes(),
+        warmth.isRising());
   }
 
   private static String stateOf(Rehearsal rehearsal) {
@@ -210,23 +176,6 @@ final class ClusterJson {
       return "failed";
     }
     return rehearsal.recent() ? "passed" : "pending";
-  }
-
-  private static void putAddresses(Map<String, Object> row, MemberStatus member) {
-    row.put("api_url", member.apiUrl());
-    member
-        .postgres()
-        .ifPresent(endpoint -> {
-          row.put("host", endpoint.host());
-          row.put("port", endpoint.port());
-        });
-  }
-
-  private static void putTags(Map<String, Object> row, MemberStatus member) {
-    member.tags().site().ifPresent(it -> row.put("site", it));
-    if (!member.tags().values().isEmpty()) {
-      row.put("tags", new TreeMap<>(member.tags().values()));
-    }
   }
 
   private static String roleOfLeader(NodeSnapshot snapshot) {
@@ -243,64 +192,26 @@ final class ClusterJson {
     };
   }
 
-  private static String stateOfFollower(MemberStatus member) {
+  private static String state(MemberStatus member, boolean leads) {
     return Optional.of(member)
+        .filter(it -> !leads || it.role() == PgRole.STANDBY_LEADER)
         .filter(it -> it.state() == PgState.RUNNING)
         .flatMap(MemberStatus::replicationState)
         .orElse(member.stateText());
   }
 
-  private static void putLag(
-      Map<String, Object> row,
-      String lsnKey,
-      String lagKey,
-      NodeSnapshot snapshot,
-      MemberStatus member,
-      Optional<Lsn> held) {
-    row.put(lsnKey, held.map(Lsn::format).orElse(UNKNOWN));
-    var lag = held.flatMap(lsn -> snapshot.lag(member, lsn));
-    row.put(lagKey, lag.<Object>map(bytes -> bytes).orElse(UNKNOWN));
-  }
+  private record ShownPosition(String lsn, Object lag) {}
 
-  /** Adds the progress of a clone or rewind, and any problem that the member reports. */
-  static void putWork(Map<String, Object> row, MemberStatus member) {
-    member
-        .rebuilding()
-        .ifPresent(work -> {
-          var progress = new LinkedHashMap<String, Object>();
-          progress.put("from", work.source().value());
-          progress.put("because", work.because());
-          if (work.amount().isKnown()) {
-            progress.put("copied_bytes", work.amount().copied());
-            progress.put("total_bytes", work.amount().total());
-            progress.put("percent", work.amount().percent());
-          }
-          row.put("progress", progress);
-        });
-    member.ability().flatMap(Ability::configVersion).ifPresent(it -> row.put("config_version", it));
-    member.trouble().ifPresent(it -> row.put("trouble", it));
-    member.procedure().ifPresent(it -> row.put("procedure", it));
-    member.problems().ifPresent(it -> row.put("problems", it));
-    member.backup().ifPresent(it -> row.put("backup", BackupJson.of(it, Instant.now())));
-    member
-        .rehearsal()
-        .flatMap(Rehearsal::failure)
-        .ifPresent(it -> row.put("rehearsal_failure", it));
-  }
-
-  /** Adds the parameters that are pending a restart, if the member reports them. */
-  static void putReason(Map<String, Object> row, MemberStatus member) {
-    member
-        .pendingParameters()
-        .ifPresent(all -> {
-          var reasons = new LinkedHashMap<String, Object>();
-          for (var it : all) {
-            var change = new LinkedHashMap<String, Object>();
-            change.put("old_value", it.oldValue());
-            change.put("new_value", it.newValue());
-            reasons.put(it.name(), change);
-          }
-          row.put("pending_restart_reason", reasons);
-        });
+  /** Empty for the leader. */
+  private static Optional<ShownPosition> position(
+      NodeSnapshot snapshot, NodeId node, Function<MemberStatus, Optional<Lsn>> which) {
+    if (snapshot.leads(node)) {
+      return Optional.empty();
+    }
+    var member = snapshot.view().statusIfReachable(node);
+    var held = member.flatMap(which);
+    Optional<Object> lag = held.flatMap(it -> snapshot.lag(member.orElseThrow(), it));
+    return Optional.of(
+        new ShownPosition(held.map(Lsn::format).orElse(UNKNOWN), lag.orElse(UNKNOWN)));
   }
 }

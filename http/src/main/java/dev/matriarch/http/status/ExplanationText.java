@@ -5,55 +5,44 @@ import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.explain.Explanation.Verdict;
 import dev.matriarch.protocol.explain.SiteReasons;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.response.ExplainReport;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /** An explanation as {@code GET /explain} gives it, as JSON or as lines of text. */
 final class ExplanationText {
   private ExplanationText() {}
 
-  static Map<String, Object> json(Identity seenBy, Explanation explanation) {
-    var all = new LinkedHashMap<String, Object>();
-    all.put("scope", seenBy.scope());
-    all.put("seen_by", seenBy.name().value());
-    all.put("term", explanation.term());
-    explanation.leader().map(NodeId::value).ifPresent(it -> all.put("leader", it));
-    all.put("members", members(explanation));
-    if (!explanation.sites().isEmpty()) {
-      all.put("sites", explanation.sites().stream().map(ExplanationText::json).toList());
-    }
-    return all;
+  static ExplainReport json(Identity seenBy, Explanation explanation) {
+    return new ExplainReport(
+        seenBy.scope(),
+        seenBy.name().value(),
+        explanation.term(),
+        explanation.leader().map(NodeId::value),
+        members(explanation),
+        explanation.sites().stream().map(ExplanationText::json).toList());
   }
 
-  private static Map<String, Object> json(SiteReasons.Site site) {
-    var row = new LinkedHashMap<String, Object>();
-    row.put("name", site.name());
-    row.put("members", site.members().stream().map(NodeId::value).toList());
-    row.put("may_be_lost", json(site.survivable()));
-    return row;
+  private static ExplainReport.Site json(SiteReasons.Site site) {
+    return new ExplainReport.Site(
+        site.name(), site.members().stream().map(NodeId::value).toList(), json(site.survivable()));
   }
 
-  static List<Map<String, Object>> members(Explanation explanation) {
+  static List<ExplainReport.Member> members(Explanation explanation) {
     return explanation.members().stream().map(ExplanationText::json).toList();
   }
 
-  private static Map<String, Object> json(Explanation.Member member) {
-    var row = new LinkedHashMap<String, Object>();
-    row.put("name", member.node().value());
-    row.put("leader", json(member.leader()));
-    row.put("candidate", json(member.candidate()));
-    row.put("synchronous", json(member.synchronous()));
-    member.source().ifPresent(it -> row.put("source", json(it)));
-    return row;
+  private static ExplainReport.Member json(Explanation.Member member) {
+    return new ExplainReport.Member(
+        member.node().value(),
+        json(member.leader()),
+        json(member.candidate()),
+        json(member.synchronous()),
+        member.source().map(ExplanationText::json));
   }
 
-  static Map<String, Object> json(Verdict verdict) {
-    var row = new LinkedHashMap<String, Object>();
-    row.put("holds", verdict.holds());
-    row.put("because", verdict.because());
-    return row;
+  static ExplainReport.Verdict json(Verdict verdict) {
+    return new ExplainReport.Verdict(verdict.holds(), verdict.because());
   }
 
   static String text(Identity seenBy, Explanation explanation) {

@@ -2,6 +2,8 @@ package dev.matriarch.http.status;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.config.source.Secrets;
@@ -13,6 +15,8 @@ import dev.matriarch.protocol.explain.HealthAssessment;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ConditionReport;
 import dev.matriarch.protocol.status.DisplayText;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
@@ -20,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** The cluster overview for the web UI and {@code top}, as JSON. */
@@ -56,6 +61,15 @@ public final class Overview {
         "failovers",
         failovers.subList(Math.max(0, failovers.size() - FAILOVERS_MAX), failovers.size()));
     return all;
+  }
+
+  /** The cluster in an overview that was sent as JSON. */
+  public static Optional<ClusterReport> clusterIn(JsonNode overview) {
+    return ResponseJson.read(overview.path("cluster"), ClusterReport.class);
+  }
+
+  public static List<ClusterReport.Member> membersIn(JsonNode overview) {
+    return clusterIn(overview).map(ClusterReport::members).orElse(List.of());
   }
 
   private static Map<String, Object> lease(NodeSnapshot snapshot) {
@@ -108,9 +122,9 @@ public final class Overview {
     return json;
   }
 
-  private static Map<String, Object> json(Condition concern) {
-    var json = ConditionJson.of(concern);
-    json.put("weight", concern.severity().text());
-    return json;
+  private static JsonNode json(Condition concern) {
+    return ResponseJson.MAPPER
+        .<ObjectNode>valueToTree(ConditionReport.of(concern))
+        .put("weight", concern.severity().text());
   }
 }

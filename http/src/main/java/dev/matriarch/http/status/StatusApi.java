@@ -7,10 +7,10 @@ import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.etcd.state.EtcdFacts;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -168,10 +168,8 @@ public final class StatusApi {
         .orElseGet(() -> Answer.text(UNAVAILABLE, "the cluster state is not known yet"));
   }
 
-  private Map<String, Object> status(Identity identity, Optional<NodeSnapshot> snapshot) {
-    var status = StatusJson.of(identity, snapshot);
-    sources.storeFacts().ifPresent(it -> StatusJson.putStore(status, it));
-    return status;
+  private AgentReport status(Identity identity, Optional<NodeSnapshot> snapshot) {
+    return StatusJson.of(identity, snapshot, sources.storeFacts());
   }
 
   private Answer explanation(NodeSnapshot snapshot, Query query) {

@@ -4,52 +4,92 @@ import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.protocol.etcd.state.EtcdFacts;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.ReplicationRow;
+import dev.matriarch.protocol.response.AgentReport;
+import dev.matriarch.protocol.response.CloneProgress;
+import dev.matriarch.protocol.response.ValueChange;
+import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.InstanceDetail;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.sync.IncarnationName;
+import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
 /** A member's own status: the body of {@code GET /patroni} and of all health checks. */
 final class StatusJson {
-  private static final String UNKNOWN = "unknown";
 
   private StatusJson() {}
 
   /** Builds the status. Before the first snapshot, it only identifies the agent. */
-  static Map<String, Object> of(Identity identity, Optional<NodeSnapshot> snapshot) {
-    var status = new LinkedHashMap<String, Object>();
-    snapshot.ifPresentOrElse(
-        known -> {
-          putInstance(status, known);
-          putCluster(status, known);
-        },
-        () -> {
-          status.put("state", UNKNOWN);
-          status.put("cluster_unlocked", true);
-        });
-    identity.started().ifPresent(it -> status.put("agent_start_time", it.toString()));
-    var agent = new LinkedHashMap<String, Object>();
-    agent.put("version", identity.version());
-    agent.put("scope", identity.scope());
-    agent.put("name", identity.name().value());
-    status.put("patroni", agent);
-    return status;
+  static AgentReport of(
+      Identity identity, Optional<NodeSnapshot> snapshot, Optional<EtcdFacts> etcd) {
+    var view = snapshot.map(NodeSnapshot::view);
+    var self = view.map(NodeView::self);
+    var running = snapshot.filter(NodeSnapshot::running);
+    var server = running.map(it -> it.view().self());
+    var detail = running.map(it -> it.view().detail());
+    var syncPart = running.map(NodeSnapshot::ownSyncPart).orElse(NodeSnapshot.SyncPart.NONE);
+    return new AgentReport(
+        snapshot
+            .flatMap(NodeSnapshot::state)
+            .flatMap(_ -> self)
+            .map(MemberStatus::stateText)
+            .orElse(AgentReport.UNKNOWN),
+        detail.flatMap(InstanceDetail::postmasterStart),
+        self.map(it -> it.role().text()),
+        server.flatMap(MemberStatus::serverVersion),
+        running.flatMap(StatusJson::xlog).orElse(Map.of()),
+        syncPart == NodeSnapshot.SyncPart.SYNC,
+        syncPart == NodeSnapshot.SyncPart.QUORUM,
+        server.flatMap(MemberStatus::timeline),
+        server.filter(it -> it.role().isStandby()).flatMap(MemberStatus::replicationState),
+        detail.stream()
+            .flatMap(it -> it.replication().stream())
+            .map(StatusJson::replication)
+            .toList(),
+        view.filter(NodeView::pause).isPresent(),
+        snapshot.map(NodeSnapshot::unlocked).orElse(true),
+        view.flatMap(NodeView::lastQuorumContact).map(Instant::getEpochSecond),
+        self.flatMap(it -> it.tags().site()),
+        new TreeMap<>(self.map(it -> it.tags().values()).orElse(Map.of())),
+        self.flatMap(MemberStatus::systemIdentifier),
+        self.filter(MemberStatus::pendingRestart).isPresent(),
+        self.map(ValueChange::pendingOn).orElse(Map.of()),
+        self.flatMap(MemberStatus::rebuilding).map(CloneProgress::of),
+        self.flatMap(MemberStatus::ability).flatMap(Ability::configVersion),
+        self.flatMap(MemberStatus::trouble),
+        self.flatMap(MemberStatus::procedure),
+        self.flatMap(MemberStatus::problems).orElse(List.of()),
+        self.flatMap(MemberStatus::backup).map(it -> BackupJson.of(it, Instant.now())),
+        self.flatMap(MemberStatus::rehearsal).flatMap(Rehearsal::failure),
+        self.flatMap(MemberStatus::scheduledRestart),
+        identity.started().map(Instant::toString),
+        Optional.of(
+            new AgentReport.Program(identity.version(), identity.scope(), identity.name().value())),
+        etcd.filter(EtcdFacts::failsafeActive).isPresent(),
+        etcd.filter(it -> !it.rival()).isPresent(),
+        forCandidates(view, etcd));
   }
 
-  /** Adds the fields that other members check before they compete for the leader key in etcd. */
-  static void putStore(Map<String, Object> status, EtcdFacts facts) {
-    if (facts.failsafeActive()) {
-      status.put("failsafe_mode_is_active", true);
-    }
-    if (!facts.rival()) {
-      status.put("watchdog_failed", true); // makes Patroni ignore this member as a candidate
-    }
-    var own = new LinkedHashMap<Object, Object>();
-    if (status.get("matriarch") instanceof Map<?, ?> said) {
-      own.putAll(said);
-    }
+  /**
+   * Candidates compare their WAL with the fenced position, which may be outdated within seconds.
+   */
+  private static Map<String, Object> forCandidates(
+      Optional<NodeView> view, Optional<EtcdFacts> etcd) {
+    var own = new LinkedHashMap<String, Object>();
+    view.flatMap(it -> it.detail().fencedAt())
+        .ifPresent(it ->
+            own.put("fenced", Map.of("timeline", it.timeline(), "location", it.lsn().bytes())));
+    etcd.ifPresent(it -> putEtcd(own, it));
+    return own;
+  }
+
+  private static void putEtcd(Map<String, Object> own, EtcdFacts facts) {
     own.put("could_lead", facts.couldLead());
     switch (facts.continuity()) {
       case RECREATED -> {
@@ -62,7 +102,6 @@ final class StatusJson {
     if (facts.unbound()) {
       own.put("unbound", true);
     }
-    status.put("matriarch", own);
   }
 
   static Map<String, String> failsafe(Map<NodeId, String> members) {
@@ -71,57 +110,19 @@ final class StatusJson {
     return urls;
   }
 
-  private static void putInstance(Map<String, Object> status, NodeSnapshot snapshot) {
-    var self = snapshot.view().self();
-    var detail = snapshot.view().detail();
-    status.put("state", snapshot.state().map(_ -> self.stateText()).orElse(UNKNOWN));
-    if (!snapshot.running()) {
-      status.put("role", self.role().text());
-      putFence(status, detail);
-      return;
-    }
-    detail.postmasterStart().ifPresent(start -> status.put("postmaster_start_time", start));
-    status.put("role", self.role().text());
-    self.serverVersion().ifPresent(version -> status.put("server_version", version));
-    xlog(snapshot).ifPresent(xlog -> status.put("xlog", xlog));
-    switch (snapshot.ownSyncPart()) {
-      case SYNC -> status.put("sync_standby", true);
-      case QUORUM -> status.put("quorum_standby", true);
-      case NONE -> {}
-    }
-    self.timeline().ifPresent(timeline -> status.put("timeline", timeline));
-    if (self.role().isStandby()) {
-      self.replicationState().ifPresent(state -> status.put("replication_state", state));
-    }
-    putFence(status, detail);
-    if (!detail.replication().isEmpty()) {
-      status.put(
-          "replication", detail.replication().stream().map(StatusJson::replication).toList());
-    }
-  }
-
-  /** Candidates compare their WAL with this position, which may be outdated within seconds. */
-  private static void putFence(Map<String, Object> status, InstanceDetail detail) {
-    detail
-        .fencedAt()
-        .ifPresent(it ->
-            status.put(
-                "matriarch",
-                Map.of("fenced", Map.of("timeline", it.timeline(), "location", it.lsn().bytes()))));
-  }
-
   private static Optional<Map<String, Object>> xlog(NodeSnapshot snapshot) {
     var self = snapshot.view().self();
     var detail = snapshot.view().detail();
     return switch (self.role()) {
-      case PRIMARY -> self.location().map(location -> Map.of("location", location.bytes()));
+      case PRIMARY ->
+          self.location().map(location -> Map.of(AgentReport.LOCATION, location.bytes()));
       case REPLICA, STANDBY_LEADER ->
           self.replayed()
               .map(replayed -> {
                 var xlog = new LinkedHashMap<String, Object>();
                 var received = self.received().orElse(replayed);
                 xlog.put("received_location", received.bytes());
-                xlog.put("replayed_location", replayed.bytes());
+                xlog.put(AgentReport.REPLAYED_LOCATION, replayed.bytes());
                 xlog.put("replayed_timestamp", detail.replayTimestamp().orElse(null));
                 xlog.put("paused", detail.replayPaused());
                 return xlog;
@@ -149,29 +150,5 @@ final class StatusJson {
     return IncarnationName.parse(applicationName)
         .map(data -> data.node().value())
         .orElse(applicationName);
-  }
-
-  private static void putCluster(Map<String, Object> status, NodeSnapshot snapshot) {
-    var view = snapshot.view();
-    if (view.pause()) {
-      status.put("pause", true);
-    }
-    if (snapshot.unlocked()) {
-      status.put("cluster_unlocked", true);
-    }
-    view.lastQuorumContact().ifPresent(seen -> status.put("dcs_last_seen", seen.getEpochSecond()));
-    view.self().tags().site().ifPresent(it -> status.put("site", it));
-    if (!view.self().tags().values().isEmpty()) {
-      status.put("tags", new TreeMap<>(view.self().tags().values()));
-    }
-    view.self()
-        .systemIdentifier()
-        .ifPresent(identifier -> status.put("database_system_identifier", identifier));
-    if (view.self().pendingRestart()) {
-      status.put("pending_restart", true);
-      ClusterJson.putReason(status, view.self());
-    }
-    ClusterJson.putWork(status, view.self());
-    view.self().scheduledRestart().ifPresent(it -> status.put("scheduled_restart", it));
   }
 }

@@ -152,7 +152,8 @@ class HealthTableTest {
     for (var path : List.of("/replica", "/read-only", "/async", "/health")) {
       assertThat(HealthTable.isHealthy(path, NO_QUERY, picture)).as(path).isFalse();
     }
-    assertThat(StatusJson.of(Views.IDENTITY, picture)).containsEntry("state", "unknown");
+    assertThat(StatusJson.of(Views.IDENTITY, picture, Optional.empty()).state())
+        .isEqualTo("unknown");
     assertThat(Metrics.page(Views.IDENTITY, picture))
         .contains("patroni_postgres_state{scope=\"main\",name=\"db2\"} -1\n");
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Identity;
+import dev.matriarch.http.exchange.Json;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.WritePathStatus;
@@ -145,8 +146,10 @@ class MetricsTest {
     assertThat(Metrics.page(Views.IDENTITY, picture))
         .contains("matriarch_rehearsal_failed{scope=\"main\",name=\"db2\"} 1\n")
         .contains("matriarch_successor{scope=\"main\",name=\"db2\"} 0\n");
-    assertThat(ClusterJson.cluster(picture.orElseThrow()).toString())
-        .contains("rehearsal_failure=cannot be promoted: permission denied, rehearsal=failed");
+    assertThat(Json.write(ClusterJson.cluster(picture.orElseThrow())))
+        .contains(
+            "\"rehearsal_failure\": \"cannot be promoted: permission denied\"",
+            "\"rehearsal\": \"failed\"");
   }
 
   private static String phase(String phase, int ms) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.http.Views;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
@@ -108,9 +109,7 @@ class MonitoringTest {
     assertThat(Metrics.page(Views.IDENTITY, Optional.of(snapshot)))
         .containsOnlyOnce(
             "code=\"not_replicating\",severity=\"warning\",member=\"%s\"} 1".formatted(member));
-    var overview =
-        new ObjectMapper()
-            .valueToTree(Overview.of(Views.IDENTITY, snapshot.view(), snapshot.now()));
+    var overview = ResponseJson.tree(Overview.of(Views.IDENTITY, snapshot.view(), snapshot.now()));
     assertThat(overview.at("/cluster/conditions").findValuesAsText("text"))
         .contains(member + ": no such file")
         .isEqualTo(overview.at("/wellbeing/concerns").findValuesAsText("text"));

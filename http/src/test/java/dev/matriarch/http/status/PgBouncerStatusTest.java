@@ -7,7 +7,7 @@ import static dev.matriarch.protocol.status.PoolerReport.State.UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.postgres.PgState;
@@ -76,8 +76,7 @@ class PgBouncerStatusTest {
   @Test
   void theClusterListsTheStateOfEachProcess() {
     var views = Views.replica().poolers(OPEN, PAUSING, PAUSED, UNAVAILABLE);
-    JsonNode cluster =
-        new ObjectMapper().valueToTree(ClusterJson.cluster(views.picture().orElseThrow()));
+    JsonNode cluster = ResponseJson.tree(ClusterJson.cluster(views.picture().orElseThrow()));
 
     assertThat(cluster.findValues("pgbouncer"))
         .map(JsonNode::toString)

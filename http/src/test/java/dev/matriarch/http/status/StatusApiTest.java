@@ -133,8 +133,8 @@ class StatusApiTest {
   void aLeaseThatRanOutMakesNoLeader() {
     var late = new NodeSnapshot(Views.leader().view(), Views.LEASE_END);
     assertThat(Json.write(ClusterJson.cluster(late))).doesNotContain("\"leader\"");
-    assertThat(StatusJson.of(Views.IDENTITY, Optional.of(late)))
-        .containsEntry("cluster_unlocked", true);
+    assertThat(StatusJson.of(Views.IDENTITY, Optional.of(late), Optional.empty()).clusterUnlocked())
+        .isTrue();
   }
 
   @Test

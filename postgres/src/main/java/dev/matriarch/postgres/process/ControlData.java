@@ -4,6 +4,7 @@ import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.postgres.LimitParameters;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -37,13 +38,6 @@ public record ControlData(
     int walSegmentBytes,
     SortedMap<String, Integer> limits) {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Map<String, String> LIMITS =
-      Map.of(
-          "max_connections setting", "max_connections",
-          "max_worker_processes setting", "max_worker_processes",
-          "max_wal_senders setting", "max_wal_senders",
-          "max_prepared_xacts setting", "max_prepared_transactions",
-          "max_locks_per_xact setting", "max_locks_per_transaction");
 
   /**
    * The state of the server when it last wrote its control file. The order is that of DBState, by
@@ -93,11 +87,6 @@ public record ControlData(
     return "%08X%08X%08X"
         .formatted(
             checkpoint.timeline(), lsn >>> Integer.SIZE, (lsn & 0xFFFF_FFFFL) / walSegmentBytes);
-  }
-
-  /** Whether a parameter is one of the {@link #limits}. */
-  public static boolean isLimit(String parameter) {
-    return LIMITS.containsValue(parameter);
   }
 
   /** The result of reading the control file. */
@@ -151,7 +140,7 @@ public record ControlData(
 
   private static ControlData of(Map<String, String> values) {
     var limits = new TreeMap<String, Integer>();
-    LIMITS.forEach(
+    LimitParameters.BY_LABEL.forEach(
         (label, parameter) -> limits.put(parameter, Integer.parseInt(value(values, label))));
     var recoveryEnd = Lsn.parse(value(values, "Minimum recovery ending location"));
     return new ControlData(

@@ -6,14 +6,18 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.DataComparison;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Whether a member's data may replace the cluster's. Problems are sentences for the operator. */
 public final class AcceptDataPolicy {
@@ -166,6 +170,24 @@ public final class AcceptDataPolicy {
         : Optional.of(
             "the data of %s was not shut down cleanly. Start PostgreSQL on it, let the recovery finish, and stop it with pg_ctl."
                 .formatted(self));
+  }
+
+  /** The problems of all holders' checks, and of their data in comparison with the first one's. */
+  public static List<String> ofHolders(SequencedMap<NodeId, DataComparison> checks) {
+    var fingerprints = new LinkedHashMap<NodeId, String>();
+    checks.forEach(
+        (holder, check) -> check.fingerprint().ifPresent(it -> fingerprints.put(holder, it)));
+    return Stream.concat(
+            checks.values().stream().flatMap(it -> it.problems().stream()),
+            differences(fingerprints).stream())
+        .distinct()
+        .toList();
+  }
+
+  /** The members that move their data aside, and need the binaries for the new data. */
+  public static List<ClusterReport.Member> cloned(
+      ClusterReport cluster, List<ClusterReport.Member> holders) {
+    return cluster.only(it -> !holders.contains(it) && !it.isWitness()).members();
   }
 
   /** One problem for each holder whose data differs from that of the first. */

@@ -165,13 +165,14 @@ public record MemberStatus(
   /** Whether it streams, or intentionally does not because it is delayed or archive-only. */
   @JsonIgnore
   public boolean replicates() {
-    return streams()
-        || replicationState
-            .filter(it ->
-                it.equals(WAITING)
-                    || (it.equals(FROM_ARCHIVE)
-                        && (tags.noStream() || role == PgRole.STANDBY_LEADER)))
-            .isPresent();
+    return replicates(
+        replicationState.orElse(""), tags.noStream() || role == PgRole.STANDBY_LEADER);
+  }
+
+  public static boolean replicates(String state, boolean mayUseOnlyArchive) {
+    return state.equals("streaming")
+        || state.equals(WAITING)
+        || (state.equals(FROM_ARCHIVE) && mayUseOnlyArchive);
   }
 
   /** The first reason that the member reports against becoming the leader, if any. */

@@ -4,11 +4,11 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
 import dev.matriarch.app.tls.Certificates;
 import dev.matriarch.app.tls.ClusterCertificates;
 import dev.matriarch.protocol.certificate.CertificateFacts;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.io.PrintWriter;
 import java.net.URI;
 import java.security.cert.X509Certificate;
@@ -123,7 +123,7 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
             .member(node.value())
             .filter(it ->
                 !it.isUnreachable()
-                    && !send(Optional.of(it.agent()), body).pending().contains(node))
+                    && !send(Optional.of(AgentClient.addressOf(it)), body).pending().contains(node))
             .isPresent());
     conclude("Revoked the certificates of operator %s.".formatted(name), pending, cluster);
   }
@@ -153,7 +153,7 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
   }
 
   private Optional<URI> leader() {
-    return agents.cluster().leader().map(ClusterReport.Member::agent);
+    return agents.cluster().leader().map(AgentClient::addressOf);
   }
 
   private ClusterCertificates send(Optional<URI> agent, Map<String, ?> body) {

@@ -2,8 +2,12 @@ package dev.matriarch.app.cli.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.config.yaml.Problem;
+import dev.matriarch.protocol.response.AgentReport;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ExplainReport;
+import dev.matriarch.protocol.response.SlotRow;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -44,7 +48,7 @@ public final class AgentClient implements AutoCloseable {
   private static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(2);
 
   private final HttpClients http;
-  private final ObjectMapper json = new ObjectMapper();
+
   private final SequencedSet<URI> known;
   private final Access access;
   private final Supplier<List<URI>> registered;
@@ -78,7 +82,36 @@ public final class AgentClient implements AutoCloseable {
   }
 
   /** The response to a change request. */
-  public record Reply(int status, String text) {}
+  public record Reply(int status, String text) {
+    /** Reads the body, and fails the command if it has another form. */
+    public <T> T as(Class<T> type) {
+      try {
+        return read(ResponseJson.MAPPER.readTree(text), type);
+      } catch (JsonProcessingException e) {
+        throw new CliFailure("the agent's response is not valid JSON", e);
+      }
+    }
+  }
+
+  private static <T> T read(JsonNode body, Class<T> type) {
+    return ResponseJson.read(body, type)
+        .orElseThrow(() ->
+            new CliFailure(
+                "the response has an unexpected form. Check that this is the address of an"
+                    + " agent."));
+  }
+
+  /**
+   * The address of the member's REST API.
+   *
+   * @throws CliFailure if the member is reported as unreachable
+   */
+  public static URI addressOf(ClusterReport.Member member) {
+    if (member.isUnreachable()) {
+      throw new CliFailure(member.name() + " is unreachable. Check that its agent is running.");
+    }
+    return Connection.address(member.apiUrl().orElse(""));
+  }
 
   /** One agent's response to a GET request, or the reason why it failed. */
   sealed interface Answer {
@@ -98,18 +131,16 @@ public final class AgentClient implements AutoCloseable {
    */
   public ClusterReport cluster() {
     var cluster = members();
-    return ClusterReport.parse(cluster, systemIdentifier());
+    return cluster.withSystemIdentifier(systemIdentifier().or(cluster::systemIdentifier));
   }
 
   /** Returns the body of {@code /cluster}, and remembers the addresses of the reachable members. */
-  public JsonNode members() {
-    var cluster = first("/cluster");
-    for (var member : cluster.path("members")) {
-      var url = member.path("api_url").asText("");
-      if (!url.isEmpty() && !member.path("state").asText().equals(ClusterReport.UNREACHABLE)) {
-        known.add(Connection.address(url));
-      }
-    }
+  public ClusterReport members() {
+    var cluster = read(first("/cluster"), ClusterReport.class);
+    cluster.members().stream()
+        .filter(it -> !it.isUnreachable())
+        .flatMap(it -> it.knownApiUrl().stream())
+        .forEach(it -> known.add(Connection.address(it)));
     return cluster;
   }
 
@@ -122,12 +153,13 @@ public final class AgentClient implements AutoCloseable {
    * The cluster's replication slots. Skips older agents, which respond to this path with their
    * status.
    */
-  public JsonNode slots() {
+  public List<SlotRow> slots() {
     members();
     return List.copyOf(known).stream()
         .flatMap(agent -> getJson(agent, "/slots").stream())
         .filter(JsonNode::isArray)
         .findFirst()
+        .map(all -> all.valueStream().map(it -> read(it, SlotRow.class)).toList())
         .orElseThrow(
             () -> new CliFailure("no agent reports replication slots. Upgrade the agents."));
   }
@@ -145,8 +177,8 @@ public final class AgentClient implements AutoCloseable {
   }
 
   /** The body of {@code /explain}: the reasons for each member's role, as one agent sees them. */
-  public JsonNode explanation() {
-    return first("/explain");
+  public ExplainReport explanation() {
+    return read(first("/explain"), ExplainReport.class);
   }
 
   /** The dynamic configuration; empty if the cluster has none yet, or refuses to show it. */
@@ -188,8 +220,21 @@ public final class AgentClient implements AutoCloseable {
   }
 
   /** The body of one agent's {@code /patroni}; empty if the request fails. */
-  public Optional<JsonNode> status(URI agent) {
-    return getJson(agent, "/patroni");
+  public Optional<AgentReport> status(URI agent) {
+    return getJson(agent, "/patroni").flatMap(it -> ResponseJson.read(it, AgentReport.class));
+  }
+
+  public Optional<AgentReport> status(ClusterReport.Member member) {
+    return status(addressOf(member));
+  }
+
+  /** Empty unless the cluster has a leader that responds. */
+  public Optional<AgentReport> leaderStatus(ClusterReport cluster) {
+    return cluster.leader().filter(it -> !it.isUnreachable()).flatMap(this::status);
+  }
+
+  public Reply post(ClusterReport.Member member, String path, Map<String, ?> body) {
+    return post(addressOf(member), path, body, CHANGE_TIMEOUT);
   }
 
   /**
@@ -243,7 +288,8 @@ public final class AgentClient implements AutoCloseable {
           HttpRequest.newBuilder(withReason(to))
               .timeout(patience)
               .header("Content-Type", "application/json")
-              .method(method, BodyPublishers.ofString(json.writeValueAsString(body)));
+              .method(
+                  method, BodyPublishers.ofString(ResponseJson.MAPPER.writeValueAsString(body)));
 
       var response = http.send(request.build(), true, BodyHandlers.ofString());
       return new Reply(response.statusCode(), response.body());
@@ -270,8 +316,7 @@ public final class AgentClient implements AutoCloseable {
   private Optional<String> systemIdentifier() {
     return List.copyOf(known).stream()
         .flatMap(agent -> status(agent).stream())
-        .map(status -> status.path("database_system_identifier").asText(""))
-        .filter(identifier -> !identifier.isEmpty())
+        .flatMap(status -> status.databaseSystemIdentifier().stream())
         .findFirst();
   }
 
@@ -394,7 +439,7 @@ public final class AgentClient implements AutoCloseable {
             true);
       }
       return response.statusCode() == 200
-          ? new Answer.Received(json.readTree(response.body()))
+          ? new Answer.Received(ResponseJson.MAPPER.readTree(response.body()))
           : new Answer.Failed("HTTP status " + response.statusCode(), false);
     } catch (JsonProcessingException noJson) {
       return new Answer.Failed(

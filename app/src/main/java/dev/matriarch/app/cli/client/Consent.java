@@ -1,5 +1,6 @@
 package dev.matriarch.app.cli.client;
 
+import dev.matriarch.protocol.response.ClusterReport;
 import java.io.PrintWriter;
 import java.util.List;
 import picocli.CommandLine.Option;

@@ -28,7 +28,7 @@ public record MemberEvents(
    * @throws CliFailure if no member's log could be read
    */
   public static MemberEvents read(AgentClient agents) {
-    var members = agents.members().path("members");
+    var members = agents.members().members();
     var answers = new TreeMap<String, CompletableFuture<AgentClient.Answer>>();
     // The given address may be a tunnel or proxy, and the only one that works.
     if (ask(agents, agents.addresses().getFirst()) instanceof AgentClient.Answer.Received first
@@ -37,10 +37,10 @@ public record MemberEvents(
     }
     for (var member : members) {
       answers.computeIfAbsent(
-          member.path("name").asText(),
+          member.name(),
           _ ->
               CompletableFuture.supplyAsync(
-                  () -> ask(agents, member.path("api_url").asText()),
+                  () -> ask(agents, member.apiUrl().orElse("")),
                   BackgroundTask.executor("events")));
     }
     var logs = new ArrayList<JsonNode>();

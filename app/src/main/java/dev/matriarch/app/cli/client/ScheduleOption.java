@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.client;
 import static java.time.temporal.ChronoUnit.MINUTES;
 
 import dev.matriarch.protocol.operator.request.ScheduledTime;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.io.PrintWriter;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -51,7 +52,7 @@ public final class ScheduleOption {
         scheduled.orElseGet(
             () -> force ? "now" : new Prompt(out).text(question.formatted(example), "now"));
     var at = inLocalZone(text).or(() -> text.isEmpty() ? Optional.empty() : at(text));
-    if (at.isPresent() && cluster.paused()) {
+    if (at.isPresent() && cluster.pause()) {
       throw new CliFailure("nothing can be scheduled while the cluster is paused");
     }
     return at;

@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.client;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.config.source.ConfigurationSource;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;

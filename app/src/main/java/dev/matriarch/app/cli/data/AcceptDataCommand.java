@@ -1,22 +1,21 @@
 package dev.matriarch.app.cli.data;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.restart.Waiting;
 import dev.matriarch.app.cli.table.MemberListing;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;
+import dev.matriarch.protocol.operator.RoleChangeRules;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
+import dev.matriarch.protocol.response.DataComparison;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -69,7 +68,7 @@ public final class AcceptDataCommand extends ChangeCommand {
       var holders = names.stream().distinct().map(it -> member(cluster, it)).toList();
       var first = holders.getFirst();
       var check = check(agents, cluster, holders);
-      if (check.path("accepted").asBoolean()) {
+      if (check.accepted()) {
         out().printf("The data of %s has already been accepted.%n", first.name());
         begin(agents, List.of(first), check);
       } else {
@@ -78,8 +77,11 @@ public final class AcceptDataCommand extends ChangeCommand {
       }
       out().flush();
       new Waiting(out(), Optional.empty()).until(() -> proposal(agents, first));
-      agents.prefer(first.agent());
-      new Waiting(out(), Optional.of(ELECTION)).until(() -> promotion(agents));
+      agents.prefer(AgentClient.addressOf(first));
+      new Waiting(out(), Optional.of(ELECTION))
+          .until(
+              agents::members,
+              it -> RoleChangeRules.notInRole(it, agents.leaderStatus(it), PgRole.PRIMARY));
       MemberListing.print(agents.cluster(), out());
       out()
           .println(
@@ -100,26 +102,18 @@ public final class AcceptDataCommand extends ChangeCommand {
    *
    * @throws CliFailure with the problems of all members
    */
-  private JsonNode check(AgentClient agents, ClusterReport cluster, List<Member> holders) {
-    var checks = holders.stream().map(it -> check(agents, it)).toList();
-    var first = checks.getFirst();
-    if (first.path("accepted").asBoolean()) {
+  private DataComparison check(AgentClient agents, ClusterReport cluster, List<Member> holders) {
+    var checks = new LinkedHashMap<NodeId, DataComparison>();
+    holders.forEach(it -> checks.put(new NodeId(it.name()), check(agents, it)));
+    var first = checks.firstEntry().getValue();
+    if (first.accepted()) {
       return first;
     }
-    var problems = new LinkedHashSet<String>();
-    var fingerprints = new LinkedHashMap<NodeId, String>();
-    for (var i = 0; i < holders.size(); i++) {
-      checks.get(i).path("problems").forEach(it -> problems.add(it.asText()));
-      if (checks.get(i).has("new")) {
-        fingerprints.put(
-            new NodeId(holders.get(i).name()), checks.get(i).at("/new/fingerprint").asText());
-      }
-    }
-    problems.addAll(AcceptDataPolicy.differences(fingerprints));
-    if (first.has("new")) {
-      var major = first.at("/new/major").asInt();
-      for (var member : others(cluster, holders).filter(it -> !it.isUnreachable()).toList()) {
-        var reply = post(agents, member, Map.of("step", "binaries", "major", major));
+    var problems = new ArrayList<>(AcceptDataPolicy.ofHolders(checks));
+    var major = first.offered().flatMap(DataComparison.Data::major);
+    if (major.isPresent()) {
+      for (var member : AcceptDataPolicy.cloned(cluster.only(it -> !it.isUnreachable()), holders)) {
+        var reply = post(agents, member, Map.of("step", "binaries", "major", major.get()));
         if (reply.status() != DONE) {
           problems.add(refusal(member, reply));
         }
@@ -133,24 +127,15 @@ public final class AcceptDataCommand extends ChangeCommand {
     return first;
   }
 
-  private JsonNode check(AgentClient agents, Member holder) {
-    var reply = require(holder, post(agents, holder, body("check")));
-    try {
-      return new ObjectMapper().readTree(reply);
-    } catch (JsonProcessingException _) {
-      throw new CliFailure("the response of %s is not valid JSON".formatted(holder.name()));
-    }
+  private DataComparison check(AgentClient agents, Member holder) {
+    return require(holder, post(agents, holder, body("check"))).as(DataComparison.class);
   }
 
-  private static Stream<Member> others(ClusterReport cluster, List<Member> holders) {
-    return cluster.members().stream().filter(it -> !holders.contains(it) && !it.isWitness());
-  }
-
-  private void confirm(ClusterReport cluster, List<Member> holders, JsonNode check) {
-    out().println("Current data: " + describe(check.path("current")));
-    out().println("New data:     " + describe(check.path("new")));
+  private void confirm(ClusterReport cluster, List<Member> holders, DataComparison check) {
+    out().println("Current data: " + describe(check.current()));
+    out().println("New data:     " + describe(check.offered().orElseThrow()));
     out().println("Every commit in the current data that the new data lacks will be lost.");
-    var others = others(cluster, holders).map(Member::name).toList();
+    var others = AcceptDataPolicy.cloned(cluster, holders).stream().map(Member::name).toList();
     if (!others.isEmpty()) {
       out()
           .printf(
@@ -164,18 +149,18 @@ public final class AcceptDataCommand extends ChangeCommand {
         out());
   }
 
-  private static String describe(JsonNode data) {
+  private static String describe(DataComparison.Data data) {
     return "system identifier %s, PostgreSQL %s, timeline %s, position %s"
         .formatted(
-            Stream.of("system_identifier", "major", "timeline", "lsn")
-                .map(it -> data.path(it).asText("unknown"))
+            Stream.of(data.systemIdentifier(), data.major(), data.timeline(), data.lsn())
+                .map(it -> it.map(Object::toString).orElse("unknown"))
                 .toArray());
   }
 
   /** The further holders are prepared first, and pass their ID on to the one that proposes. */
-  private void begin(AgentClient agents, List<Member> holders, JsonNode check) {
+  private void begin(AgentClient agents, List<Member> holders, DataComparison check) {
     var body = body("prepare");
-    body.put("fingerprint", check.at("/new/fingerprint").asText());
+    body.put("fingerprint", check.fingerprint().orElse(""));
     var first = holders.getFirst();
     if (post(agents, first, Map.of("step", "progress")).status() == BUSY) {
       out()
@@ -185,7 +170,7 @@ public final class AcceptDataCommand extends ChangeCommand {
     }
     var further = holders.subList(1, holders.size());
     for (var holder : further) {
-      body.put("id", require(holder, post(agents, holder, body)));
+      body.put("id", require(holder, post(agents, holder, body)).text());
     }
     body.put("step", "accept");
     body.put("others", further.stream().map(Member::name).toList());
@@ -207,19 +192,6 @@ public final class AcceptDataCommand extends ChangeCommand {
     return Optional.empty();
   }
 
-  private static Optional<String> promotion(AgentClient agents) {
-    var leader = agents.cluster().leader().filter(it -> !it.isUnreachable());
-    if (leader.isEmpty()) {
-      return Optional.of("waiting for the election of a leader");
-    }
-    return agents
-            .status(leader.get().agent())
-            .filter(it -> it.path("role").asText().equals("primary"))
-            .isPresent()
-        ? Optional.empty()
-        : Optional.of("waiting for the promotion of " + leader.get().name());
-  }
-
   private Map<String, Object> body(String step) {
     var body = new LinkedHashMap<String, Object>();
     body.put("step", step);
@@ -229,14 +201,14 @@ public final class AcceptDataCommand extends ChangeCommand {
   }
 
   private static AgentClient.Reply post(AgentClient agents, Member member, Map<String, ?> body) {
-    return agents.post(Optional.of(member.agent()), PATH, body);
+    return agents.post(member, PATH, body);
   }
 
-  private static String require(Member member, AgentClient.Reply reply) {
+  private static AgentClient.Reply require(Member member, AgentClient.Reply reply) {
     if (reply.status() != DONE) {
       throw new CliFailure(refusal(member, reply));
     }
-    return reply.text();
+    return reply;
   }
 
   private static String refusal(Member member, AgentClient.Reply reply) {

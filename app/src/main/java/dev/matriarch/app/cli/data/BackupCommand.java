@@ -1,14 +1,15 @@
 package dev.matriarch.app.cli.data;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.table.OutputFormat;
 import dev.matriarch.app.setup.BackupKeyFile;
 import dev.matriarch.protocol.operator.request.BackupRequest;
+import dev.matriarch.protocol.response.BackupStatus;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.StartedJob;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -95,7 +96,7 @@ public final class BackupCommand extends ChangeCommand {
   private Optional<String> on = Optional.empty();
 
   @Override
-  public Integer call() throws InterruptedException, JsonProcessingException {
+  public Integer call() throws InterruptedException {
     requireMatchingOptions();
     if (lists || tests) {
       inspect();
@@ -133,14 +134,14 @@ public final class BackupCommand extends ChangeCommand {
       switch (reply.status()) {
         case 200 -> out().println(reply.text());
         case 202 -> {
-          var job = new ObjectMapper().readTree(reply.text());
-          if (repository.isPresent() && !job.has("repo")) {
+          var job = reply.as(StartedJob.class);
+          if (repository.isPresent() && job.repo().isEmpty()) {
             throw new CliFailure(
                 "the agent at %s does not know --repo, and is writing to the first repository. Upgrade it."
                     .formatted(agent));
           }
           agents.prefer(agent);
-          follow(agents, job.path("member").asText(), job.path("id").asLong());
+          follow(agents, job.member(), job.id());
         }
         case 501 ->
             throw new CliFailure(
@@ -179,7 +180,10 @@ public final class BackupCommand extends ChangeCommand {
       var test = new RestoreTestClient(agents, out());
       if (lists) {
         var list = BackupList.read(agents, on);
-        print(format.equals(Optional.of(OutputFormat.JSON)) ? list.json().toString() : list.text());
+        print(
+            format.equals(Optional.of(OutputFormat.JSON))
+                ? ResponseJson.write(list.catalog())
+                : list.text());
       } else if (ifLeader && !test.isOnLeader()) {
         print("this member does not run the primary; no restore test was started");
       } else {
@@ -195,20 +199,20 @@ public final class BackupCommand extends ChangeCommand {
     var shown = 0;
     while (System.nanoTime() - seen < LOST_AFTER.toNanos()) {
       Thread.sleep(POLL_EVERY);
-      var found = job(agents, member).filter(it -> it.path("id").asLong() == id);
+      var found = job(agents, member).filter(it -> it.id() == id);
       if (found.isEmpty()) {
         continue;
       }
       seen = System.nanoTime();
       var job = found.get();
-      if (job.has("error")) {
-        throw new CliFailure("the backup failed: " + job.path("error").asText());
+      if (job.error().isPresent()) {
+        throw new CliFailure("the backup failed: " + job.error().orElse(""));
       }
-      if (job.has("label")) {
-        print("Success: backup %s is complete".formatted(job.path("label").asText()));
+      if (job.label().isPresent()) {
+        print("Success: backup %s is complete".formatted(job.label().orElse("")));
         return;
       }
-      var percent = job.path("percent").asInt();
+      var percent = job.percent();
       if (percent / 5 > shown / 5) {
         shown = percent;
         print("%d%% copied".formatted(percent));
@@ -220,15 +224,13 @@ public final class BackupCommand extends ChangeCommand {
             .formatted(member));
   }
 
-  private static Optional<JsonNode> job(AgentClient agents, String member) {
+  private static Optional<BackupStatus.Job> job(AgentClient agents, String member) {
     try {
       return agents
           .members()
-          .path("members")
-          .valueStream()
-          .filter(it -> it.path("name").asText().equals(member))
-          .map(it -> it.at("/backup/job"))
-          .findFirst();
+          .member(member)
+          .flatMap(ClusterReport.Member::backup)
+          .flatMap(BackupStatus::job);
     } catch (CliFailure _) {
       return Optional.empty();
     }

@@ -4,9 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.table.OutputFormat;
 import dev.matriarch.app.cli.table.Table;
+import dev.matriarch.protocol.response.BackupCatalog;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,7 +18,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 
 /** {@code backup --list}: the answer to {@code POST /list-backups}. */
-record BackupList(JsonNode json) {
+record BackupList(BackupCatalog catalog) {
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
   private static final List<String> COLUMNS =
       List.of("Backup", "Type", "Repo", "Finished", "TL", "Size", "Status");
@@ -33,52 +34,50 @@ record BackupList(JsonNode json) {
                     .filter(it -> !it.isUnreachable())
                     .max(Comparator.comparing(Member::leads)))
             .orElseThrow(() -> new CliFailure("no member with PostgreSQL is reachable"));
-    var reply = agents.post(member.agent(), "/list-backups", Map.of(), TIMEOUT);
+    var reply = agents.post(AgentClient.addressOf(member), "/list-backups", Map.of(), TIMEOUT);
     if (reply.status() != StepClient.OK) {
       throw RestoreTestClient.refusal("list the backups", member, reply);
     }
-    return new BackupList(StepClient.json(member, reply));
+    return new BackupList(reply.as(BackupCatalog.class));
   }
 
   String text() {
     var lines = new ArrayList<String>();
-    var rows = json.path("backups").valueStream().map(BackupList::row).toList();
+    var rows = catalog.backups().stream().map(BackupList::row).toList();
     lines.add(
         new Table(COLUMNS, rows)
-            .render(OutputFormat.PRETTY, " Stanza: %s ".formatted(json.path("stanza").asText())));
-    for (var range : json.path("ranges")) {
+            .render(OutputFormat.PRETTY, " Stanza: %s ".formatted(catalog.stanza())));
+    for (var range : catalog.ranges()) {
       lines.add(
           " Restorable: %s to %s%s"
               .formatted(
-                  range.path("from").asText(),
-                  range
-                      .path("until")
-                      .asText("the end of WAL segment " + range.path("last_segment").asText()),
-                  range.path("replaced").asBoolean() ? " (data that was replaced since)" : ""));
+                  range.from(),
+                  range.until().orElse("the end of WAL segment " + range.lastSegment()),
+                  range.replaced() ? " (data that was replaced since)" : ""));
       range
-          .optional("hole")
+          .hole()
           .ifPresent(it ->
               lines.add(
                   " Hole: WAL segment %s is missing. The time from there to the next good backup cannot be restored."
-                      .formatted(it.asText())));
+                      .formatted(it)));
     }
-    if (json.path("ranges").isEmpty()) {
+    if (catalog.ranges().isEmpty()) {
       lines.add(" No time can be restored. Run `matriarch backup`.");
     }
-    json.path("errors").forEach(it -> lines.add(" Not listed: " + it.asText()));
+    catalog.errors().forEach(it -> lines.add(" Not listed: " + it));
     return String.join("\n", lines);
   }
 
-  private static SequencedMap<String, JsonNode> row(JsonNode backup) {
+  private static SequencedMap<String, JsonNode> row(BackupCatalog.Backup backup) {
     var cells =
         List.of(
-            backup.path("label").asText(),
-            backup.path("type").asText(),
-            backup.path("repo").asText(),
-            backup.path("finished_at").asText(),
-            backup.path("timeline").asText(),
-            backup.optional("bytes").map(it -> (it.asLong() >> 20) + " MB").orElse(""),
-            backup.path("status").asText().replace('_', ' ').replace("wal", "WAL"));
+            backup.label(),
+            backup.type().orElse(""),
+            backup.repo().map(String::valueOf).orElse(""),
+            backup.finishedAt().orElse(""),
+            backup.timeline().map(String::valueOf).orElse(""),
+            backup.bytes().map(it -> (it >> 20) + " MB").orElse(""),
+            backup.status().replace('_', ' ').replace("wal", "WAL"));
     var row = new LinkedHashMap<String, JsonNode>();
     for (var i = 0; i < cells.size(); i++) {
       row.put(COLUMNS.get(i), TextNode.valueOf(cells.get(i)));

@@ -27,7 +27,7 @@ record BackupStart(URI agent, Reply reply) {
           if (leader.isEmpty()) {
             return Optional.of("the cluster has no leader; `matriarch explain` has the reason");
           }
-          starts.add(at(leader.get().agent(), agents, body));
+          starts.add(at(AgentClient.addressOf(leader.get()), agents, body));
           return starts.getLast().temporaryObstacle();
         });
     return starts.getLast();

@@ -1,12 +1,13 @@
 package dev.matriarch.app.cli.data;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
+import dev.matriarch.protocol.response.RestoreReport;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,22 +17,14 @@ record RestoreClient(StepClient steps, PrintWriter out) {
   /** An agent that restarts continues the restore. */
   private static final Duration LOST_AFTER = Duration.ofMinutes(1);
 
-  static boolean isDone(JsonNode status) {
-    return status.path("step").asText().equals("done");
-  }
-
-  static boolean awaitsConfirmation(JsonNode status) {
-    return !isDone(status) && !status.path("step").asText().equals("failed");
-  }
-
   /** The reachable member that has a restore; one that is not done comes first. */
   Optional<Member> owner(ClusterReport cluster) {
     var done = Optional.<Member>empty();
     for (var member :
         StepClient.withData(cluster).stream().filter(it -> !it.isUnreachable()).toList()) {
       var reply = steps.post(member, "status", Map.of());
-      if (reply.status() == StepClient.OK && StepClient.json(member, reply).has("step")) {
-        if (!isDone(StepClient.json(member, reply))) {
+      if (reply.status() == StepClient.OK && reply.as(RestoreReport.class).exists()) {
+        if (!reply.as(RestoreReport.class).isDone()) {
           return Optional.of(member);
         }
         done = Optional.of(member);
@@ -40,8 +33,10 @@ record RestoreClient(StepClient steps, PrintWriter out) {
     return done;
   }
 
-  JsonNode status(Member member) {
-    return steps.require(member, "status", Map.of(), "could not read the status of the restore");
+  RestoreReport status(Member member) {
+    return steps
+        .require(member, "status", Map.of(), "could not read the status of the restore")
+        .as(RestoreReport.class);
   }
 
   /** An earlier target can be reached without it, so a failure is only a warning. */
@@ -56,7 +51,7 @@ record RestoreClient(StepClient steps, PrintWriter out) {
   }
 
   /** Prints the progress, and returns the status once the restore needs the operator. */
-  JsonNode follow(Member owner) {
+  RestoreReport follow(Member owner) {
 
     var heard = new AtomicLong(System.nanoTime());
     out.flush();
@@ -65,7 +60,7 @@ record RestoreClient(StepClient steps, PrintWriter out) {
           try {
             var status = status(owner);
             heard.set(System.nanoTime());
-            return status.optional("activity").map(JsonNode::asText);
+            return status.activity();
           } catch (CliFailure e) {
             if (System.nanoTime() - heard.get() > LOST_AFTER.toNanos()) {
               throw new CliFailure(
@@ -79,22 +74,20 @@ record RestoreClient(StepClient steps, PrintWriter out) {
     return status(owner);
   }
 
-  static String describe(Member owner, JsonNode status) {
+  static String describe(Member owner, RestoreReport status) {
     return "%s has restored the data to %s. %s"
             .formatted(
                 owner.name(),
-                status.path("to").asText(),
+                status.to(),
                 status
-                    .optional("last_commit")
-                    .map(it -> "The last commit in it was at %s.".formatted(it.asText()))
-                    .orElse(
-                        "It has no commit after backup %s."
-                            .formatted(status.path("backup").asText())))
+                    .lastCommit()
+                    .map(it -> "The last commit in it was at %s.".formatted(it))
+                    .orElse("It has no commit after backup %s.".formatted(status.backup())))
         + subscriptions(status);
   }
 
-  private static String subscriptions(JsonNode status) {
-    var names = status.path("subscriptions").valueStream().map(JsonNode::asText).toList();
+  private static String subscriptions(RestoreReport status) {
+    var names = status.subscriptions().orElse(List.of());
     return names.isEmpty()
         ? ""
         : "\nWarning: the publishers do not send the changes since then again, so these subscriptions skip them: %s. Copy their tables again."
@@ -102,9 +95,9 @@ record RestoreClient(StepClient steps, PrintWriter out) {
   }
 
   /** Says what the operator can do next, and fails if the restore has. */
-  void report(Member owner, JsonNode status) {
-    var error = status.optional("error").map(JsonNode::asText);
-    switch (status.path("step").asText()) {
+  void report(Member owner, RestoreReport status) {
+    var error = status.error();
+    switch (status.step()) {
       case "" -> throw new CliFailure("the restore was aborted");
       case "done" -> {
         out.println(describe(owner, status));
@@ -133,10 +126,7 @@ record RestoreClient(StepClient steps, PrintWriter out) {
               psql -h %s -p %s -U %s -d postgres
             Then run `matriarch restore --confirm` or `matriarch restore --abort`.
             """,
-            owner.name(),
-            status.path("directory").asText(),
-            status.path("port").asText(),
-            status.path("user").asText());
+            owner.name(), status.directory(), status.port(), status.user());
       }
       case "stopping", "replacing" ->
           throw new CliFailure(

@@ -2,10 +2,11 @@ package dev.matriarch.app.cli.data;
 
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
+import dev.matriarch.protocol.response.RestoreReport;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -83,7 +84,7 @@ public final class RestoreCommand extends ChangeCommand {
                 out());
       } else {
         var owner = named.or(() -> client.owner(cluster));
-        if (owner.isPresent() && client.status(owner.get()).has("step")) {
+        if (owner.isPresent() && client.status(owner.get()).exists()) {
           proceed(client, cluster, owner.get());
         } else if (confirms || aborts) {
           throw new CliFailure("no restore is in progress. Begin one with --to.");
@@ -105,16 +106,16 @@ public final class RestoreCommand extends ChangeCommand {
 
   private void begin(
       RestoreClient client, ClusterReport cluster, Optional<Member> named, RestoreTarget target) {
-    var earlier = client.owner(cluster).filter(it -> !RestoreClient.isDone(client.status(it)));
+    var earlier = client.owner(cluster).filter(it -> !client.status(it).isDone());
     if (earlier.isPresent()) {
       var status = client.status(earlier.get());
-      if (!status.path("to").asText().equals(target.text())) {
+      if (!status.to().equals(target.text())) {
         throw new CliFailure(
             "%s has a restore to %s. Run `matriarch restore --abort` first."
-                .formatted(earlier.get().name(), status.path("to").asText()));
+                .formatted(earlier.get().name(), status.to()));
       }
       var followed = client.follow(earlier.get());
-      if (force && RestoreClient.awaitsConfirmation(followed)) {
+      if (force && followed.awaitsConfirmation()) {
         confirm(client, cluster, earlier.get());
       } else {
         client.report(earlier.get(), followed);
@@ -130,18 +131,21 @@ public final class RestoreCommand extends ChangeCommand {
     var body =
         Map.of("to", target.text(), "confirm", force, "ignore_unreachable", ignoresUnreachable);
     var status =
-        client.steps().require(owner, "begin", body, "could not restore; nothing was changed");
+        client
+            .steps()
+            .require(owner, "begin", body, "could not restore; nothing was changed")
+            .as(RestoreReport.class);
     out()
         .printf(
             "%s restores backup %s, and follows timeline %s. It continues if you interrupt this"
                 + " command.%n",
-            owner.name(), status.path("backup").asText(), status.path("timeline").asText());
+            owner.name(), status.backup(), status.timeline());
     client.report(owner, client.follow(owner));
   }
 
   private void proceed(RestoreClient client, ClusterReport cluster, Member owner) {
     if (aborts) {
-      var directory = client.status(owner).path("directory").asText();
+      var directory = client.status(owner).directory();
       client.steps().require(owner, "abort", Map.of(), "could not abort the restore");
       out().printf("Success: the restore is aborted, and %s is deleted.%n", directory);
     } else if (confirms) {
@@ -153,7 +157,7 @@ public final class RestoreCommand extends ChangeCommand {
 
   private void confirm(RestoreClient client, ClusterReport cluster, Member owner) {
     var status = client.follow(owner);
-    if (RestoreClient.awaitsConfirmation(status)) {
+    if (status.awaitsConfirmation()) {
       out().println(RestoreClient.describe(owner, status));
       out()
           .println(
@@ -164,7 +168,7 @@ public final class RestoreCommand extends ChangeCommand {
               "Are you sure you want to replace the data of cluster %s?".formatted(cluster.scope()),
               "Aborting, nothing was changed",
               out());
-      var directory = status.path("directory").asText();
+      var directory = status.directory();
       var body = Map.of("directory", directory, "ignore_unreachable", ignoresUnreachable);
       client.steps().require(owner, "confirm", body, "could not confirm the restore");
       status = client.follow(owner);

@@ -2,8 +2,11 @@ package dev.matriarch.app.cli.data;
 
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.protocol.response.AgentReport;
+import dev.matriarch.protocol.response.BackupStatus;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
+import dev.matriarch.protocol.response.StartedJob;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Comparator;
@@ -23,28 +26,28 @@ record RestoreTestClient(AgentClient agents, PrintWriter out) {
         agents
             .status(own)
             .orElseThrow(() -> new CliFailure("the agent at %s is unreachable".formatted(own)))
-            .at("/patroni/name")
-            .asText();
-    return agents.cluster().member(name).filter(it -> it.role().equals("leader")).isPresent();
+            .name();
+    return agents.cluster().member(name).filter(it -> it.isPrimary()).isPresent();
   }
 
   void run(Optional<String> named) throws InterruptedException {
     var cluster = agents.cluster();
     var member = named.map(it -> named(cluster, it)).orElseGet(() -> choose(cluster));
     // Only the leader itself knows at once of the first backup.
-    var known =
-        cluster.leader().flatMap(it -> agents.status(it.agent())).map(it -> it.path("backup"));
-    if (known.filter(it -> it.has("text") && !it.has("last") && !it.has("error")).isPresent()) {
+    var known = cluster.leader().flatMap(agents::status).flatMap(AgentReport::backup);
+    if (known
+        .filter(it -> it.text().isPresent() && it.last().isEmpty() && it.error().isEmpty())
+        .isPresent()) {
       throw new CliFailure("there is no good backup to test. Run `matriarch backup` first.");
     }
-    var reply = agents.post(Optional.of(member.agent()), "/test-backup", Map.of());
+    var reply = agents.post(member, "/test-backup", Map.of());
     if (reply.status() != 202) {
       throw refusal("start a restore test", member, reply);
     }
     print(
         "A restore test is running on %s. It continues if you interrupt this command."
             .formatted(member.name()));
-    follow(member, StepClient.json(member, reply).path("id").asLong());
+    follow(member, reply.as(StartedJob.class).id());
   }
 
   static CliFailure refusal(String action, Member member, AgentClient.Reply reply) {
@@ -74,7 +77,11 @@ record RestoreTestClient(AgentClient agents, PrintWriter out) {
     var members = StepClient.withData(cluster);
     var reachable = members.stream().filter(it -> !it.isUnreachable()).toList();
     return reachable.stream()
-        .filter(it -> it.json().at("/backup/test_job/state").asText().equals("running"))
+        .filter(it ->
+            it.backup()
+                .flatMap(BackupStatus::testJob)
+                .filter(job -> job.state().equals("running"))
+                .isPresent())
         .findFirst()
         .or(() ->
             reachable.stream()
@@ -95,15 +102,16 @@ record RestoreTestClient(AgentClient agents, PrintWriter out) {
       Thread.sleep(POLL_EVERY);
       var job =
           agents
-              .status(member.agent())
-              .map(it -> it.at("/backup/test_job"))
-              .filter(it -> it.path("id").asLong() == id);
+              .status(member)
+              .flatMap(AgentReport::backup)
+              .flatMap(BackupStatus::testJob)
+              .filter(it -> it.id() == id);
       if (job.isEmpty()) {
         continue;
       }
       seen = System.nanoTime();
-      var text = job.get().path("text").asText();
-      switch (job.get().path("state").asText()) {
+      var text = job.get().text();
+      switch (job.get().state()) {
         case "passed" -> {
           print("Success: " + text);
           return;

@@ -1,13 +1,11 @@
 package dev.matriarch.app.cli.data;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
+import dev.matriarch.protocol.response.ReplacedDirectories;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,20 +26,23 @@ record StepClient(AgentClient agents, String path) {
   }
 
   /** Returns the response; {@code failure} begins the message if the agent refuses. */
-  JsonNode require(Member member, String step, Map<String, ?> fields, String failure) {
+  AgentClient.Reply require(Member member, String step, Map<String, ?> fields, String failure) {
     var reply = post(member, step, fields);
     if (reply.status() != OK) {
       throw new CliFailure(
           "%s:\n  - %s".formatted(failure, refusal(member, reply).replace("\n", "\n  - ")));
     }
-    return json(member, reply);
+    return reply;
   }
 
   AgentClient.Reply post(Member member, String step, Map<String, ?> fields) {
     var body = new HashMap<String, Object>(fields);
     body.put("step", step);
     return agents.post(
-        member.agent(), path, body, step.equals("status") ? Duration.ofSeconds(10) : PATIENCE);
+        AgentClient.addressOf(member),
+        path,
+        body,
+        step.equals("status") ? Duration.ofSeconds(10) : PATIENCE);
   }
 
   /** Lists the replaced data of the members, and deletes it once the operator agrees. */
@@ -50,9 +51,9 @@ record StepClient(AgentClient agents, String path) {
     var found = new LinkedHashMap<Member, List<String>>();
     var kept = new ArrayList<String>();
     for (var member : members) {
-      var listed = require(member, "replaced", Map.of(), failure);
-      found.put(member, listed.path("directories").valueStream().map(JsonNode::asText).toList());
-      listed.path("kept").forEach(it -> kept.add("  %s: %s".formatted(member.name(), it.asText())));
+      var listed = require(member, "replaced", Map.of(), failure).as(ReplacedDirectories.class);
+      found.put(member, listed.directories());
+      listed.kept().forEach(it -> kept.add("  %s: %s".formatted(member.name(), it)));
     }
     var count = found.values().stream().mapToInt(List::size).sum();
     if (count > 0) {
@@ -75,13 +76,5 @@ record StepClient(AgentClient agents, String path) {
       case 404, 405, 501 -> "the agent of %s is too old. Upgrade it".formatted(member.name());
       default -> "%s: %s".formatted(member.name(), reply.text());
     };
-  }
-
-  static JsonNode json(Member member, AgentClient.Reply reply) {
-    try {
-      return new ObjectMapper().readTree(reply.text());
-    } catch (JsonProcessingException _) {
-      throw new CliFailure("the response of %s is not valid JSON".formatted(member.name()));
-    }
   }
 }

@@ -1,10 +1,10 @@
 package dev.matriarch.app.cli.data;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
+import dev.matriarch.protocol.response.UpgradeReport;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,27 +37,33 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
           "assisting");
 
   /** The status of the newest upgrade. */
-  Optional<JsonNode> newest() {
-    var all = new ArrayList<JsonNode>();
+  Optional<UpgradeReport> newest() {
+    var all = new ArrayList<UpgradeReport>();
     for (var member : StepClient.withData(cluster)) {
-      status(member).filter(it -> it.has("step")).ifPresent(all::add);
+      status(member).filter(it -> it.exists()).ifPresent(all::add);
     }
     return all.stream()
         .max(
-            Comparator.comparing((JsonNode it) -> it.path("began").asText())
-                .thenComparingInt(it -> -BY_KNOWLEDGE.indexOf(it.path("step").asText()))
-                .thenComparing(
-                    it -> it.path("step").asText().equals("done") && !it.path("problems").isEmpty())
-                .thenComparing(it -> it.path("leads").asBoolean())
-                .thenComparingInt(it -> it.path("problems").size() + it.path("notes").size()));
+            Comparator.comparing(UpgradeReport::began)
+                .thenComparingInt(it -> -BY_KNOWLEDGE.indexOf(it.step()))
+                .thenComparing(it -> it.step().equals("done") && !it.problems().isEmpty())
+                .thenComparing(it -> it.leads())
+                .thenComparingInt(it -> it.problems().size() + it.notes().size()));
+  }
+
+  /** Requests a step; {@code failure} begins the message if the agent refuses. */
+  UpgradeReport require(String member, String step, Map<String, ?> fields, String failure) {
+    return steps
+        .require(AcceptDataCommand.member(cluster, member), step, fields, failure)
+        .as(UpgradeReport.class);
   }
 
   /** Empty if the agent does not answer. */
-  Optional<JsonNode> status(Member member) {
+  Optional<UpgradeReport> status(Member member) {
     try {
       var reply = steps.post(member, "status", Map.of());
       return reply.status() == StepClient.OK
-          ? Optional.of(StepClient.json(member, reply))
+          ? Optional.of(reply.as(UpgradeReport.class))
           : Optional.empty();
     } catch (CliFailure _) {
       return Optional.empty();
@@ -67,18 +73,18 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
   /**
    * Prints the progress, and returns the status once the upgrade needs the operator or has ended.
    */
-  JsonNode follow(JsonNode begun) {
+  UpgradeReport follow(UpgradeReport begun) {
     var last = new AtomicReference<>(begun);
     var heard = new AtomicLong(System.nanoTime());
-    var leader = begun.path("leader").asText();
+    var leader = begun.leader();
     out.flush();
     new Waiting(out, Optional.empty())
         .until(() -> {
-          var status = newest().filter(it -> it.path("id").equals(begun.path("id")));
-          if (status.isPresent() && !status.get().path("step").asText().equals("assisting")) {
+          var status = newest().filter(it -> it.id().equals(begun.id()));
+          if (status.isPresent() && !status.get().step().equals("assisting")) {
             last.set(status.get());
             heard.set(System.nanoTime());
-            return status.get().optional("activity").map(JsonNode::asText);
+            return status.get().activity();
           }
           if (System.nanoTime() - heard.get() > LOST_AFTER.toNanos()) {
             throw new CliFailure(
@@ -91,40 +97,40 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
   }
 
   /** What the upgrade does with each member, and what it loses. */
-  void describe(JsonNode status) {
-    var linked = texts(status, "linked");
+  void describe(UpgradeReport status) {
+    var linked = status.linked();
     out.printf(
         "The upgrade from PostgreSQL %s to %s has passed its checks.%n",
-        status.path("from"), status.path("to"));
+        status.from(), status.to());
     for (var member : StepClient.withData(cluster)) {
       var name = member.name();
       var part = linked.contains(name) ? "links its table files" : "is cloned afterwards";
-      if (name.equals(status.path("leader").asText())) {
+      if (name.equals(status.leader())) {
         part = "runs pg_upgrade";
-      } else if (name.equals(status.path("kept").asText())) {
+      } else if (name.equals(status.kept().orElse(""))) {
         part = "keeps the old data for --revert, and " + part;
       }
       out.printf("  %s %s%n", name, part);
     }
-    if (!status.has("kept")) {
+    if (status.kept().isEmpty()) {
       out.println("No member keeps the old data, so only a backup can undo the upgrade.");
     }
-    texts(status, "notes").forEach(out::println);
+    status.notes().forEach(out::println);
   }
 
   /** Says what the operator can do next, and fails if the upgrade has. */
-  void report(JsonNode status) {
+  void report(UpgradeReport status) {
     var problems =
-        texts(status, "problems").stream()
+        status.problems().stream()
             .map(it -> "\n  - " + it.replace("\n", "\n    "))
             .collect(Collectors.joining());
-    switch (status.path("step").asText()) {
+    switch (status.step()) {
       case "checked" -> {
         describe(status);
         out.println("Nothing was changed.");
       }
       case "done" -> {
-        texts(status, "notes").forEach(out::println);
+        status.notes().forEach(out::println);
         if (!problems.isEmpty()) {
           throw new CliFailure(
               "the cluster was upgraded, but the last step has failed. Check `matriarch list`;"
@@ -134,11 +140,11 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
         out.printf(
             "Success: the cluster runs PostgreSQL %s. `matriarch list` shows the progress of any"
                 + " clones.%n",
-            status.path("to"));
+            status.to());
         out.println("When you no longer need the old data, run `matriarch upgrade --finish`.");
       }
       case "reverted" -> {
-        texts(status, "notes").forEach(out::println);
+        status.notes().forEach(out::println);
         if (!problems.isEmpty()) {
           throw new CliFailure(
               "the cluster has returned to the old data, but the last step has failed. Check"
@@ -149,16 +155,12 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
         out.printf(
             "Success: the cluster runs PostgreSQL %s again. `matriarch list` shows the progress of"
                 + " the clones.%n",
-            status.path("from"));
+            status.from());
       }
       default ->
           throw new CliFailure(
               "the cluster was not upgraded, and keeps PostgreSQL %s and all its data:%s"
-                  .formatted(status.path("from"), problems));
+                  .formatted(status.from(), problems));
     }
-  }
-
-  private static List<String> texts(JsonNode status, String field) {
-    return status.path(field).valueStream().map(JsonNode::asText).toList();
   }
 }

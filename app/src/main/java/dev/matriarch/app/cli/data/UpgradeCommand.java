@@ -1,11 +1,10 @@
 package dev.matriarch.app.cli.data;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
+import dev.matriarch.protocol.response.UpgradeReport;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -124,31 +123,24 @@ public final class UpgradeCommand extends ChangeCommand {
 
   private void upgrade(UpgradeClient client, Optional<Long> outageSeconds) {
     var running =
-        client
-            .newest()
-            .filter(it -> it.has("activity") && to.equals(Optional.of(it.path("to").asInt())));
+        client.newest().filter(it -> it.activity().isPresent() && to.equals(Optional.of(it.to())));
     var status = client.follow(running.orElseGet(() -> check(client, outageSeconds)));
-    if (!checksOnly && status.path("step").asText().equals("checked")) {
+    if (!checksOnly && status.step().equals("checked")) {
       client.describe(status);
       consent.require(
           "Are you sure you want to upgrade cluster %s?".formatted(client.cluster().scope()),
           "Aborting, nothing was changed",
           out());
       var begun =
-          client
-              .steps()
-              .require(
-                  member(client, status, "leader"),
-                  "confirm",
-                  Map.of("id", status.path("id").asText()),
-                  "could not begin the upgrade");
+          client.require(
+              status.leader(), "confirm", Map.of("id", status.id()), "could not begin the upgrade");
       out().println("The upgrade continues if you interrupt this command.");
       status = client.follow(begun);
     }
     client.report(status);
   }
 
-  private JsonNode check(UpgradeClient client, Optional<Long> outageSeconds) {
+  private UpgradeReport check(UpgradeClient client, Optional<Long> outageSeconds) {
     var leader =
         client.cluster().leader().orElseThrow(() -> new CliFailure("the cluster has no leader"));
     var body =
@@ -162,61 +154,49 @@ public final class UpgradeCommand extends ChangeCommand {
                 consent.isForced() && !checksOnly));
     keep.ifPresent(it -> body.put("keep", it));
     outageSeconds.ifPresent(it -> body.put("max_outage", it));
-    return client.steps().require(leader, "check", body, "could not upgrade; nothing was changed");
+    return client.require(leader.name(), "check", body, "could not upgrade; nothing was changed");
   }
 
   private void abort(UpgradeClient client) {
     var status = client.newest().orElseThrow(() -> new CliFailure("no upgrade is in progress"));
     var _ =
         client.follow(
-            client
-                .steps()
-                .require(
-                    member(client, status, "leader"),
-                    "abort",
-                    Map.of(),
-                    "could not abort the upgrade"));
+            client.require(status.leader(), "abort", Map.of(), "could not abort the upgrade"));
     out()
         .printf(
             "Success: the upgrade is aborted, and the cluster keeps PostgreSQL %s.%n",
-            status.path("from"));
+            status.from());
   }
 
   private void revert(UpgradeClient client) {
-    var status = client.newest().filter(it -> it.path("step").asText().equals("reverting"));
+    var status = client.newest().filter(it -> it.step().equals("reverting"));
     if (status.isEmpty()) {
       var accepted =
           StepClient.withData(client.cluster()).stream()
               .flatMap(it -> client.status(it).stream())
-              .filter(it -> it.path("accepted").asBoolean() && it.has("kept"))
+              .filter(it -> it.accepted() && it.kept().isPresent())
               .findFirst()
               .orElseThrow(() ->
                   new CliFailure(
                       "no reachable member has kept the data of the version before an upgrade"));
-      var kept = member(client, accepted, "kept");
+      var kept = accepted.kept().orElseThrow();
       out()
           .printf(
               "%s has the data of PostgreSQL %s. Every commit since the upgrade will be lost, and"
                   + " all sessions end.%n",
-              kept.name(), accepted.path("from"));
+              kept, accepted.from());
       consent.require(
           "Are you sure you want to revert cluster %s?".formatted(client.cluster().scope()),
           "Aborting, nothing was changed",
           out());
       status =
           Optional.of(
-              client
-                  .steps()
-                  .require(
-                      kept,
-                      "revert",
-                      Map.of("id", accepted.path("id").asText()),
-                      "could not revert; nothing was changed"));
+              client.require(
+                  kept,
+                  "revert",
+                  Map.of("id", accepted.id()),
+                  "could not revert; nothing was changed"));
     }
     client.report(client.follow(status.get()));
-  }
-
-  private static Member member(UpgradeClient client, JsonNode status, String field) {
-    return AcceptDataCommand.member(client.cluster(), status.path(field).asText());
   }
 }

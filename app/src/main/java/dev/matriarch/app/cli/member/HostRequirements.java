@@ -30,14 +30,14 @@ final class HostRequirements {
         agents
             .cluster()
             .leader()
-            .flatMap(it -> agents.status(it.agent()))
-            .filter(it -> it.has("server_version"))
+            .flatMap(agents::status)
+            .filter(it -> it.serverVersion().isPresent())
             .orElseThrow(() ->
                 new CliFailure(
                     "could not read the versions of the leader. Check `matriarch list`."));
-    var lines = new ArrayList<>(List.of("matriarch " + leader.at("/patroni/version").asText()));
+    var lines = new ArrayList<>(List.of("matriarch " + leader.version()));
     if (!member.isWitness()) {
-      var version = leader.path("server_version").asInt();
+      var version = leader.serverVersion().orElseThrow();
       lines.add(
           "%s %d.%d, with the same extensions as on the other members"
               .formatted(

@@ -59,10 +59,10 @@ record MemberChange(AgentClient agents, Kind kind, String member, Optional<Endpo
             Map.of("action", kind.word(), "member", member, "dry_run", dryRun));
     address.ifPresent(it -> body.put("address", it.format()));
     var deadline = System.nanoTime() + patience.toNanos();
-    var reply = agents.post(Optional.of(leader.agent()), "/members", body);
+    var reply = agents.post(leader, "/members", body);
     while (reply.status() == 409 && System.nanoTime() < deadline) {
       LockSupport.parkNanos(RETRY.toNanos());
-      reply = agents.post(Optional.of(leader.agent()), "/members", body);
+      reply = agents.post(leader, "/members", body);
     }
     return switch (reply.status()) {
       case 200 -> reply.text();

@@ -1,10 +1,10 @@
 package dev.matriarch.app.cli.member;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.app.cli.certificate.CertificateClient;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
 import dev.matriarch.app.setup.Member;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
@@ -55,7 +55,7 @@ final class ReplaceMemberCommand extends JoinCommand {
         agents
             .cluster()
             .member(name)
-            .map(ClusterReport.Member::json)
+            .map(ResponseJson::tree)
             .orElseGet(JsonNodeFactory.instance::objectNode);
     var isKnown = last.has("api_url");
     var written =

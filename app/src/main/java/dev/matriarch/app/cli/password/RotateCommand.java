@@ -59,7 +59,7 @@ final class RotateCommand extends ChangeCommand {
     var body = new HashMap<String, Object>(Map.of("accounts", names));
     request.password().ifPresent(it -> body.put("password", it));
     try (var agents = agents()) {
-      var scope = agents.members().path("scope").asText();
+      var scope = agents.members().scope();
       var agent = agents.addresses().getFirst();
       if (file.isPresent() && !agents.requireTls(agent) && !isConfidential(agent)) {
         throw new CliFailure(

@@ -3,10 +3,10 @@ package dev.matriarch.app.cli.pause;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.restart.Waiting;
 import dev.matriarch.config.dynamic.SettingsChange;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -106,7 +106,7 @@ public final class MaintenanceCommand extends ChangeCommand {
     if (now.isUnreachable()) {
       return Optional.empty();
     }
-    if (!now.json().path("tags").path(KEY).asBoolean()) {
+    if (!Boolean.TRUE.equals(now.tags().get(KEY))) {
       return Optional.of(name + " has not applied the change yet");
     }
     return now.isSynchronous() ? Optional.of("commits still wait for " + name) : Optional.empty();

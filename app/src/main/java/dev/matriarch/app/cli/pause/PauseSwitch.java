@@ -2,11 +2,11 @@ package dev.matriarch.app.cli.pause;
 
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.restart.Waiting;
 import dev.matriarch.config.dynamic.SettingsChange;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +26,7 @@ record PauseSwitch(AgentClient agents, Dialect dialect, PrintWriter out, boolean
    */
   void turn(List<String> scopes, boolean waits) {
     var current = TargetCluster.settings(agents, scopes);
-    if (agents.cluster().paused() == on) {
+    if (agents.cluster().pause() == on) {
       throw new CliFailure("the cluster is %s paused".formatted(on ? "already" : "not"));
     }
     var wanted = TargetCluster.withPause(current, on);
@@ -63,8 +63,7 @@ record PauseSwitch(AgentClient agents, Dialect dialect, PrintWriter out, boolean
   }
 
   private Optional<String> notKnownTo(Member member) {
-    var knows =
-        agents.status(member.agent()).filter(it -> it.path("pause").asBoolean() == on).isPresent();
+    var knows = agents.status(member).filter(it -> it.pause() == on).isPresent();
     return knows
         ? Optional.empty()
         : Optional.of(member.name() + " has not applied the change yet");

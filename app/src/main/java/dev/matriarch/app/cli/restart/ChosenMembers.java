@@ -1,8 +1,8 @@
 package dev.matriarch.app.cli.restart;
 
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.io.PrintWriter;
 import java.util.Comparator;
 import java.util.List;
@@ -39,8 +39,8 @@ public final class ChosenMembers {
       return switch (this) {
         case ANY -> true;
         case LEADER -> member.leads();
-        case PRIMARY -> member.role().equals("leader");
-        case STANDBY_LEADER -> member.role().equals("standby_leader");
+        case PRIMARY -> member.isPrimary();
+        case STANDBY_LEADER -> member.isStandbyLeader();
         case REPLICA, STANDBY -> !member.leads();
       };
     }

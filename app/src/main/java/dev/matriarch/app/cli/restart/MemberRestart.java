@@ -3,7 +3,7 @@ package dev.matriarch.app.cli.restart;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.AgentClient.Reply;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -36,9 +36,9 @@ public record MemberRestart(AgentClient agents, Map<String, String> conditions, 
     var start = ServerStart.of(agents, member);
     var patience = waiting.limit().orElse(DEFAULT_TIMEOUT).plus(RESPONSE_MARGIN);
     try {
-      return agents.post(member.agent(), "/restart", conditions, patience);
+      return agents.post(AgentClient.addressOf(member), "/restart", conditions, patience);
     } catch (CliFailure lost) {
-      if (agents.status(member.agent()).isEmpty()) {
+      if (agents.status(member).isEmpty()) {
         throw lost;
       }
       // The agent closes a connection that is idle for a minute, but the restart continues.

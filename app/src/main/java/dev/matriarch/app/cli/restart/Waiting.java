@@ -3,9 +3,11 @@ package dev.matriarch.app.cli.restart;
 import dev.matriarch.app.cli.client.CliFailure;
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -42,13 +44,19 @@ public record Waiting(PrintWriter out, Optional<Duration> limit) {
     }
   }
 
-  /** As {@link #until}, until {@code source} has a value. */
-  <T> T forValue(Supplier<Optional<T>> source, String reason) {
-    var found = new ArrayList<T>();
+  /** As {@link #until(Supplier)}, and returns the first value that has no obstacle. */
+  public <T> T until(Supplier<T> source, Function<T, Optional<String>> obstacle) {
+    var last = new AtomicReference<T>();
     until(() -> {
-      source.get().ifPresent(found::add);
-      return Optional.of(reason).filter(_ -> found.isEmpty());
+      var value = source.get();
+      last.set(value);
+      return obstacle.apply(value);
     });
-    return found.getFirst();
+    return Objects.requireNonNull(last.get());
+  }
+
+  /** As {@link #until(Supplier)}, until {@code source} has a value. */
+  <T> T forValue(Supplier<Optional<T>> source, String reason) {
+    return until(source, it -> Optional.of(reason).filter(_ -> it.isEmpty())).orElseThrow();
   }
 }

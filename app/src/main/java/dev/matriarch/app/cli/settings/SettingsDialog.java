@@ -106,13 +106,10 @@ public record SettingsDialog(
     }
     // Each agent is asked about itself, because an older one does not pass the version on.
     for (var member : agents.cluster().members()) {
-      var status =
-          Optional.of(member)
-              .filter(it -> !it.isUnreachable())
-              .flatMap(it -> agents.status(it.agent()));
+      var status = Optional.of(member).filter(it -> !it.isUnreachable()).flatMap(agents::status);
       var refusal =
           status.flatMap(
-              it -> review.olderAgent(member.name(), true, it.path("config_version").asInt()));
+              it -> review.olderAgent(member.name(), true, it.configVersion().orElse(0)));
       if (refusal.isPresent()) {
         throw new CliFailure(refusal.get());
       }
@@ -147,7 +144,7 @@ public record SettingsDialog(
   private boolean usesEtcd() {
     return agents.cluster().members().stream()
         .filter(it -> !it.isUnreachable())
-        .flatMap(it -> agents.status(it.agent()).stream())
-        .anyMatch(it -> it.has("matriarch"));
+        .flatMap(it -> agents.status(it).stream())
+        .anyMatch(it -> !it.matriarch().isEmpty());
   }
 }

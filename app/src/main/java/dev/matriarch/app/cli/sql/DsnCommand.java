@@ -3,11 +3,11 @@ package dev.matriarch.app.cli.sql;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.ClusterName;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.restart.ChosenMembers.Role;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -86,7 +86,8 @@ public final class DsnCommand extends ClusterCommand {
 
   private String oneServer(ClusterReport cluster) {
     var found = server.in(cluster, Role.LEADER).getFirst();
-    var address = "host=%s port=%s".formatted(found.text("host"), found.text("port"));
+    var address =
+        "host=%s port=%s".formatted(found.host().orElseThrow(), found.port().orElseThrow());
     return cluster.verifiesServers() && !dialect().isPatroni()
         ? address
             + " sslmode=verify-full"
@@ -100,7 +101,7 @@ public final class DsnCommand extends ClusterCommand {
   private String hostList(ClusterReport cluster, Driver syntax) {
     var servers =
         cluster.members().stream()
-            .filter(it -> it.json().has("host"))
+            .filter(it -> it.postgres().isPresent())
             .map(this::address)
             .distinct()
             .toList();
@@ -118,7 +119,7 @@ public final class DsnCommand extends ClusterCommand {
   }
 
   private Endpoint address(Member member) {
-    return new Endpoint(member.text("host"), pgbouncer.orElse(member.json().path("port").asInt()));
+    return new Endpoint(member.host().orElseThrow(), pgbouncer.or(member::port).orElseThrow());
   }
 
   private void warn(ClusterReport cluster) {
@@ -131,15 +132,14 @@ public final class DsnCommand extends ClusterCommand {
     }
     // An unreachable member with an api_url but no host is known to be a witness.
     cluster.members().stream()
-        .filter(it -> it.isUnreachable() && !it.json().has("api_url"))
+        .filter(it -> it.isUnreachable() && it.apiUrl().isEmpty())
         .forEach(it ->
             err()
                 .printf(
                     "warning: %s is unreachable and its address is unknown. Add it to the list"
                         + " unless it is a witness.%n",
                     it.name()));
-    if (asksForPrimary()
-        && cluster.members().stream().anyMatch(it -> it.role().equals("standby_leader"))) {
+    if (asksForPrimary() && cluster.members().stream().anyMatch(it -> it.isStandbyLeader())) {
       err()
           .println(
               "warning: a standby cluster has no primary until it is promoted. To read from it, use"

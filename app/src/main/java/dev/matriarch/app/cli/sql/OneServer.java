@@ -1,10 +1,10 @@
 package dev.matriarch.app.cli.sql;
 
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.cli.restart.ChosenMembers.Role;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -37,7 +37,7 @@ public final class OneServer {
     requireOneOption();
     var fitting =
         ChosenMembers.of(cluster, member.stream().toList(), role(otherwise)).stream()
-            .filter(it -> !it.text("host").isEmpty())
+            .filter(it -> it.postgres().isPresent())
             .toList();
     if (fitting.isEmpty()) {
       throw new CliFailure(

@@ -1,11 +1,11 @@
 package dev.matriarch.app.cli.sql;
 
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.table.Table;
 import dev.matriarch.postgres.connection.TcpLogin;
 import dev.matriarch.postgres.connection.TlsOptions;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -88,10 +88,7 @@ public record SqlLogin(String user, String database, Optional<String> password) 
 
   private Connection connect(List<Member> members, String role, Optional<TlsOptions> tls)
       throws SQLException {
-    var servers =
-        members.stream()
-            .map(it -> new Endpoint(it.text("host"), it.json().path("port").asInt()))
-            .toList();
+    var servers = members.stream().map(it -> it.postgres().orElseThrow()).toList();
     var properties = new Properties();
     PGProperty.USER.set(properties, user);
     password.ifPresent(it -> PGProperty.PASSWORD.set(properties, it));

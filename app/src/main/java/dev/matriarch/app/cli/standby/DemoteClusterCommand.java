@@ -59,13 +59,8 @@ public final class DemoteClusterCommand extends ChangeCommand {
     }
     try (var agents = agents()) {
       var change = new ClusterRoleChange(agents, clusterName.scopes(), out());
-      var leader = change.leader();
       var settings = change.settings();
-      if (StandbyCluster.isIn(settings)) {
-        throw new CliFailure(
-            "the cluster is already a standby cluster. To change its source, run `matriarch"
-                + " edit-config`.");
-      }
+      var leader = change.leader(settings, true);
       consent.require(
           "Demote the cluster? The primary on %s is stopped, and no member accepts writes afterwards."
               .formatted(leader.name()),

@@ -1,10 +1,8 @@
 package dev.matriarch.app.cli.standby;
 
 import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterName;
 import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.protocol.model.StandbyCluster;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -26,11 +24,8 @@ public final class PromoteClusterCommand extends ChangeCommand {
     try (var agents = agents()) {
       var change = new ClusterRoleChange(agents, clusterName.scopes(), out());
       var settings = change.settings();
-      if (!StandbyCluster.isIn(settings)) {
-        throw new CliFailure("the cluster is not a standby cluster");
-      }
-      var leader = change.leader();
-      var source = agents.post(Optional.of(leader.agent()), "/check-source", Map.of());
+      var leader = change.leader(settings, false);
+      var source = agents.post(leader, "/check-source", Map.of());
       out()
           .println(
               source.status() == 200

@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.switchover;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.protocol.prewarm.PrewarmRules;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Optional;
@@ -35,16 +36,16 @@ public record PrewarmProgress(AgentClient agents, Optional<String> candidate, Pr
 
   private void print() {
     try {
-      for (var member : agents.members().path("members")) {
-        var name = member.path("name").asText();
-        var prewarm = member.path("prewarm");
-        if (prewarm.path("in_progress").asBoolean() && candidate.orElse(name).equals(name)) {
+      for (var member : agents.members().members()) {
+        var name = member.name();
+        var prewarm = member.prewarm().filter(ClusterReport.Prewarm::inProgress);
+        if (prewarm.isPresent() && candidate.orElse(name).equals(name)) {
           out.println(
               "Prewarming %s: %d%% warm, %d MB to read (time limit: %d s)"
                   .formatted(
                       name,
-                      prewarm.path("percent").asInt(),
-                      prewarm.path("pending_bytes").asLong() >> 20,
+                      prewarm.get().percent(),
+                      prewarm.get().pendingBytes() >> 20,
                       PrewarmRules.SWITCHOVER_WAIT.toSeconds()));
           out.flush();
         }

@@ -2,13 +2,13 @@ package dev.matriarch.app.cli.switchover;
 
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport;
 import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.io.PrintWriter;
 import java.net.URI;
 import java.time.LocalDateTime;
@@ -69,8 +69,7 @@ record SwitchoverDialog(
     var executor =
         leading
             .or(() -> chosen.flatMap(cluster::member))
-            .map(it -> it.text("api_url"))
-            .filter(url -> !url.isEmpty())
+            .flatMap(ClusterReport.Member::knownApiUrl)
             .map(Connection::address);
     if (send(executor, body)) {
       MemberListing.print(TargetCluster.cluster(agents, scopes), dialect, out);

@@ -1,15 +1,16 @@
 package dev.matriarch.app.cli.table;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.app.cli.client.ClusterReport;
 import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ConditionReport;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -26,47 +27,42 @@ public final class ConditionLines {
 
   /** Empty in a healthy cluster. */
   public static List<String> of(ClusterReport cluster, Dialect dialect) {
-    if (cluster.conditions().isMissingNode()) {
+    if (cluster.conditions().isEmpty()) {
       return cluster.members().stream().flatMap(ConditionLines::ofOlderAgent).toList();
     }
-    return cluster
-        .conditions()
-        .valueStream()
+    return cluster.conditions().orElseThrow().stream()
         .filter(it -> !dialect.isPatroni() || isForScripts(it))
         .flatMap(ConditionLines::lines)
         .toList();
   }
 
-  private static boolean isForScripts(JsonNode condition) {
-    return !condition.path("severity").asText().equals(Severity.NOTE.text())
-        && !NOT_FOR_SCRIPTS.contains(condition.path("code").asText());
+  private static boolean isForScripts(ConditionReport condition) {
+    return !condition.severity().equals(Severity.NOTE.text())
+        && !NOT_FOR_SCRIPTS.contains(condition.code());
   }
 
-  private static Stream<String> lines(JsonNode condition) {
-    var since = condition.optional("since").map(it -> TIME.format(Instant.parse(it.asText())));
+  private static Stream<String> lines(ConditionReport condition) {
+    var since = condition.since().map(it -> TIME.format(Instant.parse(it)));
     var first =
         " %s %s: %s%s"
             .formatted(
-                condition.path("severity").asText().toUpperCase(Locale.ROOT),
-                condition.path("code").asText(),
-                oneLine(condition.path("text")),
+                condition.severity().toUpperCase(Locale.ROOT),
+                condition.code(),
+                oneLine(condition.text()),
                 since.map(" (since %s)"::formatted).orElse(""));
     return Stream.concat(
-        Stream.of(first),
-        condition.optional("advice").map(it -> "   Hint: " + oneLine(it)).stream());
+        Stream.of(first), condition.advice().map(it -> "   Hint: " + oneLine(it)).stream());
   }
 
   private static Stream<String> ofOlderAgent(ClusterReport.Member member) {
-    var json = member.json();
     return Stream.concat(
-            Stream.of(json.path("trouble"), json.path("rehearsal_failure")),
-            json.path("problems").valueStream())
-        .filter(JsonNode::isTextual)
+            Stream.of(member.trouble(), member.rehearsalFailure()).flatMap(Optional::stream),
+            member.problems().stream())
         .map(it -> " %s: %s".formatted(member.name(), oneLine(it)));
   }
 
   /** The texts quote other programs, and go to a terminal. */
-  private static String oneLine(JsonNode text) {
-    return text.asText().replaceAll("[\\s\\p{Cc}]+", " ");
+  private static String oneLine(String text) {
+    return text.replaceAll("[\\s\\p{Cc}]+", " ");
   }
 }

@@ -3,10 +3,13 @@ package dev.matriarch.app.cli.table;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.IntNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import dev.matriarch.app.cli.client.ClusterReport;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.response.BackupStatus;
+import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
+import dev.matriarch.protocol.response.ConditionReport;
 import dev.matriarch.protocol.status.DisplayText;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -14,6 +17,9 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,8 +58,8 @@ public final class MemberListing {
     var table = list(cluster, extended, format);
     for (var index = 0; index < table.rows().size(); index++) {
       var member = cluster.members().get(index);
-      copy(member, "lag", table.rows().get(index), OLD_LAG); // "unknown" stays a text
-      lag(member, "lag", table.rows().get(index), OLD_LAG);
+      copy(member.lag(), table.rows().get(index), OLD_LAG); // "unknown" stays a text
+      lag(member.lag(), table.rows().get(index), OLD_LAG);
     }
     return new Table(
         Stream.concat(table.columns().stream(), Stream.of(OLD_LAG)).toList(), table.rows());
@@ -84,8 +90,8 @@ public final class MemberListing {
   private static boolean portsAreShown(List<Member> members) {
     var hosts = new HashSet<String>();
     for (var member : members) {
-      var host = member.text("host");
-      var port = member.json().path("port").asInt(POSTGRESQL_PORT);
+      var host = member.host().orElse("");
+      var port = member.port().orElse(POSTGRESQL_PORT);
       if (port != POSTGRESQL_PORT || (!host.isEmpty() && !hosts.add(host))) {
         return true;
       }
@@ -121,7 +127,7 @@ public final class MemberListing {
     row.put("Cluster", TextNode.valueOf(cluster.scope()));
     row.put("Member", TextNode.valueOf(name));
     row.put("Host", TextNode.valueOf(host(member)));
-    copy(member, "site", row, "Site");
+    copy(member.site(), row, "Site");
     row.put("Role", TextNode.valueOf(titled(member.role())));
     row.put(
         "State",
@@ -129,28 +135,27 @@ public final class MemberListing {
             format == OutputFormat.PRETTY
                 ? DisplayText.memberState(member.state())
                 : member.state()));
-    copy(member, "timeline", row, "TL");
-    copy(member, "receive_lsn", row, "Receive LSN");
-    lag(member, "receive_lag", row, "Receive Lag");
-    copy(member, "replay_lsn", row, "Replay LSN");
-    lag(member, "replay_lag", row, "Replay Lag");
-    if (member.json().path("pending_restart").asBoolean()) {
+    copy(member.timeline(), row, "TL");
+    copy(member.receiveLsn(), row, "Receive LSN");
+    lag(member.receiveLag(), row, "Receive Lag");
+    copy(member.replayLsn(), row, "Replay LSN");
+    lag(member.replayLag(), row, "Replay Lag");
+    if (member.pendingRestart()) {
       row.put("Pending restart", TextNode.valueOf("*"));
     }
     pendingReason(member, row);
     scheduledRestart(member, row);
-    if (!member.json().path("tags").isEmpty()) {
-      copy(member, "tags", row, "Tags");
-    }
+    copy(Optional.of(member.tags()).filter(it -> !it.isEmpty()), row, "Tags");
     return row;
   }
 
   private String host(Member member) {
-    var port = member.json().path("port");
-    var host = member.text("host");
-    return portsShown && !host.isEmpty() && port.isNumber()
-        ? new Endpoint(host, port.asInt()).format()
-        : host;
+    return member
+        .postgres()
+        .filter(_ -> portsShown)
+        .map(Endpoint::format)
+        .or(member::host)
+        .orElse("");
   }
 
   /** {@code sync_standby} is shown as {@code Sync Standby}. */
@@ -161,34 +166,24 @@ public final class MemberListing {
         .collect(Collectors.joining(" "));
   }
 
-  private static void copy(
-      Member member, String key, SequencedMap<String, JsonNode> row, String column) {
-    var value = member.json().path(key);
-    if (!value.isMissingNode() && !value.isNull()) {
-      row.put(column, value);
-    }
+  private static void copy(Optional<?> value, SequencedMap<String, JsonNode> row, String column) {
+    value.ifPresent(it -> row.put(column, ResponseJson.tree(it)));
   }
 
-  private static void lag(
-      Member member, String key, SequencedMap<String, JsonNode> row, String column) {
-    var lagBytes = member.json().path(key);
-    if (lagBytes.isNumber()) {
-      row.put(column, IntNode.valueOf((int) Math.rint(lagBytes.asLong() / MEGABYTE)));
+  private static void lag(Optional<Object> lag, SequencedMap<String, JsonNode> row, String column) {
+    if (lag.orElse("") instanceof Number bytes) {
+      row.put(column, IntNode.valueOf((int) Math.rint(bytes.doubleValue() / MEGABYTE)));
     }
   }
 
   private void pendingReason(Member member, SequencedMap<String, JsonNode> row) {
     var hidesLong = format == OutputFormat.PRETTY;
     var reasons =
-        member.json().path("pending_restart_reason").properties().stream()
+        member.pendingRestartReason().entrySet().stream()
             .map(entry -> {
               var change = entry.getValue();
               var whole =
-                  "%s: %s->%s"
-                      .formatted(
-                          entry.getKey(),
-                          change.path("old_value").asText(""),
-                          change.path("new_value").asText(""));
+                  "%s: %s->%s".formatted(entry.getKey(), change.oldValue(), change.newValue());
               return hidesLong && whole.length() > REASON_LENGTH_MAX
                   ? entry.getKey() + ": [too long, see the JSON format]"
                   : whole;
@@ -200,13 +195,13 @@ public final class MemberListing {
   }
 
   private static void scheduledRestart(Member member, SequencedMap<String, JsonNode> row) {
-    var restart = member.json().path("scheduled_restart");
-    if (restart.isObject()) {
-      var below = restart.path("postgres_version").asText("");
+    var restart = member.scheduledRestart().orElse(Map.of());
+    if (!restart.isEmpty()) {
+      var below = Objects.toString(restart.get("postgres_version"), "");
       row.put(
           "Scheduled restart",
           TextNode.valueOf(
-              restart.path("schedule").asText("")
+              restart.getOrDefault("schedule", "")
                   + (below.isEmpty() ? "" : " if version < " + below)));
     }
   }
@@ -214,11 +209,11 @@ public final class MemberListing {
   /** The lines below the table; empty if there is nothing to report. */
   public static List<String> footer(ClusterReport cluster, Dialect dialect) {
     var lines = new ArrayList<String>();
-    if (cluster.paused()) {
+    if (cluster.pause()) {
       lines.add(" Maintenance mode: on");
     }
     cluster
-        .switchover()
+        .scheduledSwitchover()
         .ifPresent(planned -> {
           lines.add(" Switchover scheduled at: " + planned.at());
           planned.from().ifPresent(from -> lines.add("%24s: %s".formatted("from", from)));
@@ -227,15 +222,15 @@ public final class MemberListing {
     // Scripts read the last line, and search the output for names of members.
     if (!dialect.isPatroni()) {
       lines.addAll(ConditionLines.of(cluster, dialect));
-      for (var field : List.of("/backup/recovered", "/backup/text")) {
-        cluster
-            .leader()
-            .map(it -> it.json().at(field).textValue())
-            .ifPresent(it -> lines.add(" " + it));
-      }
+      var backup = cluster.leader().flatMap(Member::backup);
+      backup.flatMap(BackupStatus::recovered).ifPresent(it -> lines.add(" " + it));
+      backup.flatMap(BackupStatus::text).ifPresent(it -> lines.add(" " + it));
+      var shown =
+          cluster.conditions().orElse(List.of()).stream().map(ConditionReport::text).toList();
       cluster
           .ifLeaderLost()
-          .filter(it -> !cluster.conditions().findValuesAsText("text").contains(it))
+          .map(ClusterReport.Forecast::text)
+          .filter(it -> !shown.contains(it))
           .ifPresent(it -> lines.add(" " + it));
     }
     return lines;
@@ -243,6 +238,6 @@ public final class MemberListing {
 
   public static String title(ClusterReport cluster) {
     return " Cluster: %s (%s) "
-        .formatted(cluster.scope(), cluster.systemId().orElse("uninitialized"));
+        .formatted(cluster.scope(), cluster.systemIdentifier().orElse("uninitialized"));
   }
 }

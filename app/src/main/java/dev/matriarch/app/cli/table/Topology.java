@@ -1,6 +1,6 @@
 package dev.matriarch.app.cli.table;
 
-import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

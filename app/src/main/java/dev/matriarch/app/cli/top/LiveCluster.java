@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Connection;
+import dev.matriarch.http.status.Overview;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -97,10 +98,8 @@ final class LiveCluster implements AutoCloseable {
     }
     try {
       var picture = JSON.readTree(line.substring(DATA.length()));
-      for (var member : picture.path("cluster").path("members")) {
-        if (member.has("api_url")) {
-          agents.learn(Connection.address(member.path("api_url").asText()));
-        }
+      for (var member : Overview.membersIn(picture)) {
+        member.knownApiUrl().map(Connection::address).ifPresent(agents::learn);
       }
       seen = new Seen(Optional.of(picture), Optional.empty());
     } catch (JsonProcessingException e) {

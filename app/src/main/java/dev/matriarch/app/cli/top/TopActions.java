@@ -7,6 +7,8 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.config.dynamic.SettingsChange;
+import dev.matriarch.http.status.Overview;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -107,17 +109,16 @@ final class TopActions {
   }
 
   private Reply toMember(JsonNode picture, String member, String path) {
-    for (var it : picture.path("cluster").path("members")) {
-      if (it.path("name").asText().equals(member) && it.has("api_url")) {
-        return agents.post(
-            Connection.address(it.path("api_url").asText()), path, Map.of(), TIMEOUT);
+    for (var it : Overview.membersIn(picture)) {
+      if (it.name().equals(member) && it.apiUrl().isPresent()) {
+        return agents.post(Connection.address(it.apiUrl().get()), path, Map.of(), TIMEOUT);
       }
     }
     throw new CliFailure("the REST API address of %s is unknown".formatted(member));
   }
 
   private Order pause(JsonNode picture) {
-    var isPaused = picture.path("cluster").path("pause").asBoolean();
+    var isPaused = Overview.clusterIn(picture).filter(ClusterReport::pause).isPresent();
     return new Order(
         isPaused ? "Resume the cluster?" : "Pause the cluster? This disables automatic failover.",
         () -> {

@@ -3,7 +3,8 @@ package dev.matriarch.app.cli.top;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.matriarch.app.cli.client.ChangeCommand;
-import java.util.ArrayList;
+import dev.matriarch.http.status.Overview;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.util.List;
 import picocli.CommandLine.Command;
 
@@ -59,8 +60,6 @@ public final class TopCommand extends ChangeCommand {
   }
 
   private static List<String> names(JsonNode picture) {
-    var names = new ArrayList<String>();
-    picture.path("cluster").path("members").forEach(it -> names.add(it.path("name").asText()));
-    return names;
+    return Overview.membersIn(picture).stream().map(ClusterReport.Member::name).toList();
   }
 }

@@ -1,7 +1,11 @@
 package dev.matriarch.app.cli.top;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.http.status.Overview;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.response.BackupStatus;
+import dev.matriarch.protocol.response.CloneProgress;
+import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.status.DisplayText;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
@@ -52,36 +56,31 @@ final class TopScreen {
       Optional<String> below,
       Terminal.Size size) {
     var screen = new TopScreen(size);
-    if (picture.isMissingNode()) {
+    var cluster = Overview.clusterIn(picture);
+    if (cluster.isEmpty()) {
       screen.addWrapped("", trouble.orElse("connecting to the agents …"));
       return screen.withFoot(below);
     }
-    screen.wellbeing(picture, trouble);
-    screen.members(picture, chosen);
+    screen.wellbeing(picture, cluster.get(), trouble);
+    screen.members(cluster.get().members(), chosen);
     screen.failovers(picture.path("failovers"));
     screen.happened(picture.path("happened"));
     return screen.withFoot(below);
   }
 
-  private void wellbeing(JsonNode picture, Optional<String> trouble) {
+  private void wellbeing(JsonNode picture, ClusterReport cluster, Optional<String> trouble) {
     var wellbeing = picture.path("wellbeing");
     var color = color(wellbeing.path("weight").asText());
     var from = trouble.orElse("live from " + picture.path("seen_by").asText());
     addWrapped(
         trouble.isPresent() ? RED : color + BOLD,
-        "%s: %s (%s)"
-            .formatted(
-                picture.path("cluster").path("scope").asText(),
-                wellbeing.path("headline").asText(),
-                from));
-    var forecast = picture.path("cluster").path("if_leader_lost").path("text").asText();
+        "%s: %s (%s)".formatted(cluster.scope(), wellbeing.path("headline").asText(), from));
+    var forecast = cluster.ifLeaderLost().map(ClusterReport.Forecast::text).orElse("");
     if (!forecast.isEmpty()) {
       addWrapped("", forecast);
     }
-    for (var member : picture.at("/cluster/members")) {
-      if (member.path("backup").has("text")) {
-        addWrapped("", member.at("/backup/text").asText());
-      }
+    for (var member : cluster.members()) {
+      member.backup().flatMap(BackupStatus::text).ifPresent(it -> addWrapped("", it));
     }
     for (var it : wellbeing.path("concerns")) {
       if (!it.path("text").asText().equals(forecast)) {
@@ -100,49 +99,41 @@ final class TopScreen {
     };
   }
 
-  private void members(JsonNode picture, String chosen) {
-    var members = elements(picture.path("cluster").path("members"));
-    var width = members.stream().mapToInt(it -> it.path("name").asText().length()).max().orElse(0);
+  private void members(List<ClusterReport.Member> members, String chosen) {
+    var width = members.stream().mapToInt(it -> it.name().length()).max().orElse(0);
     var form = "%-" + Math.max(width, "MEMBER".length()) + "s  %-19s %-18s %4s %10s  %s";
     add("", "");
     add(FAINT, form.formatted("MEMBER", "ROLE", "STATE", "TL", "LAG", "ADDRESS"));
     for (var it : members) {
-      var name = it.path("name").asText();
+      var name = it.name();
       var isChosen = name.equals(chosen);
       add(
-          (isChosen ? REVERSED : "") + (it.path("role").asText().endsWith("leader") ? BOLD : ""),
+          (isChosen ? REVERSED : "") + (it.leads() ? BOLD : ""),
           form.formatted(
               name,
-              it.path("role").asText().replace('_', ' '),
-              DisplayText.memberState(it.path("state").asText()),
-              it.path("timeline").asText(),
-              it.path("receive_lag").isNumber() ? bytes(it.path("receive_lag").asLong()) : "",
-              it.has("port")
-                  ? new Endpoint(it.path("host").asText(), it.path("port").asInt()).format()
-                  : ""));
-      if (it.has("progress")) {
-        progress(it.path("progress"));
-      }
+              it.role().replace('_', ' '),
+              DisplayText.memberState(it.state()),
+              it.timeline().map(String::valueOf).orElse(""),
+              it.receiveLag().orElse("") instanceof Number lag ? bytes(lag.longValue()) : "",
+              it.postgres().map(Endpoint::format).orElse("")));
+      it.progress().ifPresent(this::progress);
     }
   }
 
-  private void progress(JsonNode work) {
-    var percent = work.path("percent").asInt();
+  private void progress(CloneProgress work) {
+    var percent = work.percent().orElse(0);
     var done = percent * BAR / 100;
     var amount =
-        work.has("percent")
+        work.percent().isPresent()
             ? "[%s%s] %d %%, %s of %s"
                 .formatted(
                     "#".repeat(done),
                     "-".repeat(BAR - done),
                     percent,
-                    bytes(work.path("copied_bytes").asLong()),
-                    bytes(work.path("total_bytes").asLong()))
+                    bytes(work.copiedBytes().orElse(0L)),
+                    bytes(work.totalBytes().orElse(0L)))
             : "starting";
-    addWrapped(
-        "",
-        "  from %s: %s; %s"
-            .formatted(work.path("from").asText(), amount, work.path("because").asText()));
+    addWrapped("", "  from %s: %s; %s".formatted(work.from(), amount, work.because()));
   }
 
   private void failovers(JsonNode all) {

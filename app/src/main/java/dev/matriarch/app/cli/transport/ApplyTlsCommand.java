@@ -42,7 +42,7 @@ public final class ApplyTlsCommand extends ChangeCommand {
         new TlsRollout(agents, out()).run(plan);
         out().println("Success: TLS between the agents is " + state);
       }
-      if (agents.cluster().paused()) {
+      if (agents.cluster().pause()) {
         out().println("The cluster was paused before, and stays paused. Run `matriarch resume`.");
       }
     }

@@ -6,8 +6,9 @@ import dev.matriarch.app.doctor.Finding;
 import dev.matriarch.app.doctor.MemberAgents;
 import dev.matriarch.app.doctor.MemberAgents.Agent;
 import dev.matriarch.app.doctor.MemberReport;
+import dev.matriarch.protocol.operator.AgentRolloutRules;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.settings.Security;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -48,25 +49,11 @@ record TlsPlan(boolean on, List<Agent> restarts) {
         agents.answering().stream()
             .filter(it -> Objects.requireNonNull(tls.get(it.name())).inUse() != on)
             .toList();
-    return new TlsPlan(on, ordered(pending, tls.size()));
-  }
-
-  /**
-   * Agents with and without TLS cannot reach each other. The primary's agent restarts when it makes
-   * the restarted ones a majority: with an odd number of members it has a quorum before and after,
-   * and so passes the load balancer's health check except during its own restart.
-   */
-  static List<Agent> ordered(List<Agent> pending, int members) {
-    var order = new ArrayList<>(pending.stream().filter(it -> !isPrimary(it)).toList());
-    var done = members - pending.size();
-    order.addAll(
-        Math.clamp(members / 2 - done, 0, order.size()),
-        pending.stream().filter(TlsPlan::isPrimary).toList());
-    return order;
+    return new TlsPlan(on, AgentRolloutRules.tlsOrder(pending, TlsPlan::isPrimary, tls.size()));
   }
 
   private static boolean isPrimary(Agent agent) {
-    return agent.status().path("role").asText().equals("primary");
+    return agent.status().hasRole(PgRole.PRIMARY);
   }
 
   private static String unreadable(String name, MemberReport report) {
@@ -82,13 +69,11 @@ record TlsPlan(boolean on, List<Agent> restarts) {
     return new CliFailure(reason + "\nNothing was changed.");
   }
 
-  /** Without the certificates, agents would refuse every change, and standbys every server. */
   void requireAllowedBy(Security security) {
-    if (!on && (security.restapiTls() || security.verifyServers())) {
-      throw refusal(
-          "the security settings depend on cluster.tls. Put it back, and first run `matriarch"
-              + " edit-config -s security.restapi_tls=false -s security.verify_servers=false`.");
-    }
+    AgentRolloutRules.tlsObstacle(on, security)
+        .ifPresent(it -> {
+          throw refusal(it);
+        });
   }
 
   String names() {

@@ -1,13 +1,14 @@
 package dev.matriarch.app.cli.transport;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterReport.Member;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.restart.Waiting;
 import dev.matriarch.app.doctor.MemberAgents;
 import dev.matriarch.app.doctor.MemberAgents.Agent;
 import dev.matriarch.config.dynamic.SettingsChange;
+import dev.matriarch.protocol.operator.AgentRolloutRules;
+import dev.matriarch.protocol.response.AgentReport;
+import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -20,7 +21,7 @@ import java.util.function.Predicate;
  * and the primary runs without a lease.
  */
 record TlsRollout(MemberAgents agents, PrintWriter out) {
-  private static final String STARTED = "agent_start_time";
+
   private static final Duration EACH_STEP = Duration.ofMinutes(2);
 
   /**
@@ -29,7 +30,7 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
    * @throws CliFailure at the first problem; the cluster then stays paused
    */
   void run(TlsPlan plan) {
-    var pauses = !agents.cluster().paused();
+    var pauses = !agents.cluster().pause();
     if (pauses) {
       pause(true);
     }
@@ -37,12 +38,11 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
       // An agent that is cut off cannot learn of the pause, and cannot win an election either.
       agents.answering().stream()
           .filter(it -> it.knowsLeader())
-          .forEach(it -> await(it, "to apply the pause", status -> status.has("pause")));
+          .forEach(it -> await(it, "to apply the pause", status -> status.pause()));
       plan.restarts().forEach(this::restart);
       agents
           .answering()
-          .forEach(
-              it -> await(it, "to find the leader", status -> !status.has("cluster_unlocked")));
+          .forEach(it -> await(it, "to find the leader", status -> !status.clusterUnlocked()));
       // A restarted agent briefly reports the last known leader before it has reached any member.
       new Waiting(out, Optional.of(EACH_STEP)).until(this::unreachable);
       if (pauses) {
@@ -84,13 +84,10 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
     await(
         agent,
         "to restart",
-        now ->
-            !now.path(STARTED).equals(before.path(STARTED))
-                && !now.path("state").asText().equals("unknown")
-                && (now.has("postmaster_start_time") || !before.has("postmaster_start_time")));
+        now -> AgentRolloutRules.notRestarted(before, Optional.of(now)).isEmpty());
   }
 
-  private void await(Agent agent, String what, Predicate<JsonNode> condition) {
+  private void await(Agent agent, String what, Predicate<AgentReport> condition) {
     new Waiting(out, Optional.of(EACH_STEP))
         .until(() ->
             agents.client().status(agent.address()).filter(condition).isPresent()

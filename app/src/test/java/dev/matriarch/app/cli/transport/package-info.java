@@ -1,4 +1,0 @@
-@NullMarked
-package dev.matriarch.app.cli.transport;
-
-import org.jspecify.annotations.NullMarked;

@@ -32,6 +32,7 @@ import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Progress;
+import java.net.BindException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.CodeSource;
@@ -41,7 +42,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -260,23 +260,24 @@ final class Agent {
     if (stopping.get()) {
       system.tell(new Node.Shutdown());
     }
-    var listening = true;
-    try {
-      RestServer.start(system, restSecurity::port, sources()).toCompletableFuture().join();
-      BackgroundTask.start("ready", this::notifyReady);
-    } catch (CompletionException e) {
-      LOG.error("{}", Optional.ofNullable(e.getCause()).orElse(e).getMessage());
-      listening = false;
-      system.terminate();
-    }
-    new Liveness(
+    var liveness =
+        new Liveness(
             () -> this.<Boolean>ask(Node.IsIdle::new, ANSWER_TIMEOUT),
             Liveness.EVERY,
             () -> Liveness.limitFor(dynamic().ttl()),
-            () -> ending.get() == Node.Ending.STOPPED)
-        .awaitTermination(system);
-    running.set(Optional.empty());
-    return listening && ending.get() != Node.Ending.FAILED;
+            () -> ending.get() == Node.Ending.STOPPED);
+    try (var _ = RestServer.start(system, restSecurity::port, sources())) {
+      BackgroundTask.start("ready", this::notifyReady);
+      liveness.awaitTermination(system);
+      return ending.get() != Node.Ending.FAILED;
+    } catch (BindException e) {
+      LOG.error("{}", e.getMessage());
+      system.terminate();
+      liveness.awaitTermination(system);
+      return false;
+    } finally {
+      running.set(Optional.empty());
+    }
   }
 
   private static void raisePriority(Optional<Path> dataDir) {

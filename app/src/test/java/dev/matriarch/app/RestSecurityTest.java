@@ -99,7 +99,7 @@ final class RestSecurityTest {
             .formatted(folder, port, rest, more));
   }
 
-  private Started start(Path path) {
+  private Started start(Path path) throws IOException {
     var source = ConfigurationSource.of(Optional.of(path));
     var read = (AgentFile.Usable) AgentFile.read(source);
     var rest =
@@ -111,9 +111,7 @@ final class RestSecurityTest {
             ConfigFactory.parseMap(Map.of("pekko.actor.provider", "local"))
                 .withFallback(ConfigFactory.load()));
     cleanup.add(system::terminate);
-    RestServer.start(() -> system, rest::port, RestTlsTest.agent(reloads))
-        .toCompletableFuture()
-        .join();
+    cleanup.add(RestServer.start(() -> system, rest::port, RestTlsTest.agent(reloads))::close);
     return new Started(read.tls().orElseThrow(), rest);
   }
 

@@ -126,8 +126,7 @@ final class RestTlsTest {
     var source = ConfigurationSource.of(Optional.of(write(port, first)));
     var read = (AgentFile.Usable) AgentFile.read(source);
     var file = new MemberFile(source, read.settings(), read.rest());
-    var server =
-        RestServer.start(() -> system, file::restPort, agent(reloads)).toCompletableFuture().join();
+    var server = RestServer.start(() -> system, file::restPort, agent(reloads));
 
     var probe = "OPTIONS /liveness HTTP/1.0\r\n\r\n";
     var order = "POST /reload HTTP/1.0\r\nContent-Length: 0\r\n\r\n";
@@ -163,6 +162,6 @@ final class RestTlsTest {
     assertThat(file.restExpiries().getFirst().at()).isAfter(expiry.plus(Duration.ofDays(80)));
     assertThat(ask(port, Optional.empty(), probe).by()).isEqualTo("CN=two");
     assertThat(ask(port, Optional.empty(), order).text()).contains(" 202 ");
-    server.stop().toCompletableFuture().join();
+    server.close();
   }
 }

@@ -8,12 +8,16 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.jar.Attributes;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,6 +42,10 @@ final class UpdatedJavaTest {
         } else {
           var key = new PBEKeySpec("secret".toCharArray(), new byte[16], 4096, 256);
           var made = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256").generateSecret(key);
+          // As for the first request to the REST API.
+          var tls = SSLContext.getInstance("TLS");
+          tls.init(new KeyManager[0], new TrustManager[0], new SecureRandom());
+          var _ = tls.createSSLEngine();
           System.err.println(made.getAlgorithm());
         }
       }

@@ -300,6 +300,7 @@ class ArchitectureTest {
             "postgres\\.os\\.Workers",
             "postgres\\.os\\.Priority", // together with a process
             "link\\.TicklessScheduler|.*\\.FileDurableStateStore", // once, with the actor system
+            "http\\.RestServer", // likewise
             "(app\\.cli|app\\.simulate|testkit)\\..*|.*\\.EtcdStore"));
   }
 

@@ -114,6 +114,12 @@ final class GuardedApi {
         .thenCompose(it -> disclose(call, it));
   }
 
+  CompletionStage<Answer> answer(PlainCheck check, RestPort port) {
+    return status
+        .answer(check.method(), check.path(), check.query())
+        .thenApply(it -> withoutSecrets(port, it));
+  }
+
   private Answer eventLog(Call call, Admission admission) {
     admission
         .refusal()
@@ -132,9 +138,9 @@ final class GuardedApi {
                   .map(refusal -> refuse(call, it, refusal))
                   .orElseGet(() ->
                       CompletableFuture.completedFuture(
-                          it.isLogin() ? whole : withoutSecrets(call, whole))));
+                          it.isLogin() ? whole : withoutSecrets(call.port(), whole))));
     }
-    var shown = isConfig && hasOlderAgent() ? whole : withoutSecrets(call, whole);
+    var shown = isConfig && hasOlderAgent() ? whole : withoutSecrets(call.port(), whole);
     if (shown.equals(whole) || !call.hasCredentials()) {
       return CompletableFuture.completedFuture(shown);
     }
@@ -152,7 +158,7 @@ final class GuardedApi {
         .anyMatch(it -> it < HIDES_SECRETS);
   }
 
-  private static Answer withoutSecrets(Call call, Answer answer) {
+  private static Answer withoutSecrets(RestPort port, Answer answer) {
     var content =
         answer
             .content()
@@ -160,8 +166,7 @@ final class GuardedApi {
                 new Answer.Content(
                     it.form(),
                     switch (it.form()) {
-                      case JSON ->
-                          Secrets.hiddenInJson(it.text(), call.port().requiresTls(), Json::write);
+                      case JSON -> Secrets.hiddenInJson(it.text(), port.requiresTls(), Json::write);
                       case TEXT, PLAIN -> Secrets.hidden(it.text());
                       case METRICS -> it.text(); // hidden label by label, before the quoting
                     }));
@@ -230,7 +235,7 @@ final class GuardedApi {
                         "the request body exceeds the limit of %d kB, or did not arrive within %d s"
                             .formatted(Limits.REQUEST_BYTES / 1024, BODY_TIMEOUT.toSeconds()))))
         .thenCompose(answer -> answer)
-        .thenApply(it -> admission.isLogin() ? it : withoutSecrets(call, it));
+        .thenApply(it -> admission.isLogin() ? it : withoutSecrets(call.port(), it));
   }
 
   private CompletionStage<Answer> execute(Call call, Admission admission, String body) {

@@ -7,23 +7,28 @@ import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.TlsOffer;
 import dev.matriarch.http.page.PageApi;
 import dev.matriarch.http.page.PageOrigins;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.http.javadsl.model.ContentType;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
+import org.apache.pekko.http.javadsl.model.DateTime;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.MediaTypes;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.ProductVersion;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.http.javadsl.model.headers.Server;
@@ -94,15 +99,50 @@ final class RestHandler {
     }
     return api.answer(request, caller, now)
         .thenApply(answer -> {
-          LOG.debug(
-              "{} {} -> {} in {} µs",
-              method,
-              path,
-              answer.status(),
-              (System.nanoTime() - start) / 1000);
+          log(method, path, answer, start);
           return page.withCors(
               request, withOffer(request, now, response(answer, request, headers)));
         });
+  }
+
+  /** The whole response, after which the connection must be closed. */
+  CompletionStage<ByteBuffer> handle(PlainCheck check, RestPort now) {
+    var start = System.nanoTime();
+    return CompletableFuture.completedFuture(check)
+        .thenCompose(it -> api.answer(it, now))
+        .exceptionally(failure -> {
+          LOG.error("could not answer {} {}", check.method(), check.path(), failure);
+          return new Answer(500, Optional.empty());
+        })
+        .thenApply(answer -> {
+          log(check.method(), check.path(), answer, start);
+          return ByteBuffer.wrap(bytes(render(check, answer, now)));
+        });
+  }
+
+  private String render(PlainCheck check, Answer answer, RestPort now) {
+    var lines = new StringJoiner("\r\n");
+    lines.add("HTTP/1.1 " + StatusCodes.get(answer.status()));
+    if (answer.content().isPresent()) {
+      inForce(now.settings()).headers().forEach(it -> lines.add(it.name() + ": " + it.value()));
+      lines.add("Date: " + DateTime.now().toRfc1123DateTimeString());
+    }
+    lines.add("Connection: close");
+    answer.content().ifPresent(it -> lines.add("Content-Type: " + contentType(it.form())));
+    var body = answer.content().map(Answer.Content::text).orElse("");
+    if (!check.method().equals("HEAD")) {
+      lines.add("Content-Length: " + bytes(body).length);
+    }
+    return lines.add("").add(body).toString();
+  }
+
+  private static void log(String method, String path, Answer answer, long startNanos) {
+    LOG.debug(
+        "{} {} -> {} in {} µs",
+        method,
+        path,
+        answer.status(),
+        (System.nanoTime() - startNanos) / 1000);
   }
 
   private static HttpResponse withOffer(HttpRequest request, RestPort port, HttpResponse response) {
@@ -156,6 +196,12 @@ final class RestHandler {
   }
 
   private static boolean isUsable(Map.Entry<String, String> header) {
+    if ((header.getKey() + header.getValue()).chars().anyMatch(it -> it == '\r' || it == '\n')) {
+      LOG.warn(
+          "restapi.http_extra_headers: ignoring '{}', because it contains a line break",
+          header.getKey());
+      return false;
+    }
     var reserved = RESERVED.contains(header.getKey().toLowerCase(Locale.ROOT));
     if (reserved) {
       LOG.warn(

@@ -36,6 +36,7 @@ class GuardedApiTest {
   private final ActorTestKit kit = LiveServer.newKit("");
   private final HttpClient http = HttpClient.newHttpClient();
   private final List<SettingsRequest> proposed = new CopyOnWriteArrayList<>();
+  private final RestServer server;
   private final URI address;
   private volatile boolean requiresTls;
 
@@ -61,12 +62,11 @@ class GuardedApiTest {
               return CompletableFuture.completedFuture(
                   new OperatorAnswer(OperatorAnswer.Result.DONE, "{}"));
             });
-    RestServer.start(
+    server =
+        RestServer.start(
             kit.system(),
             () -> new RestPort(settings, Optional.empty(), Optional.empty(), requiresTls),
-            sources)
-        .toCompletableFuture()
-        .join();
+            sources);
     address = URI.create("http://" + at.format());
   }
 
@@ -78,6 +78,7 @@ class GuardedApiTest {
 
   @AfterAll
   void stop() {
+    server.close();
     http.shutdownNow();
     kit.shutdownTestKit();
   }

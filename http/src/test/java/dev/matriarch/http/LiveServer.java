@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -66,9 +65,7 @@ public final class LiveServer implements AutoCloseable {
       var settings = settings(freePort(), tokens, extraHeaders);
       var server =
           RestServer.start(
-                  kit.system(), () -> new RestPort(settings, Optional.empty()), sources(view))
-              .toCompletableFuture()
-              .get(10, TimeUnit.SECONDS);
+              kit.system(), () -> new RestPort(settings, Optional.empty()), sources(view));
       return new LiveServer(kit, server, view);
     } catch (Exception e) {
       kit.shutdownTestKit();
@@ -172,7 +169,7 @@ public final class LiveServer implements AutoCloseable {
   @Override
   public void close() {
     try {
-      server.stop().toCompletableFuture().orTimeout(10, TimeUnit.SECONDS).join();
+      server.close();
     } finally {
       kit.shutdownTestKit();
     }

@@ -17,12 +17,12 @@ import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -117,6 +117,65 @@ class RestServerTest {
     assertThat(answer).startsWith("HTTP/1.1 200 OK\r\n").contains("\"role\": \"primary\"");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "OPTIONS /primary?drain=true HTTP/1.0\r\ncontent-length: 0",
+        "OPTIONS /replica?replication_state=streaming HTTP/1.0",
+        "HEAD /replica HTTP/1.0",
+        "GET / HTTP/1.0",
+        "GET /replica?lag=1MB HTTP/1.1\r\nconnection: close",
+        "GET /liveness HTTP/1.1\r\n"
+            + "Host: a\r\n"
+            + "User-Agent: kube-probe/1.30\r\n"
+            + "Connection: close\r\n"
+            + "Accept: */*"
+      })
+  void aPlainCheckGetsTheResponseThatPekkoHttpWouldGive(String head) throws Exception {
+    server.show(Views.replica().tags(Map.of("site", "Zürich password=XX")).view());
+    var plain = head + "\r\n\r\n";
+    var other = head + "\r\nX-Other: 1\r\n\r\n";
+    assertThat(PlainCheck.parse(plain)).isPresent();
+    assertThat(PlainCheck.parse(other)).isEmpty();
+
+    assertThat(server.exchange(plain).replaceFirst("Date: .*\r\n", ""))
+        .doesNotContain("XX")
+        .isEqualTo(server.exchange(other).replaceFirst("Date: .*\r\n", ""));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "GET /config HTTP/1.0\r\n\r\n",
+        "GET /config/primary HTTP/1.0\r\n\r\n",
+        "GET /primary HTTP/1.0\r\n",
+        "GET /primary HTTP/1.0\r\nConnection: keep-alive\r\n\r\n",
+        "GET /primary HTTP/1.0\r\nAuthorization: Basic YTpi\r\n\r\n",
+        "GET /primary HTTP/1.0\r\nContent-Length: 01\r\n\r\n",
+        "OPTIONS /liveness HTTP/1.0\r\nX-Matriarch-TLS: ?\r\n\r\n"
+      })
+  void otherRequestsAreNoPlainChecks(String request) {
+    assertThat(PlainCheck.parse(request)).isEmpty();
+  }
+
+  @Test
+  void aCheckThatArrivesInPiecesIsAnsweredAndDelaysNoOther() throws Exception {
+    try (var slow = server.connect()) {
+      slow.send("OPTIONS /pri");
+      assertThat(server.exchange("OPTIONS /replica HTTP/1.0\r\n\r\n")).contains(" 503 ");
+      slow.send("mary HTTP/1.0\r\n\r\n");
+      assertThat(slow.rest()).contains(" 200 ");
+    }
+  }
+
+  @Test
+  void aResponseLargerThanTheSocketsBuffersArrivesWhole() throws Exception {
+    server.show(Views.replica().tags(Map.of("long", "- ".repeat(3_000_000))).view());
+    assertThat(server.exchange("GET /patroni HTTP/1.0\r\n\r\n").getBytes(StandardCharsets.UTF_8))
+        .hasSizeGreaterThan(6_000_000)
+        .endsWith('}');
+  }
+
   @Test
   void aConnectionOfHttp11StaysOpenAcrossProbes() throws Exception {
     try (var connection = server.connect()) {
@@ -183,11 +242,16 @@ class RestServerTest {
 
   @Test
   void extraHeadersComeWithEveryBodyAndReservedOnesAreLeftOut() throws Exception {
-    var extra = Map.of("Access-Control-Allow-Origin", "*", "content-TYPE", "text/evil");
+    var extra =
+        Map.of(
+            "Access-Control-Allow-Origin", "*", "content-TYPE", "text/evil", "X-A", "a\r\nevil: b");
     try (var other = LiveServer.start(Views.leader().view(), ServerTokens.PRODUCT_ONLY, extra)) {
       assertThat(other.exchange("GET /patroni HTTP/1.0\r\n\r\n"))
           .contains("\r\nAccess-Control-Allow-Origin: *\r\n")
           .contains("\r\nServer: Patroni\r\n")
+          .doesNotContain("evil");
+      assertThat(other.exchange("GET /primary HTTP/1.0\r\n\r\n"))
+          .contains("\r\nAccess-Control-Allow-Origin: *\r\n")
           .doesNotContain("evil");
       assertThat(other.exchange("POST /reload HTTP/1.0\r\n\r\n"))
           .contains("\r\nAccess-Control-Allow-Origin: *\r\n");
@@ -214,10 +278,7 @@ class RestServerTest {
       var sources = LiveServer.sources(new AtomicReference<>(Optional.empty()));
       assertThatThrownBy(() ->
               RestServer.start(
-                      kit.system(), () -> new RestPort(settings, Optional.empty()), sources)
-                  .toCompletableFuture()
-                  .get(10, TimeUnit.SECONDS))
-          .cause()
+                  kit.system(), () -> new RestPort(settings, Optional.empty()), sources))
           .isInstanceOf(BindException.class)
           .hasMessageContaining("restapi.listen")
           .hasMessageContaining("127.0.0.1:" + server.port())
@@ -252,11 +313,13 @@ class RestServerTest {
     }
   }
 
-  @Test
-  void aSilentConnectionIsEnded() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"", "GET /pri"})
+  void aSilentConnectionIsEnded(String begun) throws Exception {
     var quick = "matriarch.rest.pekko.http.server.idle-timeout = 300ms";
     try (var other = LiveServer.start(Views.leader().view(), quick);
         var connection = other.connect()) {
+      connection.send(begun);
       // A reset or an orderly end; a time-out of the read would be another exception.
       assertThatThrownBy(
               () -> {
@@ -337,6 +400,7 @@ class RestServerTest {
   void aHandlerThatFailsAnswers500AndTheNextCallIsServed() throws Exception {
     server.show(Views.replica().tags(Map.of("unwritable", new Object())).view());
     assertThat(server.exchange("GET /patroni HTTP/1.0\r\n\r\n")).contains(" 500 ");
+    assertThat(server.exchange("GET /replica HTTP/1.0\r\n\r\n")).contains(" 500 ");
     assertThat(server.exchange("OPTIONS /replica HTTP/1.0\r\n\r\n")).contains(" 200 ");
   }
 
@@ -359,16 +423,14 @@ class RestServerTest {
               ClientTls.DEFAULT);
       var sources = LiveServer.sources(new AtomicReference<>(Optional.empty()));
       var started =
-          RestServer.start(kit.system(), () -> new RestPort(settings, Optional.empty()), sources)
-              .toCompletableFuture()
-              .get(10, TimeUnit.SECONDS);
+          RestServer.start(kit.system(), () -> new RestPort(settings, Optional.empty()), sources);
       for (var loopback : loopbacks()) {
         try (var connection = new LiveServer.Connection(new Socket(loopback, port))) {
           connection.send("OPTIONS /primary HTTP/1.0\r\n\r\n");
           assertThat(connection.head()).as(loopback.toString()).contains(" 503 ");
         }
       }
-      started.stop().toCompletableFuture().get(10, TimeUnit.SECONDS);
+      started.close();
     } finally {
       kit.shutdownTestKit();
     }

@@ -56,6 +56,12 @@ public final class StatusApi {
     return answerWithCurrentLag(method, path, rawQuery, snapshot, now);
   }
 
+  public static boolean isHealthCheck(String path) {
+    return HealthCheck.of(path).isPresent()
+        || path.equals("/liveness")
+        || path.equals("/readiness");
+  }
+
   /** Whether a GET of this path returns the dynamic configuration. */
   public static boolean isConfig(String path) {
     return firstSegment(

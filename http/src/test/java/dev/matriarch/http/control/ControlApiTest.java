@@ -41,7 +41,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -263,11 +262,9 @@ class ControlApiTest {
               ClientTls.DEFAULT);
       var server =
           RestServer.start(
-                  kit.system(),
-                  () -> new RestPort(settings, Optional.empty()),
-                  LiveServer.sources(Optional::empty, this::ask))
-              .toCompletableFuture()
-              .get(10, TimeUnit.SECONDS);
+              kit.system(),
+              () -> new RestPort(settings, Optional.empty()),
+              LiveServer.sources(Optional::empty, this::ask));
       var port = listen.port();
       assertThat(call(port, ""))
           .contains(" 401 ")
@@ -279,7 +276,7 @@ class ControlApiTest {
       assertThat(call(port, basic("admin:se:cret"))).contains(" 200 ").endsWith("done");
       assertThat(asked).hasSize(1);
       assertThat(exchange(port, "GET /patroni HTTP/1.0\r\n\r\n")).doesNotContain(" 401 ");
-      server.stop().toCompletableFuture().get(10, TimeUnit.SECONDS);
+      server.close();
     } finally {
       kit.shutdownTestKit();
     }
@@ -294,11 +291,9 @@ class ControlApiTest {
       var view = Optional.of(Views.leader().view());
       var server =
           RestServer.start(
-                  kit.system(),
-                  () -> new RestPort(settings.get(), Optional.empty()),
-                  LiveServer.sources(() -> view, this::ask))
-              .toCompletableFuture()
-              .get(10, TimeUnit.SECONDS);
+              kit.system(),
+              () -> new RestPort(settings.get(), Optional.empty()),
+              LiveServer.sources(() -> view, this::ask));
       assertThat(call(port, "")).contains(" 403 ").endsWith("Access is denied");
       assertThat(exchange(port, "OPTIONS /primary HTTP/1.0\r\n\r\n")).contains(" 200 ");
       assertThat(asked).isEmpty();
@@ -307,7 +302,7 @@ class ControlApiTest {
       assertThat(call(port, "")).contains(" 200 ");
       assertThat(exchange(port, "POST /members HTTP/1.0\r\n\r\n"))
           .contains(" 403 ", "requires a login");
-      server.stop().toCompletableFuture().get(10, TimeUnit.SECONDS);
+      server.close();
     } finally {
       kit.shutdownTestKit();
     }

@@ -1,17 +1,13 @@
 package dev.matriarch.app;
 
-import static dev.matriarch.postgres.os.PosixCalls.call;
-import static dev.matriarch.postgres.os.PosixCalls.function;
 import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import dev.matriarch.postgres.os.BackgroundTask;
+import dev.matriarch.postgres.os.NativeFunction;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.os.Priority;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -99,8 +95,8 @@ record Launcher(Path program, Optional<Path> file) {
       for (var i = 0; i < argv.size(); i++) {
         pointers.setAtIndex(ADDRESS, i, arena.allocateFrom(argv.get(i)));
       }
-      var execv = function("execv", FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
-      var _ = call(state -> (int) execv.invokeExact(state, pointers.get(ADDRESS, 0), pointers));
+      var execv = NativeFunction.named("execv");
+      var _ = execv.call(pointers.get(ADDRESS, 0).address(), pointers.address());
     }
     throw new IllegalStateException("could not execute /bin/bash");
   }
@@ -116,7 +112,7 @@ record Launcher(Path program, Optional<Path> file) {
   }
 
   private static void reap(int pid) {
-    var waitpid = function("waitpid", FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT));
-    var _ = call(state -> (int) waitpid.invokeExact(state, pid, MemorySegment.NULL, 0));
+    var waitpid = NativeFunction.named("waitpid");
+    var _ = waitpid.call(pid, 0, 0);
   }
 }

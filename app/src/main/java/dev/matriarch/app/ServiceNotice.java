@@ -1,19 +1,13 @@
 package dev.matriarch.app;
 
-import static dev.matriarch.postgres.os.PosixCalls.call;
-import static dev.matriarch.postgres.os.PosixCalls.function;
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
+import dev.matriarch.postgres.os.NativeFunction;
 import dev.matriarch.postgres.os.PosixCalls;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -43,13 +37,8 @@ final class ServiceNotice {
   private static final int MSG_NOSIGNAL = 0x4000;
   private static final int PATH_MAX = 108;
 
-  private static final MethodHandle SOCKET =
-      function("socket", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
-  private static final MethodHandle SENDTO =
-      function(
-          "sendto",
-          FunctionDescriptor.of(
-              JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT));
+  private static final NativeFunction SOCKET = NativeFunction.named("socket");
+  private static final NativeFunction SENDTO = NativeFunction.named("sendto");
 
   private ServiceNotice() {}
 
@@ -100,13 +89,10 @@ final class ServiceNotice {
       var message = arena.allocateFrom(text, StandardCharsets.UTF_8);
       var size = message.byteSize() - 1;
       var type = SOCK_DGRAM | SOCK_CLOEXEC;
-      var fd = (int) call(state -> (int) SOCKET.invokeExact(state, (int) AF_UNIX, type, 0));
+      var fd = SOCKET.call(AF_UNIX, type, 0);
       check(fd, socket);
       try {
-        check(
-            call(state ->
-                (long) SENDTO.invokeExact(state, fd, message, size, MSG_NOSIGNAL, to, toSize)),
-            socket);
+        check(SENDTO.call(fd, message.address(), size, MSG_NOSIGNAL, to.address(), toSize), socket);
       } finally {
         PosixCalls.close(fd);
       }

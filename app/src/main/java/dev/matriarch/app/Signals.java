@@ -1,12 +1,7 @@
 package dev.matriarch.app;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
+import dev.matriarch.postgres.os.NativeFunction;
 import dev.matriarch.postgres.os.PosixCalls;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemorySegment;
 import java.lang.reflect.Proxy;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,19 +51,8 @@ final class Signals {
   }
 
   /** Replaces SIG_IGN with a harmless function, abs(3), until Java installs its own handler. */
-  @SuppressWarnings("restricted")
   private static void stopIgnoring() {
-    var linker = Linker.nativeLinker();
-    var library = linker.defaultLookup();
-    var signal =
-        linker.downcallHandle(
-            library.findOrThrow("signal"), FunctionDescriptor.of(ADDRESS, JAVA_INT, ADDRESS));
-    try {
-      var _ = (MemorySegment) signal.invokeExact(PosixCalls.SIGHUP, library.findOrThrow("abs"));
-    } catch (RuntimeException | Error e) {
-      throw e;
-    } catch (Throwable e) {
-      throw new IllegalStateException("a native call failed", e);
-    }
+    var harmless = NativeFunction.named("abs").code().address();
+    var _ = NativeFunction.named("signal").call(PosixCalls.SIGHUP, harmless);
   }
 }

@@ -1,14 +1,8 @@
 package dev.matriarch.postgres.os;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.invoke.MethodHandle;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Map;
@@ -16,15 +10,9 @@ import java.util.Map;
 /** The CPUs on which a process may run; see sched_setaffinity(2). */
 public final class CpuAffinity {
   private static final int MASK_BYTES = 256;
-  private static final FunctionDescriptor AFFINITY =
-      FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
-  private static final MethodHandle GET = PosixCalls.function("sched_getaffinity", AFFINITY);
-  private static final MethodHandle SET = PosixCalls.function("sched_setaffinity", AFFINITY);
-  private static final MethodHandle SYSCALL =
-      PosixCalls.function(
-          "syscall",
-          FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT),
-          Linker.Option.firstVariadicArg(1));
+  private static final NativeFunction GET = NativeFunction.named("sched_getaffinity");
+  private static final NativeFunction SET = NativeFunction.named("sched_setaffinity");
+  private static final NativeFunction SYSCALL = NativeFunction.named("syscall");
   private static final Map<String, Long> SYS_SETRESUID = Map.of("amd64", 117L, "aarch64", 147L);
 
   private CpuAffinity() {}
@@ -33,7 +21,7 @@ public final class CpuAffinity {
   public static BitSet of(int pid) {
     try (var arena = Arena.ofConfined()) {
       var mask = arena.allocate(MASK_BYTES, Long.BYTES);
-      var _ = PosixCalls.call(state -> (int) GET.invokeExact(state, pid, mask.byteSize(), mask));
+      var _ = GET.call(pid, mask.byteSize(), mask.address());
       return BitSet.valueOf(mask.toArray(JAVA_BYTE));
     }
   }
@@ -42,7 +30,7 @@ public final class CpuAffinity {
   public static void set(int pid, BitSet cpus) {
     try (var arena = Arena.ofConfined()) {
       var mask = arena.allocateFrom(JAVA_BYTE, Arrays.copyOf(cpus.toByteArray(), MASK_BYTES));
-      var _ = PosixCalls.call(state -> (int) SET.invokeExact(state, pid, mask.byteSize(), mask));
+      var _ = SET.call(pid, mask.byteSize(), mask.address());
     }
   }
 
@@ -64,9 +52,7 @@ public final class CpuAffinity {
   private static void setEffectiveUser(int user) {
     var number = SYS_SETRESUID.get(System.getProperty("os.arch"));
     if (number != null && user != PosixCalls.effectiveUser()) {
-      var _ =
-          PosixCalls.call(
-              state -> (long) SYSCALL.invokeExact(state, number.longValue(), -1, user, -1));
+      var _ = SYSCALL.call(number.longValue(), -1, user, -1);
     }
   }
 }

@@ -1,18 +1,10 @@
 package dev.matriarch.postgres.os;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemoryLayout;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.StructLayout;
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.VarHandle;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -61,63 +53,33 @@ public final class PosixCalls {
   // The numbers of new system calls are the same on every architecture.
   private static final long SYS_PIDFD_OPEN = 434;
 
-  private static final Linker LINKER = Linker.nativeLinker();
-  private static final Linker.Option ERRNO = Linker.Option.captureCallState("errno");
-  private static final StructLayout CALL_STATE = Linker.Option.captureStateLayout();
-  private static final VarHandle ERRNO_FIELD =
-      CALL_STATE.varHandle(MemoryLayout.PathElement.groupElement("errno"));
-
-  private static final MethodHandle KILL =
-      function("kill", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
-  private static final MethodHandle CLOSE =
-      function("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
-  private static final MethodHandle OPEN =
-      function(
-          "open",
-          FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT),
-          Linker.Option.firstVariadicArg(2));
-  private static final MethodHandle WRITE =
-      function("write", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG));
-  private static final MethodHandle IOCTL =
-      function(
-          "ioctl",
-          FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS),
-          Linker.Option.firstVariadicArg(2));
-  private static final MethodHandle POLL =
-      function("poll", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT));
-  private static final MethodHandle CLOCK_GETTIME =
-      function("clock_gettime", FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS));
-  private static final MethodHandle GETPEERNAME =
-      function("getpeername", FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, ADDRESS));
-  private static final MethodHandle GETSOCKNAME =
-      function("getsockname", FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, ADDRESS));
-  private static final MethodHandle SETSOCKOPT =
-      function(
-          "setsockopt",
-          FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT));
-  private static final MethodHandle GETEUID = function("geteuid", FunctionDescriptor.of(JAVA_INT));
-  private static final MethodHandle SETPRIORITY =
-      function("setpriority", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
-  private static final MethodHandle SCHED_SETSCHEDULER =
-      function("sched_setscheduler", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS));
-  private static final MethodHandle MLOCKALL =
-      function("mlockall", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
-  private static final MethodHandle SYSCALL =
-      function(
-          "syscall",
-          FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT),
-          Linker.Option.firstVariadicArg(1));
+  private static final NativeFunction KILL = NativeFunction.named("kill");
+  private static final NativeFunction CLOSE = NativeFunction.named("close");
+  private static final NativeFunction OPEN = NativeFunction.named("open");
+  private static final NativeFunction WRITE = NativeFunction.named("write");
+  private static final NativeFunction IOCTL = NativeFunction.named("ioctl");
+  private static final NativeFunction POLL = NativeFunction.named("poll");
+  private static final NativeFunction CLOCK_GETTIME = NativeFunction.named("clock_gettime");
+  private static final NativeFunction GETPEERNAME = NativeFunction.named("getpeername");
+  private static final NativeFunction GETSOCKNAME = NativeFunction.named("getsockname");
+  private static final NativeFunction SETSOCKOPT = NativeFunction.named("setsockopt");
+  private static final NativeFunction GETEUID = NativeFunction.named("geteuid");
+  private static final NativeFunction SETPRIORITY = NativeFunction.named("setpriority");
+  private static final NativeFunction SCHED_SETSCHEDULER =
+      NativeFunction.named("sched_setscheduler");
+  private static final NativeFunction MLOCKALL = NativeFunction.named("mlockall");
+  private static final NativeFunction SYSCALL = NativeFunction.named("syscall");
 
   private PosixCalls() {}
 
   /** Sends a signal; 0 only asks whether one could be sent. */
   public static int kill(int pid, int signal) {
-    return (int) call(state -> (int) KILL.invokeExact(state, pid, signal));
+    return KILL.call(pid, signal);
   }
 
   /** A descriptor that becomes readable when the process ends (Linux 5.3 and newer). */
   static int pidfdOpen(int pid) {
-    return (int) call(state -> (long) SYSCALL.invokeExact(state, SYS_PIDFD_OPEN, pid, 0));
+    return SYSCALL.call(SYS_PIDFD_OPEN, pid, 0);
   }
 
   /** Opens a pipe for writing without blocking; fails with ENXIO if it has no reader. */
@@ -138,7 +100,7 @@ public final class PosixCalls {
     try (var arena = Arena.ofConfined()) {
       var name = arena.allocateFrom(path, StandardCharsets.UTF_8);
       var flags = mode | O_NONBLOCK | O_CLOEXEC;
-      return (int) call(state -> (int) OPEN.invokeExact(state, name, flags));
+      return OPEN.call(name.address(), flags);
     }
   }
 
@@ -156,7 +118,7 @@ public final class PosixCalls {
     try (var arena = Arena.ofConfined()) {
       var argument = arena.allocate(JAVA_INT);
       argument.set(JAVA_INT, 0, number);
-      var result = (int) call(state -> (int) IOCTL.invokeExact(state, fd, request, argument));
+      var result = IOCTL.call(fd, request, argument.address());
       return result < 0 ? result : argument.get(JAVA_INT, 0);
     }
   }
@@ -165,12 +127,12 @@ public final class PosixCalls {
     try (var arena = Arena.ofConfined()) {
       var bytes = arena.allocateFrom(text, StandardCharsets.UTF_8);
       var size = bytes.byteSize() - 1;
-      return call(state -> (long) WRITE.invokeExact(state, fd, bytes, size));
+      return WRITE.call(fd, bytes.address(), size);
     }
   }
 
   public static int close(int fd) {
-    return (int) call(state -> (int) CLOSE.invokeExact(state, fd));
+    return CLOSE.call(fd);
   }
 
   /** Waits until the descriptor is readable; blocks its platform thread, which costs no CPU. */
@@ -182,7 +144,7 @@ public final class PosixCalls {
       poll.set(JAVA_SHORT, 4, POLLIN);
       int result;
       do {
-        result = (int) call(state -> (int) POLL.invokeExact(state, poll, 1L, -1));
+        result = POLL.call(poll.address(), 1L, -1);
       } while (result == -EINTR);
       return result;
     }
@@ -192,7 +154,7 @@ public final class PosixCalls {
   static long bootNanos() {
     try (var arena = Arena.ofConfined()) {
       var timespec = arena.allocate(16, 8);
-      var result = call(state -> (int) CLOCK_GETTIME.invokeExact(state, CLOCK_BOOTTIME, timespec));
+      var result = CLOCK_GETTIME.call(CLOCK_BOOTTIME, timespec.address());
       if (result < 0) {
         throw new IllegalStateException(
             "the clock CLOCK_BOOTTIME is not available, errno " + -result + "; Linux is required");
@@ -203,22 +165,20 @@ public final class PosixCalls {
 
   /** The remote port of a TCP socket; negative for any other descriptor. */
   static int peerPort(int fd) {
-    return port(
-        (address, size) -> call(state -> (int) GETPEERNAME.invokeExact(state, fd, address, size)));
+    return port(GETPEERNAME, fd);
   }
 
   /** The local port of a TCP socket; negative for any other descriptor. */
   static int localPort(int fd) {
-    return port(
-        (address, size) -> call(state -> (int) GETSOCKNAME.invokeExact(state, fd, address, size)));
+    return port(GETSOCKNAME, fd);
   }
 
-  private static int port(SocketName name) {
+  private static int port(NativeFunction name, int fd) {
     try (var arena = Arena.ofConfined()) {
       var address = arena.allocate(SOCKADDR_MAX, 4);
       var size = arena.allocate(JAVA_INT);
       size.set(JAVA_INT, 0, SOCKADDR_MAX);
-      var result = name.invoke(address, size);
+      var result = name.call(fd, address.address(), size.address());
       var family = address.get(JAVA_SHORT, 0);
       if (result < 0 || (family != AF_INET && family != AF_INET6)) {
         return -1;
@@ -246,69 +206,29 @@ public final class PosixCalls {
     try (var arena = Arena.ofConfined()) {
       var value = arena.allocateFrom(JAVA_INT, number);
       var size = (int) JAVA_INT.byteSize();
-      return (int)
-          call(state -> (int) SETSOCKOPT.invokeExact(state, fd, level, option, value, size));
+      return SETSOCKOPT.call(fd, level, option, value.address(), size);
     }
   }
 
   public static int effectiveUser() {
-    return (int) call(state -> (int) GETEUID.invokeExact(state));
+    return GETEUID.call();
   }
 
   /** Sets the nice value of one thread; 0 is the calling one. */
   static int setNice(int thread, int nice) {
-    return (int) call(state -> (int) SETPRIORITY.invokeExact(state, PRIO_PROCESS, thread, nice));
+    return SETPRIORITY.call(PRIO_PROCESS, thread, nice);
   }
 
   /** Children of the calling thread get the normal policy and no negative nice value. */
   static int resetPriorityOnFork() {
     try (var arena = Arena.ofConfined()) {
       var parameter = arena.allocateFrom(JAVA_INT, 0);
-      return (int)
-          call(state ->
-              (int) SCHED_SETSCHEDULER.invokeExact(state, 0, SCHED_RESET_ON_FORK, parameter));
+      return SCHED_SETSCHEDULER.call(0, SCHED_RESET_ON_FORK, parameter.address());
     }
   }
 
   /** Keeps the pages of all current mappings in memory once they have been used. */
   static int lockMemory() {
-    return (int) call(state -> (int) MLOCKALL.invokeExact(state, MCL_CURRENT | MCL_ONFAULT));
-  }
-
-  private interface SocketName {
-    long invoke(MemorySegment address, MemorySegment size);
-  }
-
-  /** Invokes a handle of {@link #function}, with {@code state} as its first argument. */
-  public interface NativeCall {
-    long invoke(MemorySegment state) throws Throwable;
-  }
-
-  /** The result of the call, or minus errno if it returned -1. */
-  public static long call(NativeCall nativeCall) {
-    try (var arena = Arena.ofConfined()) {
-      var state = arena.allocate(CALL_STATE);
-      var result = nativeCall.invoke(state);
-      return result == -1 ? -(int) ERRNO_FIELD.get(state, 0L) : result;
-    } catch (RuntimeException | Error e) {
-      throw e;
-    } catch (Throwable e) {
-      throw new IllegalStateException("a native call failed", e);
-    }
-  }
-
-  /** A function of the C library, for {@link #call}. */
-  @SuppressWarnings("restricted")
-  public static MethodHandle function(
-      String name, FunctionDescriptor descriptor, Linker.Option... options) {
-    var all = new Linker.Option[options.length + 1];
-    System.arraycopy(options, 0, all, 0, options.length);
-    all[options.length] = ERRNO;
-    var address =
-        LINKER
-            .defaultLookup()
-            .find(name)
-            .orElseThrow(() -> new IllegalStateException("the C library has no function " + name));
-    return LINKER.downcallHandle(address, descriptor, all);
+    return MLOCKALL.call(MCL_CURRENT | MCL_ONFAULT);
   }
 }

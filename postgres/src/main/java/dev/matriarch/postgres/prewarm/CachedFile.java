@@ -1,18 +1,15 @@
 package dev.matriarch.postgres.prewarm;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import dev.matriarch.postgres.os.NativeFunction;
 import dev.matriarch.postgres.os.PosixCalls;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.file.Path;
 import java.util.BitSet;
+import java.util.function.LongBinaryOperator;
 
 /**
  * The blocks of one file in the kernel's page cache. A missing file has no blocks.
@@ -28,28 +25,14 @@ final class CachedFile implements AutoCloseable {
   private static final int FADV_RANDOM = 1;
   private static final int FADV_WILLNEED = 3;
 
-  private static final MethodHandle MMAP =
-      PosixCalls.function(
-          "mmap",
-          FunctionDescriptor.of(
-              JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG));
-  private static final MethodHandle MUNMAP =
-      PosixCalls.function("munmap", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG));
-  private static final MethodHandle MINCORE =
-      PosixCalls.function(
-          "mincore", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, ADDRESS));
-  private static final MethodHandle FADVISE =
-      PosixCalls.function(
-          "posix_fadvise",
-          FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
-  private static final MethodHandle SENDFILE =
-      PosixCalls.function(
-          "sendfile", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_INT, ADDRESS, JAVA_LONG));
-  private static final MethodHandle GETPAGESIZE =
-      PosixCalls.function("getpagesize", FunctionDescriptor.of(JAVA_INT));
+  private static final NativeFunction MMAP = NativeFunction.named("mmap");
+  private static final NativeFunction MUNMAP = NativeFunction.named("munmap");
+  private static final NativeFunction MINCORE = NativeFunction.named("mincore");
+  private static final NativeFunction FADVISE = NativeFunction.named("posix_fadvise");
+  private static final NativeFunction SENDFILE = NativeFunction.named("sendfile");
+  private static final NativeFunction GETPAGESIZE = NativeFunction.named("getpagesize");
 
-  private static final int PAGE_SHIFT =
-      Long.numberOfTrailingZeros(PosixCalls.call(state -> (int) GETPAGESIZE.invokeExact(state)));
+  private static final int PAGE_SHIFT = Integer.numberOfTrailingZeros(GETPAGESIZE.call());
   private static final int NULL_DEVICE = PosixCalls.openForWriting("/dev/null");
 
   private final Path path;
@@ -68,9 +51,7 @@ final class CachedFile implements AutoCloseable {
       check("open", descriptor);
       blocks = (int) (length / blockBytes);
       // The kernel's readahead would fill the cache with cold neighbors.
-      var _ =
-          PosixCalls.call(
-              state -> (int) FADVISE.invokeExact(state, descriptor, 0L, 0L, FADV_RANDOM));
+      var _ = FADVISE.call(descriptor, 0L, 0L, FADV_RANDOM);
     }
   }
 
@@ -97,27 +78,21 @@ final class CachedFile implements AutoCloseable {
   }
 
   private byte[] pages(long length) throws IOException {
-    var address =
-        PosixCalls.call(state ->
-            (long) MMAP.invokeExact(state, 0L, length, PROT_NONE, MAP_SHARED, descriptor, 0L));
+    var address = MMAP.callForAddress(0L, length, PROT_NONE, MAP_SHARED, descriptor, 0L);
     check("map", address);
     try (var arena = Arena.ofConfined()) {
       var pages = arena.allocate((length >> PAGE_SHIFT) + 1);
-      check(
-          "examine",
-          PosixCalls.call(state -> (int) MINCORE.invokeExact(state, address, length, pages)));
+      check("examine", MINCORE.call(address, length, pages.address()));
       return pages.toArray(JAVA_BYTE);
     } finally {
-      var _ = PosixCalls.call(state -> (int) MUNMAP.invokeExact(state, address, length));
+      var _ = MUNMAP.call(address, length);
     }
   }
 
   /** Requests all the blocks from the disk at once, and waits for them. */
   void read(BitSet wanted) throws IOException {
     forEachRange(
-        wanted,
-        (state, offset, length) ->
-            (int) FADVISE.invokeExact(state, descriptor, offset, length, FADV_WILLNEED));
+        wanted, (offset, length) -> FADVISE.call(descriptor, offset, length, FADV_WILLNEED));
     touch(wanted);
   }
 
@@ -127,29 +102,19 @@ final class CachedFile implements AutoCloseable {
       var position = arena.allocate(JAVA_LONG);
       forEachRange(
           wanted,
-          (state, offset, length) -> {
+          (offset, length) -> {
             position.set(JAVA_LONG, 0, offset);
-            return (long) SENDFILE.invokeExact(state, NULL_DEVICE, descriptor, position, length);
+            return SENDFILE.call(NULL_DEVICE, descriptor, position.address(), length);
           });
     }
   }
 
-  private interface RangeCall {
-    long invoke(MemorySegment state, long offset, long length) throws Throwable;
-  }
-
-  private void forEachRange(BitSet wanted, RangeCall call) throws IOException {
-    check(
-        "read",
-        PosixCalls.call(state -> {
-          var result = 0L;
-          for (var start = wanted.nextSetBit(0); start >= 0 && result >= 0; ) {
-            var end = wanted.nextClearBit(start);
-            result = call.invoke(state, start * blockBytes, (end - start) * blockBytes);
-            start = wanted.nextSetBit(end);
-          }
-          return result;
-        }));
+  private void forEachRange(BitSet wanted, LongBinaryOperator call) throws IOException {
+    for (var start = wanted.nextSetBit(0); start >= 0; ) {
+      var end = wanted.nextClearBit(start);
+      check("read", call.applyAsLong(start * blockBytes, (end - start) * blockBytes));
+      start = wanted.nextSetBit(end);
+    }
   }
 
   private void check(String action, long result) throws IOException {

@@ -101,9 +101,10 @@ train() {
   "$java/bin/java" "${jvm_flags[@]}" -XX:AOTCacheOutput="$training/cache.aot" -jar "$jar" run "$config" \
     >"$training/log" 2>&1 </dev/null {prepare_lock}>&- &
   training_pid=$!
+  [[ -z ${folder:-} ]] || { start_node second && start_node witness; }
   await_agent || training_failed 'the training agent did not respond'
   progress '2 of 4: exercising the agent'
-  [[ -z ${folder:-} ]] || rehearse
+  [[ -z ${folder:-} ]] || rehearse || say 'the temporary cluster did not finish a step in time, so the cache is less complete'
   exercise
   train_commands "$config"
   progress '3 of 4: stopping the agent and writing the cache'
@@ -149,7 +150,37 @@ training_failed() {
   exit 1
 }
 
+# make_certificates DIRECTORY sets cluster_tls to a line for the cluster section. The keys are of the type that "init" creates.
+make_certificates() {
+  local key=(-config req.cnf -newkey ec -pkeyopt ec_paramgen_curve:P-256 -pkeyopt ec_param_enc:named_curve -nodes)
+  cat >"$1/req.cnf" <<'TEXT'
+[req]
+distinguished_name = dn
+[dn]
+[ca]
+basicConstraints = critical, CA:TRUE
+subjectKeyIdentifier = hash
+[member]
+keyUsage = critical, digitalSignature
+extendedKeyUsage = serverAuth, clientAuth
+authorityKeyIdentifier = keyid
+subjectAltName = IP:127.0.0.1, DNS:localhost
+TEXT
+  cluster_tls=
+  if (
+    cd "$1" &&
+      openssl req -x509 "${key[@]}" -subj /CN=ca -extensions ca -days 365 -keyout ca.key -out ca.crt &&
+      openssl req -new "${key[@]}" -subj /CN=member -keyout member.key -out member.csr &&
+      openssl x509 -req -in member.csr -CA ca.crt -CAkey ca.key -set_serial 1 -extfile req.cnf -extensions member -days 365 -out member.crt
+  ) >/dev/null 2>&1; then
+    cluster_tls="tls: {certfile: '$1/member.crt', keyfile: '$1/member.key', cafile: '$1/ca.crt'}"
+  else
+    say 'could not create certificates, so the cache will not speed up TLS. Install openssl, and run matriarch prepare --force.'
+  fi
+}
+
 write_witness() {
+  make_certificates "$training"
   rest_port=$(free_port 28008)
   local cluster_port
   cluster_port=$(free_port $((rest_port + 1)))
@@ -162,6 +193,7 @@ cluster:
   connect_address: 127.0.0.1:$cluster_port
   members: {witness: '127.0.0.1:$cluster_port'}
   data_dir: $training/state
+  $cluster_tls
 bootstrap: {dcs: {ttl: 5, loop_wait: 1}}
 YAML
 }
@@ -177,17 +209,19 @@ free_port() {
 
 # ask METHOD PATH [JSON] prints the answer of the agent's REST API.
 ask() {
-  local body=${3:-}
+  local body=${3:+$3$'\n'} request
   (
     exec 3<>"/dev/tcp/127.0.0.1/$rest_port" || exit 1
-    printf '%s %s HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s' "$1" "$2" "${#body}" "$body" >&3
+    printf -v request '%s %s HTTP/1.0\r\n%bContent-Length: %d\r\n\r\n%s' "$1" "$2" "${body:+Content-Type: application/json\r\n}" "${#body}" "$body"
+    # The shell's own output would send each line separately, unlike a load balancer.
+    cat <<<"${request%$'\n'}" >&3
     timeout 30 cat <&3
   ) 2>/dev/null
 }
 
 await_agent() {
   local attempt
-  for ((attempt = 0; attempt < 300; attempt++)); do
+  for ((attempt = 0; attempt < 900; attempt++)); do
     kill -0 "$training_pid" 2>/dev/null || return 1
     [[ $(ask GET /liveness) == HTTP/* ]] && return 0
     sleep 0.2
@@ -200,7 +234,7 @@ exercise() {
   for path in /patroni /cluster /config /history /metrics /primary /replica /health /readiness; do
     ask GET "$path" >/dev/null || true
   done
-  ask OPTIONS /primary >/dev/null || true
+  ask OPTIONS '/primary?drain=true' >/dev/null || true
 }
 
 # The JVM writes the cache when the agent has stopped, for minutes where many others want the processors.

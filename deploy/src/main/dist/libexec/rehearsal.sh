@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Sourced by libexec/prepare.sh: a small cluster on loopback that goes through what agents meet in years, so that the AOT cache has
 # the classes for it.
-# Uses its variables home, java, jar, jvm_flags, training and its functions say, progress, free_port, ask.
+# Uses its variables home, java, jar, jvm_flags, training and its functions say, progress, free_port, ask, make_certificates.
 # shellcheck disable=SC2154,SC2034,SC2119
 # shellcheck source=deploy/src/main/dist/libexec/node-processes.sh
 source "$home/libexec/node-processes.sh"
@@ -28,6 +28,8 @@ make_rehearsal() {
   local node port=28010
   folder=$(mktemp -d "${TMPDIR:-/tmp}/matriarch-prepare.XXXXXX")
   chmod 755 "$folder"
+  make_certificates "$folder"
+  [[ -z $cluster_tls || -z $pg_user ]] || chown "$pg_user:" "$folder/member.key"
   declare -gA rest_port_of=() cluster_port_of=() postgres_port_of=()
   for node in "${rehearsal_nodes[@]}"; do
     take_port && rest_port_of[$node]=$port
@@ -49,31 +51,31 @@ take_port() { port=$(free_port $((port + 1))); }
 # A short lease keeps the installation short. A witness has no postgresql section.
 write_node() {
   local edits=(-e '/^  dcs:/a\    ttl: 5')
-  [[ $1 != witness ]] || edits+=(-e "/^postgresql:/,\$d")
+  [[ -z $cluster_tls ]] || edits+=(
+    -e "/^cluster:/a\  $cluster_tls"
+    -e "/^  parameters:/a\    ssl: 'on'\n    ssl_cert_file: $folder/member.crt\n    ssl_key_file: $folder/member.key"
+  )
+  [[ $1 != witness ]] || edits=(-e "/^postgresql:/,\$d" "${edits[@]}")
   (umask 077 && example_member rehearsal "$1" "${rehearsal_nodes[@]}" | sed "${edits[@]}" >"$folder/$1.yml")
 }
 
 start_node() {
-  "$java/bin/java" "${jvm_flags[@]}" -jar "$jar" run "$folder/$1.yml" >>"$folder/$1.log" 2>&1 </dev/null {prepare_lock}>&- &
+  "$java/bin/java" "${jvm_flags[@]}" -XX:-BytecodeVerificationRemote -jar "$jar" run "$folder/$1.yml" >>"$folder/$1.log" 2>&1 </dev/null {prepare_lock}>&- &
   disown
 }
 
 # Each scene is worth as much as it reaches: one that fails leaves the rest of the cache as it is.
 rehearse() {
-  start_node second
-  start_node witness
-  progress 'starting two more agents and switching over'
-  await_either && settle || return 0
-  [[ $primary == second ]] || { hand_over first second && settle; } || return 0
-  hand_over second first && settle || return 0
+  progress 'forming a cluster and switching over'
+  await_either && settle || return 1
+  [[ $primary == second ]] || { hand_over first second && settle; } || return 1
+  hand_over second first && settle || return 1
   progress 'simulating a PostgreSQL crash'
-  crash first && settle || return 0
-  hand_over first second && settle || return 0
+  crash first && settle || return 1
+  hand_over first second && settle || return 1
   progress 'simulating the loss of a member'
   kill_node second
-  await first /primary || return 0
-  start_node second
-  settle || return 0
+  await first /primary
 }
 
 # Kills the postmaster of a primary, and waits for the next one.
@@ -125,7 +127,7 @@ await() {
   done
 }
 
-is_ok() { [[ $(rest_port=${rest_port_of[$1]} ask GET "$2") == 'HTTP/1.'?' 200'* ]]; }
+is_ok() { [[ $(rest_port=${rest_port_of[$1]} ask OPTIONS "$2") == 'HTTP/1.'?' 200'* ]]; }
 
 kill_node() {
   local pids

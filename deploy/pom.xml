@@ -63,7 +63,7 @@
             <manifest>
               <!-- The class path in a fixed order: the AOT cache depends on it. -->
               <addClasspath>true</addClasspath>
-              <mainClass>dev.matriarch.app.Matriarch</mainClass>
+              <mainClass>dev.matriarch.app.Main</mainClass>
             </manifest>
           </archive>
         </configuration>

@@ -1,5 +1,6 @@
 package dev.matriarch.app;
 
+import com.typesafe.config.ConfigFactory;
 import dev.matriarch.actors.Node;
 import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.etcd.FailsafeEndpoint;
@@ -128,7 +129,20 @@ final class Agent {
    *
    * @return the exit status of the process: 0 after an orderly stop, 1 when it could not run
    */
-  static int run(ConfigurationSource source, Optional<Launcher> launcher) {
+  static int run(Optional<Path> file) {
+    try {
+      // The library keeps the result. Meanwhile, this thread reads the certificates.
+      BackgroundTask.start("pekko-settings", ConfigFactory::load);
+      return run(ConfigurationSource.of(file), Launcher.of(file));
+    } catch (RuntimeException e) {
+      LOG.error("could not start the agent", e);
+      return 1;
+    } finally {
+      Logging.flush();
+    }
+  }
+
+  private static int run(ConfigurationSource source, Optional<Launcher> launcher) {
     Launcher.reapInheritedChildren();
     return switch (AgentFile.read(source)) {
       case AgentFile.Refused(var problems, var warnings) -> {

@@ -1,6 +1,5 @@
 package dev.matriarch.app;
 
-import dev.matriarch.config.source.ConfigurationSource;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -23,10 +22,6 @@ final class RunCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try {
-      return Agent.run(ConfigurationSource.of(file), Launcher.of(file));
-    } finally {
-      Logging.flush();
-    }
+    return Agent.run(file);
   }
 }

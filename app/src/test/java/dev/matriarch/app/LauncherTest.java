@@ -223,6 +223,24 @@ final class LauncherTest {
   }
 
   @Test
+  void onlyTheAgentOfARunningPrimaryDoesNotCompileAhead() throws Exception {
+    var data = Files.createDirectory(folder.resolve("data"));
+    var file = Files.writeString(folder.resolve("a.yml"), "data_dir: " + data).toString();
+    var flag = "-XX:-AOTReplayTraining";
+    assertThat(launch("run", file).out()).contains(file).doesNotContain(flag);
+
+    var guardian =
+        new ProcessBuilder("bash", "-c", "read", "guardian", "--data", data.toString()).start();
+    try {
+      assertThat(launch("run", file).out()).contains(flag);
+      Files.createFile(data.resolve("standby.signal"));
+      assertThat(launch("run", file).out()).contains(file).doesNotContain(flag);
+    } finally {
+      guardian.destroy();
+    }
+  }
+
+  @Test
   void aNiceValueOutOfRangeIsRefused() throws Exception {
     var started = launchWith(Map.of("MATRIARCH_NICE", "-21"), "run", "a.yml");
 

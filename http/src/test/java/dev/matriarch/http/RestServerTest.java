@@ -125,11 +125,7 @@ class RestServerTest {
         "HEAD /replica HTTP/1.0",
         "GET / HTTP/1.0",
         "GET /replica?lag=1MB HTTP/1.1\r\nconnection: close",
-        "GET /liveness HTTP/1.1\r\n"
-            + "Host: a\r\n"
-            + "User-Agent: kube-probe/1.30\r\n"
-            + "Connection: close\r\n"
-            + "Accept: */*"
+        "GET /liveness HTTP/1.1\r\nUser-Agent: kube-probe\r\nConnection: close\r\nAccept: */*"
       })
   void aPlainCheckGetsTheResponseThatPekkoHttpWouldGive(String head) throws Exception {
     server.show(Views.replica().tags(Map.of("site", "Zürich password=XX")).view());

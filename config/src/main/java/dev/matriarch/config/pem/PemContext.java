@@ -138,7 +138,8 @@ public final class PemContext {
 
   private static KeyStore emptyStore() throws GeneralSecurityException {
     try {
-      var store = KeyStore.getInstance("PKCS12");
+      // PKCS12 would spend 20,000 rounds of hashing on the empty password.
+      var store = KeyStore.getInstance("JKS");
       store.load(null, NO_PASSWORD);
       return store;
     } catch (IOException e) {

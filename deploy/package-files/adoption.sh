@@ -4,6 +4,8 @@
 
 as_postgres() { on "$1" runuser -u postgres -- "$pg_bin/psql" -XqAt -v ON_ERROR_STOP=1 "${@:2}"; }
 
+connect_to_server() { connect_application "host=${address[node1]} port=5432 dbname=app tcp_user_timeout=5000 keepalives_idle=2 keepalives_interval=1"; }
+
 # It has a setting in each place that can hold one, and a superuser without a password.
 set_up_standalone_server() {
   local conf=$work/node1/root/etc/postgresql/$major/main
@@ -24,8 +26,8 @@ CREATE DATABASE app OWNER app;
 CREATE EXTENSION pg_stat_statements;
 SQL
   on node1 systemctl restart "postgresql@$major-main"
-  connect_application "host=${address[node1]} port=5432 dbname=app tcp_user_timeout=5000 keepalives_idle=2 keepalives_interval=1"
-  application_settings >"$work/settings"
+  connect_to_server
+  application_settings | tee "$work/original-settings" >"$work/settings"
 }
 
 application_settings() {
@@ -138,11 +140,16 @@ fail_over_to_each_member() {
   await_healthy
 }
 
+reports_good_restore() { rest node2 metrics | grep -E '^matriarch_restore_test_failed.* 0$' >/dev/null; }
+
 check_backups() {
   step 'listing and testing the backups'
   type_on node2 'matriarch backup --list' 2>&1 | tee "$work/backups" >&2
   expect 'the list has the times that can be reached' grep Restorable "$work/backups"
-  type_on node2 'matriarch backup --test'
+  expect 'the timer of the restore test is running' on node1 systemctl is-active matriarch-backup-test.timer
+  expect 'its service passes' on node1 systemctl start matriarch-backup-test.service
+  expect 'it has run a test' grep Success <(on node1 journalctl --no-pager -u matriarch-backup-test.service)
+  await 30 reports_good_restore
   expect 'the test has deleted its copy' not grep -vE "/(matriarch|$major/main)/global" <(find "$work"/node?/root/var/lib -name pg_control)
 }
 
@@ -152,9 +159,34 @@ stored_configurations() { s3 GET 'bucket?max-keys=10000' | grep -oP '\.matriarch
 has_stored_other() { [[ $(stored_configurations) != "$1" ]]; }
 is_archived() { on node1 test ! -e "/var/lib/postgresql/$major/main/pg_wal/archive_status/$1.ready"; }
 
+# The repository is out of reach meanwhile, so that it keeps the state of the cluster.
+back_out() {
+  local node line started
+  step 'backing out of the adoption'
+  for node in "${nodes[@]}"; do sed -i "/$s3_host/d" "$work/$node/root/etc/hosts"; done
+  connect_to_server
+  started=$(sql 'SELECT pg_postmaster_start_time()')
+  type_on node1 'matriarch edit-config -s synchronous_mode=false'
+  type_on node1 'matriarch pause --wait'
+  for node in "${nodes[@]}"; do type_on "$node" 'systemctl disable --now matriarch'; done
+  sed -n '/^## Backing out/,/^4/ s/^   \([a-z]\)/\1/p' "$files/../../docs/migration/from-postgresql.md" | sed "s|/15/|/$major/|" >"$work/backing-out"
+  while read -r line; do type_on node1 "$line"; done <"$work/backing-out"
+  for node in node2 node3; do kill_host "$node"; done
+  expect_no_lost_row
+  expect 'the server has kept running' same "$started" "$(sql 'SELECT pg_postmaster_start_time()')"
+  # A clean shutdown would wait for the repository.
+  type_on node1 "runuser -u postgres -- $pg_bin/pg_ctl stop -m immediate -D /var/lib/postgresql/$major/main"
+  type_on node1 'systemctl restart postgresql'
+  expect_no_lost_row
+  expect "Debian's service runs the server" on node1 systemctl is-active "postgresql@$major-main"
+  expect 'the application has its original settings' diff "$work/original-settings" <(application_settings)
+}
+
+has_writer_failed() { (($(wc -l <"$logs/client.log") > $1)); }
+
 # Only the repository and the two key files remain.
 destroy_hosts() {
-  local node segment stored
+  local node segment stored errors
   stored=$(stored_configurations)
   step 'changing a setting after the last backup'
   type_on node1 'matriarch edit-config --force -p lock_timeout=77s'
@@ -168,10 +200,13 @@ destroy_hosts() {
   cp "$logs/acknowledged" "$work/archived"
   segment=$(as_postgres node1 -c 'SELECT pg_walfile_name(pg_switch_wal())')
   await 60 is_archived "$segment"
+  back_out
   step 'destroying all members, and the directory of init'
-  for node in "${nodes[@]}"; do disconnect "$node"; done
+  errors=$(wc -l <"$logs/client.log")
+  kill_host node1
+  # Otherwise its session could receive one more acknowledgment once the host is connected again.
+  await 60 has_writer_failed "$errors"
   for node in "${nodes[@]}"; do
-    kill_host "$node"
     replace_disk "$node"
     trust_s3 "$node"
   done

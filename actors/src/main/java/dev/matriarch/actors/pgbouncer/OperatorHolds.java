@@ -15,6 +15,7 @@ final class OperatorHolds {
 
   private Duration dueAt = Duration.ZERO;
   private boolean showsState = true;
+  private boolean hadServers = true;
   private Optional<String> found = Optional.empty();
 
   /** Worded to follow PgBouncer's name. */
@@ -52,8 +53,13 @@ final class OperatorHolds {
         return state.rows().contains(Map.of("key", "active", "value", "no"));
       }
     }
-    // Version 1.18 tells only in an error, which it logs, so it is asked only if clients are stuck.
+    // Version 1.18 tells only in an error, which it logs. So it is asked only after a sign of a
+    // pause: its server connections have just closed, or clients are stuck.
+    var hasServers = !console.run("SHOW SERVERS", _ -> true).isEmpty();
+    var hasLostServers = hadServers && !hasServers;
+    hadServers = hasServers;
     return (found.isPresent()
+            || hasLostServers
             || !console
                 .run(
                     "SHOW POOLS",

@@ -35,7 +35,7 @@ class UnreadKeysTest {
       """
       bootstrap:
         method: restore
-        dcs: {standby_cluster: {host: a}, backup: {stanza: a, repository: 's3://abc'}}
+        dcs: {prewarm: true, standby_cluster: {host: a}, backup: {stanza: a, repository: 's3://abc'}}
         restore: {command: a, no_params: false, keep_existing_recovery_conf: false}
       postgresql:
         create_replica_methods: [script, older]
@@ -59,6 +59,7 @@ class UnreadKeysTest {
           true,
           false,
           7,
+          "7MB",
           "other",
           "/other/place",
           "10.0.0.1:7",

@@ -1,6 +1,6 @@
 #!/bin/bash
-# released-package.sh COMMIT prints the path of that commit's Debian package, which it builds once from the Git history. Exit status: 2 if
-# it cannot be built.
+# released-package.sh VERSION prints the path of that release's Debian package, which it builds once from the Git history. Exit status: 2
+# if it cannot be built.
 set -euo pipefail
 here=$(dirname -- "${BASH_SOURCE[0]}")
 # shellcheck source=deploy/lib/unpack.sh
@@ -15,6 +15,7 @@ from_git() {
   try env DPKG_DEB_COMPRESSOR_TYPE=none "$work/sources/deploy/package" --formats deb --cache witness --output "$work/new"
 }
 
-unpack_for Package "${1:?usage: released-package.sh COMMIT}"
-unpack_once "$target" from_git "$1"
+commit=$("$here/release.sh" "${1:?usage: released-package.sh VERSION}")
+unpack_for Package "${commit:0:8}"
+unpack_once "$target" from_git "$commit"
 echo "$target"/*.deb

@@ -21,6 +21,7 @@ import java.util.regex.Pattern;
  */
 record OlderBuild(Path root, Path kept, Consumer<String> say) {
   private static final Duration BUILD = Duration.ofMinutes(15);
+  private static final Pattern RELEASE = Pattern.compile("last|\\d+\\.\\d+\\.\\d+");
 
   /** Up to version 0.4.0, no option keeps the compiler from running Error Prone. */
   private static final Pattern LINTERS =
@@ -28,7 +29,8 @@ record OlderBuild(Path root, Path kept, Consumer<String> say) {
           "(?s)<arg>-(Xplugin:|Werror).*?</arg>|<annotationProcessorPaths>.*?</annotationProcessorPaths>");
 
   /**
-   * The launcher of that revision.
+   * The launcher of a Git revision, or of a release in {@code deploy/releases.txt}: its version, or
+   * {@code last}.
    *
    * @throws IllegalArgumentException if there is no such revision
    * @throws IllegalStateException if the build fails; the message names the log
@@ -45,11 +47,24 @@ record OlderBuild(Path root, Path kept, Consumer<String> say) {
   }
 
   private String commit(String revision) {
+    if (RELEASE.matcher(revision).matches()) {
+      return commitOfRelease(revision);
+    }
     try {
       return git("rev-parse", "--verify", "--quiet", "--end-of-options", revision + "^{commit}")
           .strip();
     } catch (IllegalStateException e) {
       throw new IllegalArgumentException("'%s' is no revision of %s".formatted(revision, root), e);
+    }
+  }
+
+  private String commitOfRelease(String version) {
+    try {
+      return OsProcess.require(List.of(root.resolve("deploy/lib/release.sh").toString(), version))
+          .strip();
+    } catch (IllegalStateException e) {
+      throw new IllegalArgumentException(
+          String.valueOf(e.getMessage()).replaceFirst("(?s).*error: ", "").strip(), e);
     }
   }
 

@@ -35,7 +35,9 @@ final class Upgrade extends ClusterProgram {
   @Option(
       names = "--from",
       paramLabel = "REVISION",
-      description = "of git, whose agents are there at first (default: the same build)")
+      description =
+          "the agents to begin with: a version in deploy/releases.txt, last for the newest of them,"
+              + " or a Git revision (default: the same build)")
   private Optional<String> from = Optional.empty();
 
   @Option(

@@ -11,12 +11,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * An agent of the first revision that had the procedures begins one, and the current agent finishes
+ * An agent of the first release that had the procedures begins one, and the current agent finishes
  * it.
  */
 @Tag("interop")
 class OlderProceduresTest {
-  private static final String REVISION = "2d741a71";
+  private static final String RELEASE = "0.3.0";
 
   @Test
   void anUpgradeThatHasBegunToSwapTheDirectoriesIsFinished() throws IOException {
@@ -81,6 +81,6 @@ class OlderProceduresTest {
     var module = Path.of(System.getProperty("basedir", "")).toAbsolutePath();
     return new OlderBuild(
             module.resolve(".."), module.resolve("target/upgrade"), System.out::println)
-        .program(REVISION);
+        .program(RELEASE);
   }
 }

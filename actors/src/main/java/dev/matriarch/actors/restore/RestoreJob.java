@@ -58,7 +58,7 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
   void discard() throws IOException, InterruptedException {
     if (!runner.abort(ABORTED)) {
       throw new StepFailure(
-          "the data is already being replaced. Complete that with `matriarch restore --confirm`;"
+          "the data is already being replaced. Complete that with `matriarch restore --replace-data`;"
               + " `matriarch accept-data` can then return to the former data.");
     }
     // If this is interrupted, the next agent must not recover what is left.

@@ -29,7 +29,7 @@ record Restores(Life life) {
     var target = Instant.now().truncatedTo(ChronoUnit.MICROS);
     life.sql(life.leader(), "DROP TABLE precious");
     life.matriarch("restore --to %s --on %s".formatted(target, life.anyMember()));
-    life.matriarch("restore --confirm");
+    life.matriarch("restore --replace-data");
     life.applications().discardSince(moment);
     // This fails unless the table is back.
     life.sql(life.leader(), "DROP TABLE precious");
@@ -43,7 +43,7 @@ record Restores(Life life) {
     life.await("all agents", () -> life.cluster().isJoined(life.cluster().nodes()));
     life.inspection().awaitDoctorRed(life.anyMember(), "no leader");
     life.matriarch("restore --to latest --on " + life.anyMember());
-    life.matriarch("restore --confirm");
+    life.matriarch("restore --replace-data");
     life.applications().discardSince(archived);
   }
 

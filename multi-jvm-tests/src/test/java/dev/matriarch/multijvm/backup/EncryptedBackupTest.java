@@ -69,7 +69,8 @@ class EncryptedBackupTest {
       node.operate("restore", "--abort", "--force");
 
       assertThat(move(node, old, false).ok()).isTrue();
-      assertThat(node.operate("restore", "--to", early, "--force")).contains("Success");
+      assertThat(node.operate("restore", "--to", early, "--replace-data", "--force"))
+          .contains("Success");
       assertThat(cluster.awaitHealthy().query("TABLE t")).hasSize(1);
       assertThat(node.log() + node.rest().get("/config").body() + doctor(node))
           .doesNotContain(UncheckedFiles.read(key).strip().replaceFirst("(?s).*=", ""));

@@ -44,7 +44,7 @@ class RestoreTest extends WithPgBackRest {
     var mounted = leader.dataDir().resolve("pg_notify").toString();
     OsProcess.require(List.of("mount", "--bind", mounted, mounted));
     try {
-      assertThatThrownBy(() -> leader.operate("restore", "--confirm", "--force"))
+      assertThatThrownBy(() -> leader.operate("restore", "--replace-data", "--force"))
           .hasMessageContaining("%s: %s is a mount point".formatted(leader, mounted));
     } finally {
       OsProcess.require(List.of("umount", mounted));
@@ -53,7 +53,7 @@ class RestoreTest extends WithPgBackRest {
     leader.execute("CREATE TABLE last ()");
     var segment = leader.query("SELECT pg_walfile_name(pg_current_wal_lsn())").getFirst();
 
-    assertThat(leader.operate("restore", "--confirm", "--force"))
+    assertThat(leader.operate("restore", "--replace-data", "--force"))
         .contains("Every later commit will be lost", "Success");
     assertThat(cluster.awaitHealthy()).isEqualTo(owner);
     owner.execute("INSERT INTO t VALUES (3)");
@@ -94,7 +94,8 @@ class RestoreTest extends WithPgBackRest {
     assertThat(leader.operate("restore", "--abort")).contains("Success");
     assertThat(kept()).isEmpty();
 
-    assertThat(leader.operate("restore", "--to", three, "--force")).contains("Success");
+    assertThat(leader.operate("restore", "--to", three, "--replace-data", "--force"))
+        .contains("Success");
     cluster.awaitHealthy().execute("INSERT INTO t VALUES (5)");
     var five = now(leader);
     awaitRows("1,2,3,5");
@@ -102,7 +103,8 @@ class RestoreTest extends WithPgBackRest {
     assertThat(leader.rest().metric("matriarch_archive_hole")).contains(0.0);
 
     // This time lies on the timeline that the first restore has abandoned.
-    assertThat(leader.operate("restore", "--to", four, "--force")).contains("Success");
+    assertThat(leader.operate("restore", "--to", four, "--replace-data", "--force"))
+        .contains("Success");
     cluster.awaitHealthy();
     awaitRows("1,2,3,4");
     assertThat(look(leader.operate("restore", "--to", five))).isEqualTo("1,2,3,5");
@@ -125,7 +127,9 @@ class RestoreTest extends WithPgBackRest {
     assertThatThrownBy(() -> owner.operate("restore", "--to", time, "--on", owner.name()))
         .hasMessageContainingAll("the WAL archive ends", "Its last commit was at", "latest");
     owner.operate("restore", "--abort");
-    assertThat(owner.operate("restore", "--to", "latest", "--on", owner.name(), "--force"))
+    assertThat(
+            owner.operate(
+                "restore", "--to", "latest", "--on", owner.name(), "--replace-data", "--force"))
         .contains("Success");
     assertThat(cluster.awaitHealthy()).isEqualTo(owner);
     awaitRows("1,2");
@@ -188,7 +192,7 @@ class RestoreTest extends WithPgBackRest {
     // This is noticed only after the primary has stopped.
     Files.createDirectory(
         Path.of(step(node, "status").path("directory").asText(), "pg_upgrade_output.d"));
-    assertThatThrownBy(() -> node.operate("restore", "--confirm", "--force"))
+    assertThatThrownBy(() -> node.operate("restore", "--replace-data", "--force"))
         .hasMessageContaining("The cluster keeps its data.");
     cluster.awaitHealthy();
     node.operate("restore", "--abort");
@@ -196,7 +200,7 @@ class RestoreTest extends WithPgBackRest {
     assertThat(node.query(ROWS)).containsExactly("0,0");
 
     node.execute("ALTER SYSTEM SET work_mem = '7MB'");
-    node.operate("restore", "--to", time, "--force");
+    node.operate("restore", "--to", time, "--replace-data", "--force");
     assertThat(node.operate("restore", "--finish", "--force")).contains("deleted 3 directories");
     assertThat(kept()).isEmpty();
     assertThat(node.query(ROWS)).containsExactly("1,2");

@@ -47,7 +47,8 @@ class S3RepositoryTest {
         var time = node.query("SELECT clock_timestamp()::text").getFirst();
         node.execute("DROP TABLE t");
 
-        assertThat(node.operate("restore", "--to", time, "--force")).contains("Success");
+        assertThat(node.operate("restore", "--to", time, "--replace-data", "--force"))
+            .contains("Success");
         assertThat(cluster.awaitHealthy().query("TABLE t")).hasSize(rows);
       }
       repository.awaitBackup(node);

@@ -34,7 +34,8 @@ class UpgradeBackupTest extends WithPgBackRest {
             upgraded.log().stream().filter(it -> it.matches(".*backup \\S+F is complete")).count()
                 == 2);
     upgraded.execute("INSERT INTO t VALUES (2)");
-    assertThat(upgraded.operate("restore", "--to", "latest", "--force")).contains("Success");
+    assertThat(upgraded.operate("restore", "--to", "latest", "--replace-data", "--force"))
+        .contains("Success");
     assertThat(cluster.awaitHealthy().query("SELECT sum(n) FROM t")).containsExactly("3");
   }
 

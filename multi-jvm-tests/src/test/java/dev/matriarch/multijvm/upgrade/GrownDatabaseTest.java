@@ -190,7 +190,7 @@ class GrownDatabaseTest {
     var target = cluster.leader().query("SELECT clock_timestamp()::text").getFirst();
     var after = System.nanoTime();
     psql(cluster.leader(), "DROP DATABASE tenant2");
-    operate("restore", "--to", target, "--force");
+    operate("restore", "--to", target, "--replace-data", "--force");
     discard(it -> it.invoked() > after, it -> it.acknowledged() < before);
   }
 

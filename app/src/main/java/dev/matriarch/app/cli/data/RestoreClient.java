@@ -116,7 +116,7 @@ record RestoreClient(StepClient steps, PrintWriter out) {
       case "ready" -> {
         if (error.isPresent()) {
           throw new CliFailure(
-              "the data was not replaced: %s\nRun `matriarch restore --confirm` again, or --abort."
+              "the data was not replaced: %s\nRun `matriarch restore --replace-data` again, or --abort."
                   .formatted(error.get()));
         }
         out.println(describe(owner, status));
@@ -124,13 +124,13 @@ record RestoreClient(StepClient steps, PrintWriter out) {
             """
             The cluster is unchanged. To query the restored data, run on %s, as the owner of the data:
               psql -h %s -p %s -U %s -d postgres
-            Then run `matriarch restore --confirm` or `matriarch restore --abort`.
+            Then run `matriarch restore --replace-data` or `matriarch restore --abort`.
             """,
             owner.name(), status.directory(), status.port(), status.user());
       }
       case "stopping", "replacing" ->
           throw new CliFailure(
-              "the restore has stopped: %s\nThe cluster is paused. Do not resume it; run `matriarch restore --confirm` again."
+              "the restore has stopped: %s\nThe cluster is paused. Do not resume it; run `matriarch restore --replace-data` again."
                   .formatted(error.orElse("")));
       default ->
           throw new CliFailure(

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
@@ -21,7 +22,7 @@ import picocli.CommandLine.ParameterException;
     description = {
       "Restore the cluster to a point in time with pgBackRest.",
       "One member recovers a backup beside the running cluster. You can query the result, and"
-          + " nothing is replaced until you confirm. Without options, the command follows the"
+          + " nothing is replaced without --replace-data. Without options, the command follows the"
           + " current restore."
     })
 public final class RestoreCommand extends ChangeCommand {
@@ -39,7 +40,15 @@ public final class RestoreCommand extends ChangeCommand {
       description = "The member that restores (default: the leader).")
   private Optional<String> on = Optional.empty();
 
-  @Option(names = "--confirm", description = "Replace the cluster's data with the restored data.")
+  @Option(
+      names = "--replace-data",
+      description =
+          "Replace the cluster's data with the restored data; every later commit is lost. With"
+              + " --to, do so after restoring.")
+  private boolean replaces;
+
+  /** The former name of {@code --replace-data}. It does not combine with {@code --to}. */
+  @Option(names = "--confirm", hidden = true)
   private boolean confirms;
 
   @Option(names = "--abort", description = "End the restore, and delete the restored data.")
@@ -48,11 +57,7 @@ public final class RestoreCommand extends ChangeCommand {
   @Option(names = "--finish", description = "Delete the data that restores have replaced.")
   private boolean finishes;
 
-  @Option(
-      names = "--force",
-      description =
-          "Do not ask for confirmation. With --to, replace the data as soon as it is restored.")
-  private boolean force;
+  @Mixin private final Consent consent = new Consent();
 
   @Option(
       names = "--ignore-unreachable",
@@ -62,11 +67,20 @@ public final class RestoreCommand extends ChangeCommand {
 
   @Override
   public Integer call() {
-    if (Stream.of(to.isPresent(), confirms, aborts, finishes).filter(it -> it).count() > 1) {
+    if (Stream.of(to.isPresent() || replaces, confirms, aborts, finishes).filter(it -> it).count()
+        > 1) {
       throw new ParameterException(
-          spec.commandLine(), "use only one of --to, --confirm, --abort and --finish");
+          spec.commandLine(), "of --to, --replace-data, --abort and --finish, only the first two can be combined");
     }
     var target = to.map(this::target);
+    var isImplied = target.isPresent() && consent.isForced() && !replaces;
+    if (isImplied) {
+      err()
+          .println(
+              "warning: --to with --force replaces the cluster's data. This form is deprecated: add"
+                  + " --replace-data, or omit --force to keep the data.");
+    }
+    replaces |= confirms || isImplied;
     try (var agents = agents()) {
       var client = new RestoreClient(new StepClient(agents, "/restore"), out());
       var cluster = agents.cluster();
@@ -80,13 +94,13 @@ public final class RestoreCommand extends ChangeCommand {
             .finish(
                 members,
                 "These directories have the data that a restore has replaced:",
-                new Consent(force),
+                consent,
                 out());
       } else {
         var owner = named.or(() -> client.owner(cluster));
         if (owner.isPresent() && client.status(owner.get()).exists()) {
           proceed(client, cluster, owner.get());
-        } else if (confirms || aborts) {
+        } else if (replaces || aborts) {
           throw new CliFailure("no restore is in progress. Begin one with --to.");
         } else {
           out().println("No restore is in progress.");
@@ -114,12 +128,7 @@ public final class RestoreCommand extends ChangeCommand {
             "%s has a restore to %s. Run `matriarch restore --abort` first."
                 .formatted(earlier.get().name(), status.to()));
       }
-      var followed = client.follow(earlier.get());
-      if (force && followed.awaitsConfirmation()) {
-        confirm(client, cluster, earlier.get());
-      } else {
-        client.report(earlier.get(), followed);
-      }
+      proceed(client, cluster, earlier.get());
       return;
     }
     var owner =
@@ -128,8 +137,10 @@ public final class RestoreCommand extends ChangeCommand {
             .orElseThrow(
                 () -> new CliFailure("the cluster has no leader. Choose a member with --on."));
     cluster.leader().filter(it -> it.state().equals("running")).ifPresent(client::archive);
+    var isConfirmed = replaces && consent.isForced();
     var body =
-        Map.of("to", target.text(), "confirm", force, "ignore_unreachable", ignoresUnreachable);
+        Map.of(
+            "to", target.text(), "confirm", isConfirmed, "ignore_unreachable", ignoresUnreachable);
     var status =
         client
             .steps()
@@ -140,7 +151,12 @@ public final class RestoreCommand extends ChangeCommand {
             "%s restores backup %s, and follows timeline %s. It continues if you interrupt this"
                 + " command.%n",
             owner.name(), status.backup(), status.timeline());
-    client.report(owner, client.follow(owner));
+    if (isConfirmed) {
+      // If the agent's attempt fails, a second one must not follow unnoticed.
+      client.report(owner, client.follow(owner));
+    } else {
+      proceed(client, cluster, owner);
+    }
   }
 
   private void proceed(RestoreClient client, ClusterReport cluster, Member owner) {
@@ -148,7 +164,7 @@ public final class RestoreCommand extends ChangeCommand {
       var directory = client.status(owner).directory();
       client.steps().require(owner, "abort", Map.of(), "could not abort the restore");
       out().printf("Success: the restore is aborted, and %s is deleted.%n", directory);
-    } else if (confirms) {
+    } else if (replaces) {
       confirm(client, cluster, owner);
     } else {
       client.report(owner, client.follow(owner));
@@ -163,11 +179,11 @@ public final class RestoreCommand extends ChangeCommand {
           .println(
               "Every later commit will be lost, and all sessions end. Each member keeps its current"
                   + " data in another directory.");
-      new Consent(force)
-          .require(
-              "Are you sure you want to replace the data of cluster %s?".formatted(cluster.scope()),
-              "Aborting, nothing was changed",
-              out());
+      consent.require(
+          "Are you sure you want to replace the data of cluster %s?".formatted(cluster.scope()),
+          "Aborting, the cluster is unchanged. `matriarch restore --abort` deletes the restored"
+              + " data.",
+          out());
       var directory = status.directory();
       var body = Map.of("directory", directory, "ignore_unreachable", ignoresUnreachable);
       client.steps().require(owner, "confirm", body, "could not confirm the restore");

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Parameters;
 
-/** The optional cluster name that {@code patronictl}'s commands take. */
+/** The optional cluster name, which guards against running a command on the wrong cluster. */
 public final class ClusterName {
   @Parameters(
       arity = "0..1",

@@ -4,6 +4,7 @@ import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.cli.restart.Waiting;
 import dev.matriarch.app.cli.table.MemberListing;
 import dev.matriarch.protocol.model.NodeId;
@@ -44,7 +45,9 @@ public final class AcceptDataCommand extends ChangeCommand {
   @Parameters(
       paramLabel = "MEMBER",
       arity = "1..*",
-      description = "The member with the new data, and any others that have an identical copy.")
+      description =
+          "The member with the new data, and any others that have an identical copy, optionally"
+              + " after the cluster name.")
   private List<String> names = new ArrayList<>();
 
   @Option(
@@ -65,7 +68,7 @@ public final class AcceptDataCommand extends ChangeCommand {
   public Integer call() {
     try (var agents = agents()) {
       var cluster = agents.cluster();
-      var holders = names.stream().distinct().map(it -> member(cluster, it)).toList();
+      var holders = ChosenMembers.inGivenOrder(cluster, names);
       var first = holders.getFirst();
       var check = check(agents, cluster, holders);
       if (check.accepted()) {

@@ -2,7 +2,9 @@ package dev.matriarch.app.cli.data;
 
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterName;
 import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
@@ -58,6 +60,7 @@ public final class RestoreCommand extends ChangeCommand {
   private boolean finishes;
 
   @Mixin private final Consent consent = new Consent();
+  @Mixin private final ClusterName clusterName = new ClusterName();
 
   @Option(
       names = "--ignore-unreachable",
@@ -83,7 +86,7 @@ public final class RestoreCommand extends ChangeCommand {
     replaces |= confirms || isImplied;
     try (var agents = agents()) {
       var client = new RestoreClient(new StepClient(agents, "/restore"), out());
-      var cluster = agents.cluster();
+      var cluster = TargetCluster.cluster(agents, clusterName.scopes());
       var named = on.map(it -> AcceptDataCommand.member(cluster, it));
       if (target.isPresent()) {
         begin(client, cluster, named, target.get());

@@ -2,7 +2,9 @@ package dev.matriarch.app.cli.data;
 
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterName;
 import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.response.UpgradeReport;
 import java.util.HashMap;
@@ -67,6 +69,7 @@ public final class UpgradeCommand extends ChangeCommand {
   private boolean finishes;
 
   @Mixin private final Consent consent = new Consent();
+  @Mixin private final ClusterName clusterName = new ClusterName();
 
   @Override
   public Integer call() {
@@ -79,7 +82,8 @@ public final class UpgradeCommand extends ChangeCommand {
     }
     var outageSeconds = maxOutage.map(this::seconds);
     try (var agents = agents()) {
-      var client = new UpgradeClient(new StepClient(agents, "/upgrade"), agents.cluster(), out());
+      var cluster = TargetCluster.cluster(agents, clusterName.scopes());
+      var client = new UpgradeClient(new StepClient(agents, "/upgrade"), cluster, out());
       if (to.isPresent()) {
         upgrade(client, outageSeconds);
       } else if (finishes) {

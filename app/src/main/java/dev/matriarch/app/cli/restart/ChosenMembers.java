@@ -89,10 +89,17 @@ public final class ChosenMembers {
    * @throws CliFailure also if no member is named
    */
   public static List<Member> named(ClusterReport cluster, List<String> words) {
-    if (withoutScope(cluster, words).isEmpty()) {
+    var named = inGivenOrder(cluster, words);
+    return of(cluster, words, Role.ANY, named::contains);
+  }
+
+  /** As {@link #named}, without moving the leader. */
+  public static List<Member> inGivenOrder(ClusterReport cluster, List<String> words) {
+    var names = withoutScope(cluster, words);
+    if (names.isEmpty()) {
       throw new CliFailure("specify at least one member. Members: " + names(cluster.members()));
     }
-    return of(cluster, words, Role.ANY);
+    return names.stream().distinct().flatMap(it -> cluster.member(it).stream()).toList();
   }
 
   /**

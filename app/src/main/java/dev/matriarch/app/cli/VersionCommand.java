@@ -4,11 +4,15 @@ import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.protocol.postgres.ServerVersion;
+import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -35,35 +39,55 @@ public final class VersionCommand extends ClusterCommand {
       description = "Only these members (default: all).")
   private List<String> members = new ArrayList<>();
 
+  @Mixin private final ResultOption result = new ResultOption();
+
+  private record Versions(String version, List<MemberVersions> members) {}
+
+  /** Has no version of an agent that is unreachable, or of a server that is not running. */
+  private record MemberVersions(String name, Optional<String> agent, Optional<String> postgresql) {}
+
   @Override
   public Integer call() {
     var isPatroni = dialect().isPatroni();
-    out().println((isPatroni ? "patronictl version " : "matriarch ") + Version.current());
+    print((isPatroni ? "patronictl version " : "matriarch ") + Version.current());
     var isNamed = TargetCluster.global(spec).isGiven() || connection.isGiven();
-    if (scopes.isEmpty() && (isPatroni || !isNamed)) {
-      return 0;
+    var found = new ArrayList<MemberVersions>();
+    if (!scopes.isEmpty() || (isNamed && !isPatroni)) {
+      if (isPatroni) {
+        print("");
+      }
+      try (var agents = agents()) {
+        for (var member : TargetCluster.cluster(agents, scopes).members()) {
+          if (members.isEmpty() || members.contains(member.name())) {
+            found.add(versions(agents, member));
+            print(member.name() + ": " + describe(found.getLast()));
+          }
+        }
+      }
     }
-    if (isPatroni) {
-      out().println();
-    }
-    var form = isPatroni ? "Patroni %s PostgreSQL %s" : "agent %s, PostgreSQL %s";
-    try (var agents = agents()) {
-      TargetCluster.cluster(agents, scopes).members().stream()
-          .filter(member -> members.isEmpty() || members.contains(member.name()))
-          .forEach(member -> out().println(member.name() + ": " + versions(agents, member, form)));
-    }
+    result.print(new Versions(Version.current(), found));
     return 0;
   }
 
-  private static String versions(AgentClient agents, Member member, String form) {
+  private static MemberVersions versions(AgentClient agents, Member member) {
+    var status = member.knownApiUrl().flatMap(it -> agents.status(Connection.address(it)));
+    return new MemberVersions(
+        member.name(),
+        status.map(AgentReport::version),
+        status.flatMap(AgentReport::serverVersion).filter(it -> it != 0).map(ServerVersion::text));
+  }
+
+  private String describe(MemberVersions member) {
+    var form = dialect().isPatroni() ? "Patroni %s PostgreSQL %s" : "agent %s, PostgreSQL %s";
     return member
-        .knownApiUrl()
-        .flatMap(it -> agents.status(Connection.address(it)))
-        .map(status -> form.formatted(status.version(), postgres(status.serverVersion().orElse(0))))
+        .agent()
+        .map(it -> form.formatted(it, member.postgresql().orElse("not running")))
         .orElse("unreachable");
   }
 
-  private static String postgres(int version) {
-    return version == 0 ? "not running" : ServerVersion.text(version);
+  private void print(String line) {
+    if (result.isPretty()) {
+      out().println(line);
+    }
   }
 }

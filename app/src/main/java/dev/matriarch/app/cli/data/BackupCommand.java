@@ -1,10 +1,9 @@
 package dev.matriarch.app.cli.data;
 
-import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.table.OutputFormat;
+import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.app.setup.BackupKeyFile;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.response.BackupStatus;
@@ -13,9 +12,11 @@ import dev.matriarch.protocol.response.StartedJob;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
@@ -76,11 +77,7 @@ public final class BackupCommand extends ChangeCommand {
       description = "Only show the backups, and the times that can be restored.")
   private boolean lists;
 
-  @Option(
-      names = {"-f", "--format"},
-      paramLabel = "FORMAT",
-      description = "With --list: pretty or json.")
-  private Optional<OutputFormat> format = Optional.empty();
+  @Mixin private final ResultOption result = new ResultOption();
 
   @Option(
       names = "--test",
@@ -103,7 +100,11 @@ public final class BackupCommand extends ChangeCommand {
       return 0;
     }
     if (keyFile.isPresent()) {
-      if (type.isPresent() || repository.isPresent() || ifLeader || stanzaUpgrade) {
+      if (type.isPresent()
+          || repository.isPresent()
+          || ifLeader
+          || stanzaUpgrade
+          || !result.isPretty()) {
         throw new ParameterException(
             spec.commandLine(), "--create-key takes no backup. Omit the other options.");
       }
@@ -128,11 +129,11 @@ public final class BackupCommand extends ChangeCommand {
       var start =
           ifLeader
               ? BackupStart.at(agents.addresses().getFirst(), agents, body)
-              : BackupStart.atLeader(agents, body, out());
+              : BackupStart.atLeader(agents, body, result.messages());
       var agent = start.agent();
       var reply = start.reply();
       switch (reply.status()) {
-        case 200 -> out().println(reply.text());
+        case 200 -> skip(reply.text());
         case 202 -> {
           var job = reply.as(StartedJob.class);
           if (repository.isPresent() && job.repo().isEmpty()) {
@@ -161,12 +162,8 @@ public final class BackupCommand extends ChangeCommand {
     reject(
         lists && (tests || writes || ifLeader),
         "--list can be combined only with --format and --on");
-    reject(tests && writes, "--test can be combined only with --on and --if-leader");
+    reject(tests && writes, "--test can be combined only with --format, --on and --if-leader");
     reject(on.isPresent() && !lists && !tests, "--on requires --test or --list");
-    reject(format.isPresent() && !lists, "--format requires --list");
-    reject(
-        format.filter(it -> it != OutputFormat.PRETTY && it != OutputFormat.JSON).isPresent(),
-        "--format must be pretty or json");
   }
 
   private void reject(boolean isWrong, String message) {
@@ -177,15 +174,16 @@ public final class BackupCommand extends ChangeCommand {
 
   private void inspect() throws InterruptedException {
     try (var agents = agents()) {
-      var test = new RestoreTestClient(agents, out());
+      var test = new RestoreTestClient(agents, result);
       if (lists) {
         var list = BackupList.read(agents, on);
-        print(
-            format.equals(Optional.of(OutputFormat.JSON))
-                ? ResponseJson.write(list.catalog())
-                : list.text());
+        if (result.isPretty()) {
+          print(list.text());
+        } else {
+          result.print(list.catalog());
+        }
       } else if (ifLeader && !test.isOnLeader()) {
-        print("this member does not run the primary; no restore test was started");
+        skip("this member does not run the primary; no restore test was started");
       } else {
         test.run(on);
       }
@@ -205,6 +203,9 @@ public final class BackupCommand extends ChangeCommand {
       }
       seen = System.nanoTime();
       var job = found.get();
+      if (job.error().isPresent() || job.label().isPresent()) {
+        result.print(StepClient.ofMember(member, job));
+      }
       if (job.error().isPresent()) {
         throw new CliFailure("the backup failed: " + job.error().orElse(""));
       }
@@ -236,8 +237,13 @@ public final class BackupCommand extends ChangeCommand {
     }
   }
 
+  private void skip(String reason) {
+    result.print(Map.of("state", "skipped"));
+    print(reason);
+  }
+
   private void print(String line) {
-    out().println(line);
-    out().flush();
+    result.messages().println(line);
+    result.messages().flush();
   }
 }

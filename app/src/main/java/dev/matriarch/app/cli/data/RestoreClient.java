@@ -2,6 +2,7 @@ package dev.matriarch.app.cli.data;
 
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.RestoreReport;
@@ -13,9 +14,13 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Calls {@code POST /restore}, and describes the status of a restore. */
-record RestoreClient(StepClient steps, PrintWriter out) {
+record RestoreClient(StepClient steps, ResultOption result) {
   /** An agent that restarts continues the restore. */
   private static final Duration LOST_AFTER = Duration.ofMinutes(1);
+
+  private PrintWriter out() {
+    return result.messages();
+  }
 
   /** The reachable member that has a restore; one that is not done comes first. */
   Optional<Member> owner(ClusterReport cluster) {
@@ -41,12 +46,14 @@ record RestoreClient(StepClient steps, PrintWriter out) {
 
   /** An earlier target can be reached without it, so a failure is only a warning. */
   void archive(Member leader) {
-    out.printf("Waiting for %s to archive its WAL.%n", leader.name());
-    out.flush();
+    out().printf("Waiting for %s to archive its WAL.%n", leader.name());
+    out().flush();
     var reply = steps.post(leader, "archive", Map.of());
     if (reply.status() != StepClient.OK) {
-      out.printf(
-          "Warning: %s. Recent times may be out of reach.%n", StepClient.refusal(leader, reply));
+      out()
+          .printf(
+              "Warning: %s. Recent times may be out of reach.%n",
+              StepClient.refusal(leader, reply));
     }
   }
 
@@ -54,8 +61,8 @@ record RestoreClient(StepClient steps, PrintWriter out) {
   RestoreReport follow(Member owner) {
 
     var heard = new AtomicLong(System.nanoTime());
-    out.flush();
-    new Waiting(out, Optional.empty())
+    out().flush();
+    new Waiting(out(), Optional.empty())
         .until(() -> {
           try {
             var status = status(owner);
@@ -96,22 +103,24 @@ record RestoreClient(StepClient steps, PrintWriter out) {
 
   /** Says what the operator can do next, and fails if the restore has. */
   void report(Member owner, RestoreReport status) {
+    result.print(status.exists() ? StepClient.ofMember(owner.name(), status) : Map.of());
     var error = status.error();
     switch (status.step()) {
       case "" -> throw new CliFailure("the restore was aborted");
       case "done" -> {
-        out.println(describe(owner, status));
+        out().println(describe(owner, status));
         if (error.isPresent()) {
           throw new CliFailure(
               "the cluster has accepted the restored data, but the last step has failed: %s\nCheck `matriarch list`, and then run `matriarch backup`."
                   .formatted(error.get()));
         }
-        out.println(
-            """
-            Success: the cluster runs on the restored data. `matriarch list` shows the progress of \
-            the clones and of a new backup.
-            When you no longer need the replaced data, run `matriarch restore --finish`.\
-            """);
+        out()
+            .println(
+                """
+                Success: the cluster runs on the restored data. `matriarch list` shows the progress of \
+                the clones and of a new backup.
+                When you no longer need the replaced data, run `matriarch restore --finish`.\
+                """);
       }
       case "ready" -> {
         if (error.isPresent()) {
@@ -119,14 +128,15 @@ record RestoreClient(StepClient steps, PrintWriter out) {
               "the data was not replaced: %s\nRun `matriarch restore --replace-data` again, or --abort."
                   .formatted(error.get()));
         }
-        out.println(describe(owner, status));
-        out.printf(
-            """
-            The cluster is unchanged. To query the restored data, run on %s, as the owner of the data:
-              psql -h %s -p %s -U %s -d postgres
-            Then run `matriarch restore --replace-data` or `matriarch restore --abort`.
-            """,
-            owner.name(), status.directory(), status.port(), status.user());
+        out().println(describe(owner, status));
+        out()
+            .printf(
+                """
+                The cluster is unchanged. To query the restored data, run on %s, as the owner of the data:
+                  psql -h %s -p %s -U %s -d postgres
+                Then run `matriarch restore --replace-data` or `matriarch restore --abort`.
+                """,
+                owner.name(), status.directory(), status.port(), status.user());
       }
       case "stopping", "replacing" ->
           throw new CliFailure(

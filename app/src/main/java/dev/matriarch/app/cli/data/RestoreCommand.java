@@ -5,6 +5,7 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterName;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
@@ -60,6 +61,7 @@ public final class RestoreCommand extends ChangeCommand {
   private boolean finishes;
 
   @Mixin private final Consent consent = new Consent();
+  @Mixin private final ResultOption result = new ResultOption();
   @Mixin private final ClusterName clusterName = new ClusterName();
 
   @Option(
@@ -73,7 +75,8 @@ public final class RestoreCommand extends ChangeCommand {
     if (Stream.of(to.isPresent() || replaces, confirms, aborts, finishes).filter(it -> it).count()
         > 1) {
       throw new ParameterException(
-          spec.commandLine(), "of --to, --replace-data, --abort and --finish, only the first two can be combined");
+          spec.commandLine(),
+          "of --to, --replace-data, --abort and --finish, only the first two can be combined");
     }
     var target = to.map(this::target);
     var isImplied = target.isPresent() && consent.isForced() && !replaces;
@@ -85,7 +88,7 @@ public final class RestoreCommand extends ChangeCommand {
     }
     replaces |= confirms || isImplied;
     try (var agents = agents()) {
-      var client = new RestoreClient(new StepClient(agents, "/restore"), out());
+      var client = new RestoreClient(new StepClient(agents, "/restore"), result);
       var cluster = TargetCluster.cluster(agents, clusterName.scopes());
       var named = on.map(it -> AcceptDataCommand.member(cluster, it));
       if (target.isPresent()) {
@@ -98,7 +101,7 @@ public final class RestoreCommand extends ChangeCommand {
                 members,
                 "These directories have the data that a restore has replaced:",
                 consent,
-                out());
+                result);
       } else {
         var owner = named.or(() -> client.owner(cluster));
         if (owner.isPresent() && client.status(owner.get()).exists()) {
@@ -106,7 +109,8 @@ public final class RestoreCommand extends ChangeCommand {
         } else if (replaces || aborts) {
           throw new CliFailure("no restore is in progress. Begin one with --to.");
         } else {
-          out().println("No restore is in progress.");
+          result.print(Map.of());
+          result.messages().println("No restore is in progress.");
         }
       }
     }
@@ -149,7 +153,8 @@ public final class RestoreCommand extends ChangeCommand {
             .steps()
             .require(owner, "begin", body, "could not restore; nothing was changed")
             .as(RestoreReport.class);
-    out()
+    result
+        .messages()
         .printf(
             "%s restores backup %s, and follows timeline %s. It continues if you interrupt this"
                 + " command.%n",
@@ -166,7 +171,8 @@ public final class RestoreCommand extends ChangeCommand {
     if (aborts) {
       var directory = client.status(owner).directory();
       client.steps().require(owner, "abort", Map.of(), "could not abort the restore");
-      out().printf("Success: the restore is aborted, and %s is deleted.%n", directory);
+      result.print(Map.of());
+      result.messages().printf("Success: the restore is aborted, and %s is deleted.%n", directory);
     } else if (replaces) {
       confirm(client, cluster, owner);
     } else {
@@ -177,8 +183,9 @@ public final class RestoreCommand extends ChangeCommand {
   private void confirm(RestoreClient client, ClusterReport cluster, Member owner) {
     var status = client.follow(owner);
     if (status.awaitsConfirmation()) {
-      out().println(RestoreClient.describe(owner, status));
-      out()
+      result.messages().println(RestoreClient.describe(owner, status));
+      result
+          .messages()
           .println(
               "Every later commit will be lost, and all sessions end. Each member keeps its current"
                   + " data in another directory.");
@@ -186,7 +193,7 @@ public final class RestoreCommand extends ChangeCommand {
           "Are you sure you want to replace the data of cluster %s?".formatted(cluster.scope()),
           "Aborting, the cluster is unchanged. `matriarch restore --abort` deletes the restored"
               + " data.",
-          out());
+          result.messages());
       var directory = status.directory();
       var body = Map.of("directory", directory, "ignore_unreachable", ignoresUnreachable);
       client.steps().require(owner, "confirm", body, "could not confirm the restore");

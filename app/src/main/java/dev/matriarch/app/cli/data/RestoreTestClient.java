@@ -2,20 +2,21 @@ package dev.matriarch.app.cli.data;
 
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.BackupStatus;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.StartedJob;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** {@code backup --test}: chooses a member, starts the test there, and follows it. */
-record RestoreTestClient(AgentClient agents, PrintWriter out) {
+record RestoreTestClient(AgentClient agents, ResultOption result) {
   private static final Duration POLL_EVERY = Duration.ofMillis(500);
   private static final Duration LOST_AFTER = Duration.ofMinutes(1);
 
@@ -111,6 +112,9 @@ record RestoreTestClient(AgentClient agents, PrintWriter out) {
       }
       seen = System.nanoTime();
       var text = job.get().text();
+      if (Set.of("passed", "failed", "canceled").contains(job.get().state())) {
+        result.print(StepClient.ofMember(member.name(), job.get()));
+      }
       switch (job.get().state()) {
         case "passed" -> {
           print("Success: " + text);
@@ -136,7 +140,7 @@ record RestoreTestClient(AgentClient agents, PrintWriter out) {
   }
 
   private void print(String line) {
-    out.println(line);
-    out.flush();
+    result.messages().println(line);
+    result.messages().flush();
   }
 }

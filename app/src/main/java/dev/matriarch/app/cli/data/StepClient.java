@@ -1,12 +1,14 @@
 package dev.matriarch.app.cli.data;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.ReplacedDirectories;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,6 +25,13 @@ record StepClient(AgentClient agents, String path) {
 
   static List<Member> withData(ClusterReport cluster) {
     return cluster.members().stream().filter(it -> !it.isWitness()).toList();
+  }
+
+  /** A response as a command prints it: with the name of the member that gave it. */
+  static JsonNode ofMember(String member, Object response) {
+    var fields = ResponseJson.MAPPER.createObjectNode().put("member", member);
+    ResponseJson.tree(response).forEachEntry(fields::set);
+    return fields;
   }
 
   /** Returns the response; {@code failure} begins the message if the agent refuses. */
@@ -46,7 +55,8 @@ record StepClient(AgentClient agents, String path) {
   }
 
   /** Lists the replaced data of the members, and deletes it once the operator agrees. */
-  void finish(List<Member> members, String heading, Consent consent, PrintWriter out) {
+  void finish(List<Member> members, String heading, Consent consent, ResultOption result) {
+    var out = result.messages();
     var failure = "could not delete the replaced data";
     var found = new LinkedHashMap<Member, List<String>>();
     var kept = new ArrayList<String>();
@@ -68,6 +78,9 @@ record StepClient(AgentClient agents, String path) {
           "Are you sure you want to delete them?", "Aborting, nothing was deleted", out);
     }
     found.forEach((member, all) -> require(member, "finish", Map.of("directories", all), failure));
+    var deleted = new LinkedHashMap<String, List<String>>();
+    found.forEach((member, all) -> deleted.put(member.name(), all));
+    result.print(Map.of("deleted", deleted));
     out.printf("Success: deleted %d %s.%n", count, count == 1 ? "directory" : "directories");
   }
 

@@ -2,6 +2,7 @@ package dev.matriarch.app.cli.data;
 
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.UpgradeReport;
@@ -18,7 +19,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 
 /** Follows an upgrade across the members, any of which may have to finish it. */
-record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
+record UpgradeClient(StepClient steps, ClusterReport cluster, ResultOption result) {
   /** An agent that restarts continues or aborts the upgrade. */
   private static final Duration LOST_AFTER = Duration.ofMinutes(1);
 
@@ -35,6 +36,10 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
           "switching",
           "failed",
           "assisting");
+
+  private PrintWriter out() {
+    return result.messages();
+  }
 
   /** The status of the newest upgrade. */
   Optional<UpgradeReport> newest() {
@@ -77,8 +82,8 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
     var last = new AtomicReference<>(begun);
     var heard = new AtomicLong(System.nanoTime());
     var leader = begun.leader();
-    out.flush();
-    new Waiting(out, Optional.empty())
+    out().flush();
+    new Waiting(out(), Optional.empty())
         .until(() -> {
           var status = newest().filter(it -> it.id().equals(begun.id()));
           if (status.isPresent() && !status.get().step().equals("assisting")) {
@@ -99,9 +104,10 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
   /** What the upgrade does with each member, and what it loses. */
   void describe(UpgradeReport status) {
     var linked = status.linked();
-    out.printf(
-        "The upgrade from PostgreSQL %s to %s has passed its checks.%n",
-        status.from(), status.to());
+    out()
+        .printf(
+            "The upgrade from PostgreSQL %s to %s has passed its checks.%n",
+            status.from(), status.to());
     for (var member : StepClient.withData(cluster)) {
       var name = member.name();
       var part = linked.contains(name) ? "links its table files" : "is cloned afterwards";
@@ -110,16 +116,17 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
       } else if (name.equals(status.kept().orElse(""))) {
         part = "keeps the old data for --revert, and " + part;
       }
-      out.printf("  %s %s%n", name, part);
+      out().printf("  %s %s%n", name, part);
     }
     if (status.kept().isEmpty()) {
-      out.println("No member keeps the old data, so only a backup can undo the upgrade.");
+      out().println("No member keeps the old data, so only a backup can undo the upgrade.");
     }
-    status.notes().forEach(out::println);
+    status.notes().forEach(out()::println);
   }
 
   /** Says what the operator can do next, and fails if the upgrade has. */
   void report(UpgradeReport status) {
+    result.print(status);
     var problems =
         status.problems().stream()
             .map(it -> "\n  - " + it.replace("\n", "\n    "))
@@ -127,24 +134,25 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
     switch (status.step()) {
       case "checked" -> {
         describe(status);
-        out.println("Nothing was changed.");
+        out().println("Nothing was changed.");
       }
       case "done" -> {
-        status.notes().forEach(out::println);
+        status.notes().forEach(out()::println);
         if (!problems.isEmpty()) {
           throw new CliFailure(
               "the cluster was upgraded, but the last step has failed. Check `matriarch list`;"
                   + " after a failed --revert, run it again:"
                   + problems);
         }
-        out.printf(
-            "Success: the cluster runs PostgreSQL %s. `matriarch list` shows the progress of any"
-                + " clones.%n",
-            status.to());
-        out.println("When you no longer need the old data, run `matriarch upgrade --finish`.");
+        out()
+            .printf(
+                "Success: the cluster runs PostgreSQL %s. `matriarch list` shows the progress of any"
+                    + " clones.%n",
+                status.to());
+        out().println("When you no longer need the old data, run `matriarch upgrade --finish`.");
       }
       case "reverted" -> {
-        status.notes().forEach(out::println);
+        status.notes().forEach(out()::println);
         if (!problems.isEmpty()) {
           throw new CliFailure(
               "the cluster has returned to the old data, but the last step has failed. Check"
@@ -152,10 +160,11 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
                   + " pgBackRest:"
                   + problems);
         }
-        out.printf(
-            "Success: the cluster runs PostgreSQL %s again. `matriarch list` shows the progress of"
-                + " the clones.%n",
-            status.from());
+        out()
+            .printf(
+                "Success: the cluster runs PostgreSQL %s again. `matriarch list` shows the progress of"
+                    + " the clones.%n",
+                status.from());
       }
       default ->
           throw new CliFailure(

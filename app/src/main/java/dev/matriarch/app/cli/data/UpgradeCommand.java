@@ -5,6 +5,7 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterName;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.response.UpgradeReport;
 import java.util.HashMap;
@@ -69,6 +70,7 @@ public final class UpgradeCommand extends ChangeCommand {
   private boolean finishes;
 
   @Mixin private final Consent consent = new Consent();
+  @Mixin private final ResultOption result = new ResultOption();
   @Mixin private final ClusterName clusterName = new ClusterName();
 
   @Override
@@ -83,7 +85,7 @@ public final class UpgradeCommand extends ChangeCommand {
     var outageSeconds = maxOutage.map(this::seconds);
     try (var agents = agents()) {
       var cluster = TargetCluster.cluster(agents, clusterName.scopes());
-      var client = new UpgradeClient(new StepClient(agents, "/upgrade"), cluster, out());
+      var client = new UpgradeClient(new StepClient(agents, "/upgrade"), cluster, result);
       if (to.isPresent()) {
         upgrade(client, outageSeconds);
       } else if (finishes) {
@@ -94,7 +96,7 @@ public final class UpgradeCommand extends ChangeCommand {
                 "These directories have the data of earlier versions. Without them --revert is not"
                     + " possible:",
                 consent,
-                out());
+                result);
       } else if (reverts) {
         revert(client);
       } else if (aborts) {
@@ -104,7 +106,10 @@ public final class UpgradeCommand extends ChangeCommand {
             .newest()
             .ifPresentOrElse(
                 it -> client.report(client.follow(it)),
-                () -> out().println("No upgrade is in progress."));
+                () -> {
+                  result.print(Map.of());
+                  result.messages().println("No upgrade is in progress.");
+                });
       }
     }
     return 0;
@@ -134,11 +139,11 @@ public final class UpgradeCommand extends ChangeCommand {
       consent.require(
           "Are you sure you want to upgrade cluster %s?".formatted(client.cluster().scope()),
           "Aborting, nothing was changed",
-          out());
+          result.messages());
       var begun =
           client.require(
               status.leader(), "confirm", Map.of("id", status.id()), "could not begin the upgrade");
-      out().println("The upgrade continues if you interrupt this command.");
+      result.messages().println("The upgrade continues if you interrupt this command.");
       status = client.follow(begun);
     }
     client.report(status);
@@ -163,10 +168,11 @@ public final class UpgradeCommand extends ChangeCommand {
 
   private void abort(UpgradeClient client) {
     var status = client.newest().orElseThrow(() -> new CliFailure("no upgrade is in progress"));
-    var _ =
+    result.print(
         client.follow(
-            client.require(status.leader(), "abort", Map.of(), "could not abort the upgrade"));
-    out()
+            client.require(status.leader(), "abort", Map.of(), "could not abort the upgrade")));
+    result
+        .messages()
         .printf(
             "Success: the upgrade is aborted, and the cluster keeps PostgreSQL %s.%n",
             status.from());
@@ -184,7 +190,8 @@ public final class UpgradeCommand extends ChangeCommand {
                   new CliFailure(
                       "no reachable member has kept the data of the version before an upgrade"));
       var kept = accepted.kept().orElseThrow();
-      out()
+      result
+          .messages()
           .printf(
               "%s has the data of PostgreSQL %s. Every commit since the upgrade will be lost, and"
                   + " all sessions end.%n",
@@ -192,7 +199,7 @@ public final class UpgradeCommand extends ChangeCommand {
       consent.require(
           "Are you sure you want to revert cluster %s?".formatted(client.cluster().scope()),
           "Aborting, nothing was changed",
-          out());
+          result.messages());
       status =
           Optional.of(
               client.require(

@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.settings;
 import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.ClusterName;
 import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.cli.table.ResultOption;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -10,12 +11,18 @@ import picocli.CommandLine.Mixin;
 @Command(name = "show-config", description = "Show the dynamic configuration.")
 public final class ShowConfigCommand extends ClusterCommand {
 
+  @Mixin private final ResultOption result = new ResultOption();
   @Mixin private final ClusterName clusterName = new ClusterName();
 
   @Override
   public Integer call() {
     try (var agents = agents()) {
-      out().print(SettingsText.write(TargetCluster.settings(agents, clusterName.scopes())));
+      var settings = TargetCluster.settings(agents, clusterName.scopes());
+      if (result.isJson()) {
+        result.print(settings);
+      } else {
+        out().print(SettingsText.write(settings));
+      }
       out().flush();
     }
     return 0;

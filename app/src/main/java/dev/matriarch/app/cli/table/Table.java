@@ -147,7 +147,7 @@ public record Table(
     }
   }
 
-  private static String yaml(Object value) {
+  static String yaml(Object value) {
     try {
       return YAML.writeValueAsString(value).strip();
     } catch (JsonProcessingException failure) {

@@ -65,6 +65,33 @@ final class SwitchoverDialogTest {
   }
 
   @Test
+  void theFormerLeaderIsSaidToRejoinInPlaceOfAForecast() {
+    agent.after("/switchover", Map.of("/cluster", withFormerLeader("stopped")));
+    assertThat(run("switchover", "--force").out())
+        .endsWith("+\n db1 is rejoining as a standby. `matriarch list` shows the progress.\n")
+        .doesNotContain("no failover");
+    assertThat(run("list").out()).contains("no failover");
+  }
+
+  @Test
+  void theForecastStaysIfTheFormerLeaderIsUnreachable() {
+    agent.after("/failover", Map.of("/cluster", withFormerLeader("not heard")));
+    assertThat(run("failover", "--candidate", "db2", "--force").out())
+        .contains("no failover")
+        .doesNotContain("rejoining");
+  }
+
+  private static String withFormerLeader(String state) {
+    return """
+    {"scope": "main", "members": [
+      {"name": "db1", "role": "replica", "state": "%s", "host": "a", "api_url": "http://AGENT"},
+      {"name": "db2", "role": "leader", "state": "running", "host": "b", "api_url": "http://AGENT"}],
+     "if_leader_lost": {"text": "If db2 failed now, no failover would be possible"}}
+    """
+        .formatted(state);
+  }
+
+  @Test
   void whatIsMissingIsAskedFor() throws IOException {
     answers("", "db2", "y");
     var invoked = run("switchover");

@@ -85,7 +85,7 @@ public final class AcceptDataCommand extends ChangeCommand {
           .until(
               agents::members,
               it -> RoleChangeRules.notInRole(it, agents.leaderStatus(it), PgRole.PRIMARY));
-      MemberListing.print(agents.cluster(), out());
+      MemberListing.printAfterPromotion(agents.cluster(), out());
       out()
           .println(
               "Success: the cluster runs on the new data, and is no longer paused. `matriarch list`"

@@ -71,8 +71,21 @@ record SwitchoverDialog(
             .or(() -> chosen.flatMap(cluster::member))
             .flatMap(ClusterReport.Member::knownApiUrl)
             .map(Connection::address);
-    if (send(executor, body)) {
-      MemberListing.print(TargetCluster.cluster(agents, scopes), dialect, out);
+    if (!send(executor, body)) {
+      return;
+    }
+    var after = TargetCluster.cluster(agents, scopes);
+    // Without a former leader that rejoins, a lack of redundancy would not pass by itself.
+    var former = present.flatMap(after::member).filter(it -> !it.isUnreachable());
+    if (dialect.isPatroni() || later.isPresent() || former.isEmpty()) {
+      MemberListing.print(after, dialect, out);
+      return;
+    }
+    MemberListing.printAfterPromotion(after, out);
+    if (!after.pause() && !former.get().leads() && !former.get().replicates()) {
+      out.printf(
+          " %s is rejoining as a standby. `matriarch list` shows the progress.%n",
+          former.get().name());
     }
   }
 

@@ -76,6 +76,14 @@ public final class MemberListing {
     footer(cluster, dialect).forEach(out::println);
   }
 
+  /**
+   * For the moment after a planned change of the leader. The conditions and the failover forecast
+   * are left out: they would be about standbys that are still connecting to the new leader.
+   */
+  public static void printAfterPromotion(ClusterReport cluster, PrintWriter out) {
+    print(cluster, Dialect.PATRONICTL, out);
+  }
+
   /** Members below the ones that they replicate from. */
   public static Table topology(ClusterReport cluster) {
     var rows = new ArrayList<SequencedMap<String, JsonNode>>();

@@ -176,6 +176,18 @@ class WireMessageTest {
   }
 
   @Test
+  void anAnswerArrivesWithItsCodeAndWithoutOne() throws IOException {
+    var sent = new Operator.Answered(1, OperatorAnswer.agentIsStarting());
+    assertThat(roundTrip(sent)).isEqualTo(sent);
+
+    var cbor = new CBORMapper();
+    var tree = cbor.readTree(bytes(sent));
+    assertThat(((ObjectNode) tree.get("answer")).remove("code")).isNotNull();
+    assertThat(arrived(sent, cbor.writeValueAsBytes(tree)))
+        .isEqualTo(new Operator.Answered(1, OperatorAnswer.notPossible(sent.answer().text())));
+  }
+
+  @Test
   void aStatusThatLacksWhatWasAddedLaterArrivesWithoutIt() throws IOException {
     var cbor = new CBORMapper();
     var told = told(fullStatus());

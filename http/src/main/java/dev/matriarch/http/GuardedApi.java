@@ -14,6 +14,7 @@ import dev.matriarch.http.exchange.Json;
 import dev.matriarch.http.page.PageOrigins;
 import dev.matriarch.http.status.EventLogJson;
 import dev.matriarch.http.status.StatusApi;
+import dev.matriarch.protocol.operator.RefusalCode;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -218,7 +219,9 @@ final class GuardedApi {
           admission,
           admission
               .refusal()
-              .orElse(Answer.text(503, "too many concurrent requests. Try again later.")));
+              .orElse(
+                  Answer.text(503, "too many concurrent requests. Try again later.")
+                      .withRefusal(RefusalCode.TRY_AGAIN.text())));
     }
     return call.request()
         .entity()

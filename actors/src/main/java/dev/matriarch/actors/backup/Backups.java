@@ -10,6 +10,7 @@ import dev.matriarch.protocol.backup.StanzaMismatch;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.RefusalCode;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.BackupReport;
@@ -108,11 +109,12 @@ public final class Backups {
     var running = job.filter(BackupJob::isRunning);
     var obstacle = obstacle(node, running.isPresent());
     if (obstacle.isPresent()) {
-      return OperatorAnswer.notPossible(obstacle.get());
+      return obstacle.get();
     }
     if (running.filter(BackupJob::isCanceled).isPresent()) {
       return new OperatorAnswer(
-          OperatorAnswer.Result.BUSY, "a canceled backup has not ended yet. Try again.");
+              OperatorAnswer.Result.BUSY, "a canceled backup has not ended yet. Try again.")
+          .with(RefusalCode.TRY_AGAIN);
     }
     if (running.filter(it -> !it.fulfills(request)).isPresent()) {
       return new OperatorAnswer(
@@ -124,8 +126,9 @@ public final class Backups {
       var settings = node.dynamic().backup().orElseThrow();
       if (settings.repository().isPresent() && !settings.repository().equals(file.repository())) {
         return new OperatorAnswer(
-            OperatorAnswer.Result.BUSY,
-            "pgBackRest's configuration is not written yet. Try again.");
+                OperatorAnswer.Result.BUSY,
+                "pgBackRest's configuration is not written yet. Try again.")
+            .with(RefusalCode.TRY_AGAIN);
       }
       run(request, false, watch(node, settings).repository());
     }
@@ -138,19 +141,28 @@ public final class Backups {
     stopWatching();
   }
 
-  private static Optional<String> obstacle(NodeState node, boolean joins) {
+  private static Optional<OperatorAnswer> obstacle(NodeState node, boolean joins) {
     if (!node.holdsLease()) {
-      return Optional.of(node.self() + " is not the leader. Send the request to the leader.");
+      return Optional.of(
+          OperatorAnswer.notPossible(
+                  node.self() + " is not the leader. Send the request to the leader.")
+              .with(RefusalCode.TRY_AGAIN));
     }
     if (node.followsSource()) {
-      return Optional.of("a standby cluster has no primary. Back up its source cluster.");
+      return Optional.of(
+          OperatorAnswer.notPossible(
+              "a standby cluster has no primary. Back up its source cluster."));
     }
     if (node.dynamic().backup().isEmpty()) {
       return Optional.of(
-          "backups are not configured. Name pgBackRest's stanza with `matriarch edit-config -s"
-              + " backup.stanza=NAME`.");
+          OperatorAnswer.notPossible(
+              "backups are not configured. Name pgBackRest's stanza with `matriarch edit-config -s"
+                  + " backup.stanza=NAME`."));
     }
-    return Optional.of("PostgreSQL is not running as the primary. Try again when it is.")
+    return Optional.of(
+            OperatorAnswer.notPossible(
+                    "PostgreSQL is not running as the primary. Try again when it is.")
+                .with(RefusalCode.TRY_AGAIN))
         .filter(_ -> !joins && !node.servesAsLeader());
   }
 

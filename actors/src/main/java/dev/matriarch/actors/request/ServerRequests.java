@@ -31,7 +31,7 @@ public record ServerRequests(
     var obstacle =
         RestartPolicy.obstacle(request.conditions(), view.self(), view.self().serverVersion());
     if (obstacle.isPresent()) {
-      replyTo.tell(failed(obstacle.get()));
+      replyTo.tell(obstacle.get());
       return;
     }
     Runnable begin = () -> beginRestart.accept(request.timeout().orElse(RESTART_TIMEOUT), replyTo);
@@ -59,7 +59,7 @@ public record ServerRequests(
         RestartPolicy.obstacleToRebuild(
             self, leader, self.state() == PgState.CREATING_REPLICA, request.force());
     if (obstacle.isPresent()) {
-      replyTo.tell(failed(obstacle.get()));
+      replyTo.tell(obstacle.get());
       return;
     }
     if (request.delta()) {

@@ -11,7 +11,7 @@ import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.cli.restart.ServerStart;
 import dev.matriarch.app.cli.restart.Waiting;
 import dev.matriarch.app.cli.table.MemberListing;
-import dev.matriarch.protocol.operator.RestartPolicy;
+import dev.matriarch.protocol.operator.RefusalCode;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.io.PrintWriter;
@@ -128,7 +128,7 @@ public final class ReinitCommand extends ChangeCommand {
 
     var isPatroni = dialect().isPatroni();
     var reply = post(agents, member, force);
-    if (isPatroni && !force && reply.text().equals(RestartPolicy.COPYING)) {
+    if (isPatroni && !force && reply.isRefusedWith(RefusalCode.CLONE_IN_PROGRESS)) {
       out().println(EachMember.failure(ACTION, member, reply));
       if (new Prompt(out()).confirm("Do you want to cancel it and reinitialize anyway?")) {
         reply = post(agents, member, true);

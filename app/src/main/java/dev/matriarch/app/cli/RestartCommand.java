@@ -14,7 +14,7 @@ import dev.matriarch.app.cli.restart.RollingRestart;
 import dev.matriarch.app.cli.restart.Waiting;
 import dev.matriarch.app.cli.table.MemberListing;
 import dev.matriarch.config.yaml.Quantity;
-import dev.matriarch.protocol.operator.RestartPolicy;
+import dev.matriarch.protocol.operator.RefusalCode;
 import dev.matriarch.protocol.postgres.ServerVersion;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -163,7 +163,8 @@ public final class RestartCommand extends ChangeCommand {
               List.of(member),
               it -> {
                 var reply = order.carryOut(it);
-                passedOver.compareAndSet(false, reply.text().startsWith(RestartPolicy.NOT_MET));
+                passedOver.compareAndSet(
+                    false, reply.isRefusedWith(RefusalCode.CONDITIONS_NOT_MET));
                 return reply;
               }));
       if (!done.contains(member) && !passedOver.get() && !member.equals(chosen.getLast())) {

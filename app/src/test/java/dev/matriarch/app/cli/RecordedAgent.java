@@ -2,6 +2,7 @@ package dev.matriarch.app.cli;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import dev.matriarch.http.exchange.Answer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -17,10 +18,10 @@ import java.util.regex.Pattern;
  * An HTTP server that replays recorded agent responses, and returns 503 for other paths. In a
  * response, {@code http://AGENT} becomes its own URL and {@code ORDERS} the number of change
  * requests so far. A response may begin with a status ({@code 409 too late}), and a path with a
- * method ({@code PUT /config}). Status 000 closes the connection.
+ * method ({@code PUT /config}). A refusal code follows the status in brackets. Status 000 closes the connection.
  */
 final class RecordedAgent implements AutoCloseable {
-  private static final Pattern STATUS = Pattern.compile("(\\d{3}) (.*)", Pattern.DOTALL);
+  private static final Pattern STATUS = Pattern.compile("(\\d{3}) (?:\\[(\\w+)] )?(.*)", Pattern.DOTALL);
 
   private final HttpServer server;
   private final Map<String, String> recorded;
@@ -63,9 +64,12 @@ final class RecordedAgent implements AutoCloseable {
     }
     var parts = STATUS.matcher(body);
     var text =
-        (parts.matches() ? parts.group(2) : body)
+        (parts.matches() ? parts.group(3) : body)
             .replace("http://AGENT", url())
             .replace("ORDERS", Integer.toString(posted.size()));
+    if (parts.matches() && parts.group(2) != null) {
+      exchange.getResponseHeaders().add(Answer.REFUSAL_HEADER, parts.group(2));
+    }
     var bytes = text.getBytes(StandardCharsets.UTF_8);
     exchange.sendResponseHeaders(
         parts.matches() ? Integer.parseInt(parts.group(1)) : 200, bytes.length);

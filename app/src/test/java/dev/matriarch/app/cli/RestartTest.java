@@ -3,7 +3,6 @@ package dev.matriarch.app.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.app.cli.client.Dialect;
-import dev.matriarch.protocol.operator.RestartPolicy;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -166,6 +165,19 @@ final class RestartTest {
               Failed: restart for member db3, status code=503, (conditions are not met: why)
               Error: not restarted: db2, db3
               """);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "503 [conditions_not_met] reworded, 2",
+    "503 [of_a_later_version] conditions are not met: why, 1"
+  })
+  void theCodeOfARefusalDecidesWhetherTheRestartContinues(String refusal, int requests)
+      throws IOException {
+    try (var agent = agent(Map.of("/restart", refusal))) {
+      assertThat(run(agent, "restart", "--force", "db2", "db3").status()).isEqualTo(1);
+      assertThat(agent.posted()).hasSize(requests);
     }
   }
 
@@ -362,7 +374,7 @@ final class RestartTest {
 
   @Test
   void patronictlOffersToCancelARunningCopy() throws IOException {
-    try (var agent = agent(Map.of("/reinitialize", "503 " + RestartPolicy.COPYING))) {
+    try (var agent = agent(Map.of("/reinitialize", "503 creating replica already in progress"))) {
       type("y\ny\n");
       assertThat(patronictl(agent, "reinit main db2").out()).contains("Do you want to cancel it");
       assertThat(agent.posted()).hasSize(2).last().asString().contains("force");

@@ -256,7 +256,10 @@ public record ControlApi(AgentAccess sources) {
     return sources
         .operator()
         .apply(request)
-        .thenApply(form)
+        .thenApply(it -> {
+          var answer = form.apply(it);
+          return it.code().map(answer::withRefusal).orElse(answer);
+        })
         .exceptionally(failure -> {
           LOG.warn("no response to request {}", request, failure);
           return Answer.text(

@@ -1,5 +1,7 @@
 package dev.matriarch.http.exchange;
 
+import dev.matriarch.protocol.operator.RefusalCode;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -10,6 +12,9 @@ import java.util.Optional;
  * @param headers the headers specific to this response
  */
 public record Answer(int status, Optional<Content> content, Map<String, String> headers) {
+  /** Carries a {@link RefusalCode}, because the bodies of refusals are Patroni's plain texts. */
+  public static final String REFUSAL_HEADER = "X-Matriarch-Refusal";
+
   public Answer(int status, Optional<Content> content) {
     this(status, content, Map.of());
   }
@@ -22,6 +27,12 @@ public record Answer(int status, Optional<Content> content, Map<String, String> 
   }
 
   public record Content(Form form, String text) {}
+
+  public Answer withRefusal(String code) {
+    var all = new HashMap<>(headers);
+    all.put(REFUSAL_HEADER, code);
+    return new Answer(status, content, Map.copyOf(all));
+  }
 
   public static Answer statusOnly(boolean healthy) {
     return new Answer(code(healthy), Optional.empty());

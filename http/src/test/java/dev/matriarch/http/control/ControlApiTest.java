@@ -327,6 +327,16 @@ class ControlApiTest {
     return "Authorization: Basic %s\r\n".formatted(encoded);
   }
 
+  @Test
+  void aRefusalHasItsCodeInAHeaderBesideTheText() {
+    outcome = OperatorAnswer.agentIsStarting();
+    for (var path : List.of("/restart", "/reinitialize", "/backup")) {
+      var answer = post(path, "{}");
+      assertThat(answer.headers()).containsEntry("X-Matriarch-Refusal", "try_again");
+      assertThat(text(answer)).isEqualTo(outcome.text());
+    }
+  }
+
   private static String call(int port, String header) throws Exception {
     var body = "{\"leader\": \"db1\"}";
     return exchange(

@@ -4,14 +4,20 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * The result of an {@link OperatorRequest}.
  *
  * @param text the message for the operator
+ * @param code the name of a {@link RefusalCode}; a text, because other versions know other codes
  */
-public record OperatorAnswer(Result result, String text) {
+public record OperatorAnswer(Result result, String text, Optional<String> code) {
   private static final Duration PATIENCE_AT_LEAST = Duration.ofSeconds(20);
+
+  public OperatorAnswer(Result result, String text) {
+    this(result, text, Optional.empty());
+  }
 
   public enum Result {
     /** The request was carried out. */
@@ -31,6 +37,10 @@ public record OperatorAnswer(Result result, String text) {
 
     /** The outcome is unknown; the request may still succeed. */
     UNKNOWN
+  }
+
+  public OperatorAnswer with(RefusalCode refusal) {
+    return new OperatorAnswer(result, text, Optional.of(refusal.text()));
   }
 
   public static OperatorAnswer notPossible(String text) {
@@ -82,6 +92,6 @@ public record OperatorAnswer(Result result, String text) {
   }
 
   public static OperatorAnswer agentIsStarting() {
-    return notPossible("the agent is starting. Try again in a moment.");
+    return notPossible("the agent is starting. Try again in a moment.").with(RefusalCode.TRY_AGAIN);
   }
 }

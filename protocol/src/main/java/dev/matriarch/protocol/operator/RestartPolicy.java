@@ -8,35 +8,29 @@ import java.util.Optional;
 
 /** Whether a member's PostgreSQL may be restarted or rebuilt when an operator asks for it. */
 public final class RestartPolicy {
-  /** How the refusal begins if the request's own conditions exclude the member. */
-  public static final String NOT_MET = "conditions are not met: ";
-
-  /**
-   * The refusal of a reinitialization without {@code force}. patronictl matches the end of this
-   * text.
-   */
-  public static final String COPYING = "creating replica already in progress";
+  /** patronictl matches the end of this text. */
+  private static final String CLONING = "creating replica already in progress";
 
   private RestartPolicy() {}
 
   /** Why the restart is refused, or empty if it is allowed. */
-  public static Optional<String> obstacle(
+  public static Optional<OperatorAnswer> obstacle(
       Conditions wanted, MemberStatus member, Optional<Integer> version) {
     if (member.postgres().isEmpty()) {
-      return Optional.of("this member is a witness without PostgreSQL");
+      return refused("this member is a witness without PostgreSQL");
     }
     if (member.state() == PgState.STARTING) {
-      return Optional.of("PostgreSQL is starting");
+      return refused("PostgreSQL is starting");
     }
     if (wanted.role().filter(it -> it != roleOf(member)).isPresent()) {
-      return Optional.of(NOT_MET + "the member has a different role");
+      return notMet("the member has a different role");
     }
     if (wanted.olderThan().isPresent()
         && version.filter(it -> it < wanted.olderThan().get()).isEmpty()) {
-      return Optional.of(NOT_MET + "the PostgreSQL version is not older");
+      return notMet("the PostgreSQL version is not older");
     }
     return wanted.pending() && !member.pendingRestart()
-        ? Optional.of(NOT_MET + "no restart is pending")
+        ? notMet("no restart is pending")
         : Optional.empty();
   }
 
@@ -49,17 +43,28 @@ public final class RestartPolicy {
   }
 
   /** Why the reinitialization is refused, or empty if it is allowed. */
-  public static Optional<String> obstacleToRebuild(
+  public static Optional<OperatorAnswer> obstacleToRebuild(
       MemberStatus member, Optional<MemberStatus> leader, boolean busy, boolean force) {
     if (member.postgres().isEmpty()) {
-      return Optional.of("this member is a witness without PostgreSQL");
+      return refused("this member is a witness without PostgreSQL");
     }
     if (leader.isEmpty()) {
-      return Optional.of("Cluster has no leader, can not reinitialize");
+      return refused("Cluster has no leader, can not reinitialize");
     }
     if (leader.get().node().equals(member.node())) {
-      return Optional.of("I am the leader, can not reinitialize");
+      return refused("I am the leader, can not reinitialize");
     }
-    return busy && !force ? Optional.of(COPYING) : Optional.empty();
+    return busy && !force
+        ? refused(CLONING).map(it -> it.with(RefusalCode.CLONE_IN_PROGRESS))
+        : Optional.empty();
+  }
+
+  private static Optional<OperatorAnswer> notMet(String why) {
+    return refused("conditions are not met: " + why)
+        .map(it -> it.with(RefusalCode.CONDITIONS_NOT_MET));
+  }
+
+  private static Optional<OperatorAnswer> refused(String why) {
+    return Optional.of(new OperatorAnswer(OperatorAnswer.Result.FAILED, why));
   }
 }

@@ -40,6 +40,16 @@ class RestartPolicyTest {
     assertThat(obstacle(pending, REPLICA, VERSION)).isPresent();
   }
 
+  @Test
+  void theRefusalsThatCommandsHandleHaveCodes() {
+    assertThat(obstacle(olderThan(170_002), REPLICA, VERSION).flatMap(OperatorAnswer::code))
+        .contains("conditions_not_met");
+    assertThat(
+            obstacleToRebuild(REPLICA, Optional.of(LEADER), true, false)
+                .flatMap(OperatorAnswer::code))
+        .contains("clone_in_progress");
+  }
+
   private static Conditions olderThan(int version) {
     return new Conditions(Optional.empty(), Optional.of(version), false);
   }

@@ -1,9 +1,12 @@
 package dev.matriarch.app.cli.client;
 
+import static dev.matriarch.http.exchange.Answer.REFUSAL_HEADER;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.config.yaml.Problem;
+import dev.matriarch.protocol.operator.RefusalCode;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ExplainReport;
@@ -81,8 +84,21 @@ public final class AgentClient implements AutoCloseable {
     http = new HttpClients(access.tls(), access.authorization(), RETRY_TIMEOUT);
   }
 
-  /** The response to a change request. */
-  public record Reply(int status, String text) {
+  /**
+   * The response to a change request.
+   *
+   * @param code the name of its {@link RefusalCode}
+   */
+  public record Reply(int status, String text, Optional<String> code) {
+    public Reply(int status, String text) {
+      this(status, text, Optional.empty());
+    }
+
+    public boolean isRefusedWith(RefusalCode refusal) {
+      var known = code.isPresent() ? RefusalCode.named(code.get()) : RefusalCode.ofOlderAgent(text);
+      return status >= 400 && known.equals(Optional.of(refusal));
+    }
+
     /** Reads the body, and fails the command if it has another form. */
     public <T> T as(Class<T> type) {
       try {
@@ -117,9 +133,14 @@ public final class AgentClient implements AutoCloseable {
   sealed interface Answer {
     record Received(JsonNode body) implements Answer {}
 
-    record Failed(String why, boolean timedOut, boolean isRefusal) implements Answer {
+    /** Has the HTTP status, if that is the reason. */
+    record Failed(String why, boolean timedOut, Optional<Integer> status) implements Answer {
       Failed(String why, boolean timedOut) {
-        this(why, timedOut, false);
+        this(why, timedOut, Optional.empty());
+      }
+
+      boolean hasStatus(Integer... wanted) {
+        return status.filter(List.of(wanted)::contains).isPresent();
       }
     }
   }
@@ -188,9 +209,8 @@ public final class AgentClient implements AutoCloseable {
 
   /** Why the agent that responded last refuses to show the dynamic configuration, if it does. */
   public Optional<String> configRefusal() {
-    return configOf(known.getFirst()) instanceof Answer.Failed(var why, _, var isRefusal)
-            && isRefusal
-        ? Optional.of(why)
+    return configOf(known.getFirst()) instanceof Answer.Failed failed && failed.hasStatus(401, 403)
+        ? Optional.of(failed.why())
         : Optional.empty();
   }
 
@@ -292,7 +312,7 @@ public final class AgentClient implements AutoCloseable {
                   method, BodyPublishers.ofString(ResponseJson.MAPPER.writeValueAsString(body)));
 
       var response = http.send(request.build(), true, BodyHandlers.ofString());
-      return new Reply(response.statusCode(), response.body());
+      return new Reply(response.statusCode(), response.body(), response.headers().firstValue(REFUSAL_HEADER));
     } catch (SSLHandshakeException failure) {
       throw new CliFailure(
           "%s: %s. The request was not executed.".formatted(to, reason(failure, patience)));
@@ -436,11 +456,11 @@ public final class AgentClient implements AutoCloseable {
             "HTTP status %d, %.300s"
                 .formatted(response.statusCode(), response.body().replaceAll("\\p{Cc}", " ")),
             false,
-            true);
+            Optional.of(response.statusCode()));
       }
       return response.statusCode() == 200
           ? new Answer.Received(ResponseJson.MAPPER.readTree(response.body()))
-          : new Answer.Failed("HTTP status " + response.statusCode(), false);
+          : new Answer.Failed("HTTP status " + response.statusCode(), false, Optional.of(response.statusCode()));
     } catch (JsonProcessingException noJson) {
       return new Answer.Failed(
           "the response is not valid JSON. Check that this is the address of an agent.", false);

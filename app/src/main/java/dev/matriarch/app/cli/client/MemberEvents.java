@@ -48,8 +48,8 @@ public record MemberEvents(
     answers.forEach((name, answer) -> {
       switch (answer.join()) {
         case AgentClient.Answer.Received(var body) when body.has("events") -> logs.add(body);
-        case AgentClient.Answer.Failed(var why, _, _) when !why.equals("HTTP status 503") ->
-            missing.put(name, why);
+        case AgentClient.Answer.Failed failed when !failed.hasStatus(503) ->
+            missing.put(name, failed.why());
         case AgentClient.Answer.Received _, AgentClient.Answer.Failed _ ->
             missing.put(name, "its agent records none. Upgrade it.");
       }

@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.data;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.AgentClient.Reply;
 import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.protocol.operator.RefusalCode;
 import java.io.PrintWriter;
 import java.net.URI;
 import java.time.Duration;
@@ -33,9 +34,9 @@ record BackupStart(URI agent, Reply reply) {
     return starts.getLast();
   }
 
-  /** Agents of all versions mark it only in the text. */
+  /** Without the hint to try again, which this command follows itself. */
   private Optional<String> temporaryObstacle() {
-    var parts = reply.text().split("\\. (Try again|Send the request to the leader)", -1);
-    return Optional.of(parts[0]).filter(_ -> parts.length > 1);
+    return Optional.of(reply.text().replaceFirst("\\. .*", ""))
+        .filter(_ -> reply.isRefusedWith(RefusalCode.TRY_AGAIN));
   }
 }

@@ -7,6 +7,7 @@ import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.Promote;
 import dev.matriarch.postgres.fence.FenceRehearsal;
 import dev.matriarch.postgres.fence.StandbyFence;
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.PgPass;
@@ -47,7 +48,7 @@ public record FailoverRehearsal(
   private static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
 
   /** Base backups and pg_rewind skip files with this prefix. */
-  private static final String SCRATCH_FILE = OwnedFile.UNFINISHED + "rehearsal";
+  private static final String SCRATCH_FILE = AtomicWriter.UNFINISHED + "rehearsal";
 
   /**
    * The SQLSTATEs of a login that is refused: authentication, privilege, no free WAL sender, and

@@ -6,6 +6,7 @@ import dev.matriarch.postgres.conf.Conninfo;
 import dev.matriarch.postgres.connection.ClientCertificate;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.TlsOptions;
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
@@ -15,7 +16,6 @@ import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.security.cert.CertificateException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -52,9 +52,7 @@ public record LibpqLogin(PostgresHost host) {
               .map(ClientCertificate::plainKey)
               .orElse("");
       if (Files.notExists(copy) || !Files.readString(copy).equals(key)) {
-        try (var next = SecretFile.of(host.agentDir(), key, OsUser.of(host.dataDir()).switchTo())) {
-          Files.move(next.path(), copy, StandardCopyOption.ATOMIC_MOVE);
-        }
+        AtomicWriter.at(copy).ownedBy(OsUser.of(host.dataDir()).switchTo()).replace(key);
       }
     } catch (CertificateException | IOException e) {
       LOG.warn("could not decrypt the key of role {}: {}", role.username(), e.getMessage());

@@ -6,7 +6,7 @@ import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.file.SecretFile;
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.condition.ConditionCode;
@@ -16,7 +16,6 @@ import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,10 +76,7 @@ public final class PgBackRestFile {
                   Runtime.getRuntime().availableProcessors());
       // Until the record is read, the values are those of bootstrap.dcs, which may be outdated.
       if (Files.notExists(path) || (source.isOfRecord() && !Files.readString(path).equals(text))) {
-        try (var next =
-            SecretFile.of(host.agentDir(), text, OsUser.of(host.dataDir()).switchTo())) {
-          Files.move(next.path(), path, StandardCopyOption.ATOMIC_MOVE);
-        }
+        AtomicWriter.at(path).ownedBy(OsUser.of(host.dataDir()).switchTo()).replace(text);
       }
       written.set(Optional.of(source));
       problems.report(SUBJECT, Optional.empty());

@@ -1,8 +1,7 @@
 package dev.matriarch.actors.pgbouncer;
 
 import dev.matriarch.config.settings.AgentSettings;
-import dev.matriarch.postgres.file.DurableFiles;
-import dev.matriarch.postgres.file.FileOwner;
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.sql.LookupFunction;
 import dev.matriarch.protocol.model.Endpoint;
@@ -10,8 +9,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -156,21 +153,6 @@ public record DatabasesFile(Path path) {
    * it is not synced; after a crash the agent writes it again.
    */
   void write(String text, OsUser user) throws IOException {
-    replace(path, text, user);
-  }
-
-  static void replace(Path path, String text, OsUser user, StandardOpenOption... options)
-      throws IOException {
-    var temporary = Files.createTempFile(DurableFiles.parentOf(path), "pgbouncer", ".new");
-    try {
-      Files.writeString(temporary, text, options);
-      var owner = FileOwner.of(user.switchTo());
-      if (owner.isPresent()) {
-        owner.get().own(temporary);
-      }
-      Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
-    } finally {
-      Files.deleteIfExists(temporary);
-    }
+    AtomicWriter.at(path).ownedBy(user.switchTo()).unsynced().replace(text);
   }
 }

@@ -8,6 +8,7 @@ import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.conf.EffectiveHba;
 import dev.matriarch.postgres.conf.PoolerHba;
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.sql.LookupFunction;
 import dev.matriarch.protocol.password.LookupLogins;
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -233,7 +233,7 @@ public record LoginFiles(Path directory) {
    */
   private static void replace(Path file, String text, OsUser user) throws IOException {
     if (Files.notExists(file) || !read(file).equals(text)) {
-      DatabasesFile.replace(file, text, user, StandardOpenOption.SYNC);
+      AtomicWriter.at(file).ownedBy(user.switchTo()).replace(text);
     }
   }
 }

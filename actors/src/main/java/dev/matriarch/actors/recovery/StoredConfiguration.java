@@ -6,12 +6,11 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.conf.RestoredFiles;
-import dev.matriarch.postgres.file.SecretFile;
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.OsUser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,10 +85,11 @@ public record StoredConfiguration(
   void store(PgBackRest pgBackRest, int timeline) throws IOException {
     var host = pgBackRest.host();
     var file = host.agentDir().resolve(fileName(timeline));
-    try (var text =
-        SecretFile.of(
-            host.agentDir(), JSON.writeValueAsString(this), OsUser.of(host.dataDir()).switchTo())) {
-      Files.move(text.path(), file, StandardCopyOption.ATOMIC_MOVE);
+    try {
+      AtomicWriter.at(file)
+          .ownedBy(OsUser.of(host.dataDir()).switchTo())
+          .unsynced()
+          .replace(JSON.writeValueAsString(this));
       pgBackRest.archive(file);
     } finally {
       Files.deleteIfExists(file);

@@ -3,7 +3,7 @@ package dev.matriarch.app.tls;
 import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.file.AgentDirectory;
-import dev.matriarch.postgres.file.SecretFile;
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.certificate.HeldCertificate;
 import dev.matriarch.protocol.condition.ConditionCode;
@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -88,9 +87,7 @@ public final class OwnCertificate {
     var agentDir = settings.cluster().dataDir();
     try {
       AgentDirectory.prepare(agentDir);
-      try (var staged = SecretFile.of(agentDir, text, OsUser.of(dataDir).switchTo())) {
-        Files.move(staged.path(), file, StandardCopyOption.ATOMIC_MOVE);
-      }
+      AtomicWriter.at(file).ownedBy(OsUser.of(dataDir).switchTo()).replace(text);
       reloadServers.run();
       return Optional.empty();
     } catch (IOException | UncheckedIOException | IllegalStateException e) {

@@ -1,7 +1,7 @@
 package dev.matriarch.postgres.data;
 
 import dev.matriarch.config.settings.PostgresSettings;
-import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -36,12 +36,12 @@ public record LeftoverCleanup(Path agentDir, Path controlDir, PostgresSettings s
         endPrograms(List.copyOf(left));
       }
       for (var directory : List.of(agentDir, controlDir, settings.dataDir())) {
-        left.addAll(files(directory, OwnedFile.UNFINISHED + "*"));
+        left.addAll(files(directory, AtomicWriter.UNFINISHED + "*"));
       }
-      left.add(OwnedFile.unfinished(settings.pgpass()));
+      left.add(AtomicWriter.unfinished(settings.pgpass()));
       var removed = new ArrayList<Path>();
       for (var file : left) {
-        if (Files.deleteIfExists(file)) {
+        if (AtomicWriter.deleteLeftover(file)) {
           removed.add(file);
         }
       }

@@ -1,7 +1,7 @@
 package dev.matriarch.postgres.data;
 
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.DurableFiles;
-import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.process.PgVersion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ public record LinkedDirectory(Path target, boolean isWal, Pattern own) {
               + "|archive_status|summaries|xlogtemp\\.\\d+|RECOVERY(XLOG|HISTORY).*"
               + "|\\.wal-g|walg_data"
               + "|"
-              + Pattern.quote(OwnedFile.UNFINISHED)
+              + Pattern.quote(AtomicWriter.UNFINISHED)
               + ".*");
 
   public static List<LinkedDirectory> of(Path dataDir) throws IOException {

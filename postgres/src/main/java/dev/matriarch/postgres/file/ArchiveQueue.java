@@ -127,7 +127,9 @@ public record ArchiveQueue(Path dataDir) {
   public boolean queueHistoryFiles(int timeline, Set<Integer> foreign) throws IOException {
     for (var number : foreign) {
       if (number < timeline && hasNoStatus(history(number))) {
-        DurableFiles.createFor(FileOwner.like(wal()), status().resolve(history(number) + DONE), "");
+        AtomicWriter.at(status().resolve(history(number) + DONE))
+            .ownedBy(FileOwner.like(wal()))
+            .createEmpty();
       }
     }
     var current = history(timeline);
@@ -151,7 +153,7 @@ public record ArchiveQueue(Path dataDir) {
   public boolean add(String name) throws IOException {
     var isNew = hasNoStatus(name);
     if (isNew) {
-      DurableFiles.createFor(FileOwner.like(wal()), status().resolve(name + READY), "");
+      AtomicWriter.at(status().resolve(name + READY)).ownedBy(FileOwner.like(wal())).createEmpty();
     }
     return isNew;
   }

@@ -1,9 +1,7 @@
 package dev.matriarch.postgres.file;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -11,11 +9,8 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Set;
 
 /** Changes to files that have reached the disk when the call returns. */
 public final class DurableFiles {
@@ -23,40 +18,12 @@ public final class DurableFiles {
 
   /** Replaces a file atomically; mode 0600. */
   public static void replace(Path file, String text) throws IOException {
-    var temporary = OwnedFile.unfinished(file);
-    Files.deleteIfExists(temporary);
-    createPrivate(temporary, text);
-    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-    syncDirectory(parentOf(file));
+    AtomicWriter.at(file).replace(text);
   }
 
   /** Makes a new file, mode 0600; fails if there is one. The caller syncs the directory. */
   public static void createPrivate(Path file, String text) throws IOException {
-    var mode = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-    var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-    uninterrupted(() -> {
-      try (var channel = FileChannel.open(file, options, mode)) {
-        var bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
-        while (bytes.hasRemaining()) {
-          channel.write(bytes);
-        }
-        channel.force(true);
-      }
-    });
-  }
-
-  /**
-   * Makes a new file that has its owner from the moment it can be seen; mode 0600. Fails if there
-   * is one. The caller syncs the directory.
-   */
-  static void createFor(FileOwner owner, Path file, String text) throws IOException {
-    var temporary = OwnedFile.unfinished(file);
-    Files.deleteIfExists(temporary);
-    createPrivate(temporary, text);
-    owner.own(temporary);
-    // A move would replace a file that has come from elsewhere meanwhile.
-    Files.createLink(file, temporary);
-    Files.delete(temporary);
+    AtomicWriter.at(file).writeInPlace(text);
   }
 
   /** Removes a file if it is there. */
@@ -74,12 +41,12 @@ public final class DurableFiles {
     });
   }
 
-  private interface Writing {
+  interface Writing {
     void run() throws IOException;
   }
 
   /** A channel fails in an interrupted thread, but a cancelled operation has to clean up. */
-  private static void uninterrupted(Writing writing) throws IOException {
+  static void uninterrupted(Writing writing) throws IOException {
     var interrupted = Thread.interrupted();
     try {
       writing.run();

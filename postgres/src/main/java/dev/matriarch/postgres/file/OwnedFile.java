@@ -1,12 +1,11 @@
 package dev.matriarch.postgres.file;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
@@ -14,22 +13,12 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.Optional;
 import java.util.Set;
 
 /** Writes files that PostgreSQL's user owns, also when the agent is root. */
 public final class OwnedFile {
-  /**
-   * The name prefix of a file that is being written. Base backups skip such files ({@code sendDir},
-   * {@code basebackup.c}); they would fail on one that root still owns.
-   */
-  public static final String UNFINISHED = "pgsql_tmp.";
-
   private OwnedFile() {}
-
-  /** The temporary name of a file while it is being written. */
-  public static Path unfinished(Path file) {
-    return file.resolveSibling(UNFINISHED + file.getFileName());
-  }
 
   /**
    * Replaces a file as a whole and durably, if its text differs. It gets the owner of the data
@@ -48,7 +37,7 @@ public final class OwnedFile {
       return false;
     }
     var like = Files.getFileAttributeView(dataDir, PosixFileAttributeView.class).readAttributes();
-    var permissions = EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
+    var permissions = EnumSet.copyOf(AtomicWriter.PRIVATE);
     if (like.permissions().contains(PosixFilePermission.GROUP_READ)) {
       permissions.add(PosixFilePermission.GROUP_READ);
     }
@@ -75,6 +64,10 @@ public final class OwnedFile {
     syncDirectoryOf(file);
   }
 
+  public static void syncDirectoryOf(Path file) throws IOException {
+    DurableFiles.syncDirectory(DurableFiles.parentOf(file));
+  }
+
   /**
    * Debian's psql and pg_dump read {@code postgresql.conf} and its includes as the calling user.
    */
@@ -91,7 +84,7 @@ public final class OwnedFile {
   /** As {@link #replace}, but with mode 0600, and also if only the owner or mode differs. */
   public static void replacePrivate(Path file, byte[] text, Path dataDir) throws IOException {
     var like = Files.getFileAttributeView(dataDir, PosixFileAttributeView.class).readAttributes();
-    var permissions = EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
+    var permissions = AtomicWriter.PRIVATE;
     var isCurrent =
         Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
             && Files.getOwner(file).equals(like.owner())
@@ -109,55 +102,11 @@ public final class OwnedFile {
       Set<PosixFilePermission> permissions,
       boolean syncs)
       throws IOException {
-    var temporary = unfinished(file);
-    Files.deleteIfExists(temporary);
-    try {
-      create(temporary, text, like, permissions, syncs);
-      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-    } catch (IOException e) {
-      Files.deleteIfExists(temporary); // it may contain passwords, or take a full disk's last space
-      throw e;
+    // A canceled operation must not, for example, still trigger a promotion.
+    if (Thread.currentThread().isInterrupted()) {
+      throw new ClosedByInterruptException();
     }
-    if (syncs) {
-      syncDirectoryOf(file);
-    }
-  }
-
-  private static void create(
-      Path temporary,
-      byte[] text,
-      PosixFileAttributes like,
-      Set<PosixFilePermission> permissions,
-      boolean syncs)
-      throws IOException {
-    // Must not exist: in a directory of another user a link could lead elsewhere.
-    try (var channel =
-        FileChannel.open(
-            temporary,
-            EnumSet.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW),
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
-      var bytes = ByteBuffer.wrap(text);
-      while (bytes.hasRemaining()) {
-        channel.write(bytes);
-      }
-      if (syncs) {
-        channel.force(true);
-      }
-    }
-    var view =
-        Files.getFileAttributeView(
-            temporary, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
-    if (!view.readAttributes().owner().equals(like.owner())) {
-      view.setOwner(like.owner());
-      view.setGroup(like.group());
-    }
-    Files.setPosixFilePermissions(temporary, permissions);
-  }
-
-  public static void syncDirectoryOf(Path file) throws IOException {
-    try (var directory =
-        FileChannel.open(file.toAbsolutePath().getParent(), StandardOpenOption.READ)) {
-      directory.force(true);
-    }
+    var owner = new FileOwner(like.owner(), like.group());
+    new AtomicWriter(file, Optional.of(owner), permissions, syncs).replace(text);
   }
 }

@@ -28,11 +28,7 @@ public record SecretFile(Path path) implements AutoCloseable {
       throws IOException {
     var secret = new SecretFile(agentDir.resolve(PREFIX + UUID.randomUUID()));
     try {
-      DurableFiles.createPrivate(secret.path, text);
-      var owner = FileOwner.of(osUser);
-      if (owner.isPresent()) {
-        owner.get().own(secret.path);
-      }
+      AtomicWriter.at(secret.path).ownedBy(osUser).writeInPlace(text);
       return secret;
     } catch (IOException e) {
       secret.close();

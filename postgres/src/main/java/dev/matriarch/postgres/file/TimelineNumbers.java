@@ -79,7 +79,7 @@ public record TimelineNumbers(Path dataDir, Path controlDir) {
     var owner = FileOwner.like(wal());
     for (var number : numbers) {
       // A standby keeps looking for newer timelines, and exits if it lacks permission to read one.
-      DurableFiles.createFor(owner, history(number), "");
+      AtomicWriter.at(history(number)).ownedBy(owner).createEmpty();
     }
     DurableFiles.syncDirectory(wal());
   }
@@ -98,7 +98,7 @@ public record TimelineNumbers(Path dataDir, Path controlDir) {
       throw new IOException("%s is damaged".formatted(list()), e);
     }
     for (var number : listed) {
-      Files.deleteIfExists(OwnedFile.unfinished(history(number)));
+      Files.deleteIfExists(AtomicWriter.unfinished(history(number)));
     }
     var promoted = !Files.notExists(history(listed.getFirst()));
     if (!promoted) {

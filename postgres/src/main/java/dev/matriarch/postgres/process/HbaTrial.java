@@ -1,8 +1,8 @@
 package dev.matriarch.postgres.process;
 
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.FileOwner;
-import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import java.io.IOException;
@@ -40,7 +40,7 @@ public record HbaTrial(PgBinaries binaries, OsUser user, Path dataDir, Path conf
   public Optional<String> failure(List<String> lines, Map<String, String> parameters)
       throws IOException {
     var directory = Files.createTempDirectory("matriarch-hba");
-    var file = configDir.resolve(OwnedFile.UNFINISHED + directory.getFileName());
+    var file = configDir.resolve(AtomicWriter.UNFINISHED + directory.getFileName());
     try {
       DurableFiles.createPrivate(file, String.join("\n", lines) + "\n");
       Files.createDirectory(directory.resolve("global"));

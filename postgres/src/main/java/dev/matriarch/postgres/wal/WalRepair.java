@@ -1,7 +1,7 @@
 package dev.matriarch.postgres.wal;
 
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.DurableFiles;
-import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
@@ -224,7 +224,7 @@ public record WalRepair(Path dataDir) {
       setAside(scan.lineage().fileOf(last));
     }
     var path = scan.lineage().fileOf(gap);
-    var copy = OwnedFile.unfinished(path);
+    var copy = AtomicWriter.unfinished(path);
     Files.copy(
         path,
         copy,

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.postgres.connection.SessionSettings;
-import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.PgPass;
 import dev.matriarch.postgres.guardian.Guardian;
 import dev.matriarch.postgres.process.PgStop;
@@ -289,7 +289,8 @@ class PgConfTest {
     assertThat(Files.getOwner(file)).isEqualTo(Files.getOwner(instance.dataDir));
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
         .isEqualTo("rw-r-----");
-    assertThat(instance.dataDir.resolve(OwnedFile.UNFINISHED + "postgresql.conf")).doesNotExist();
+    assertThat(instance.dataDir.resolve(AtomicWriter.UNFINISHED + "postgresql.conf"))
+        .doesNotExist();
   }
 
   @Test

@@ -10,9 +10,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.PgFixture.Node;
 import dev.matriarch.postgres.TestPrograms;
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.file.IncarnationFile;
-import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
@@ -77,7 +77,7 @@ class BaseBackupTest {
   @Test
   void fileThatIsStillBeingWrittenIsLeftOut() throws Exception {
     var node = fixture.node("beside");
-    var unfinished = primary.dataDir().resolve(OwnedFile.UNFINISHED + "conf");
+    var unfinished = primary.dataDir().resolve(AtomicWriter.UNFINISHED + "conf");
     Files.createFile(
         unfinished,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("---------")));

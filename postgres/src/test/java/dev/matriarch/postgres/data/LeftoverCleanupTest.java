@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.PgFixture.Node;
-import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.PgCommand;
@@ -83,9 +83,9 @@ class LeftoverCleanupTest {
     var control = node.controlDir();
     var half =
         List.of(
-            OwnedFile.unfinished(node.dataDir().resolve("standby.signal")),
-            OwnedFile.unfinished(node.settings().pgpass()),
-            OwnedFile.unfinished(control.resolve("rebuild")));
+            AtomicWriter.unfinished(node.dataDir().resolve("standby.signal")),
+            AtomicWriter.unfinished(node.settings().pgpass()),
+            AtomicWriter.unfinished(control.resolve("rebuild")));
     // The guardian may be writing one of its files at this moment.
     var others =
         List.of(

@@ -24,7 +24,8 @@ class OwnedFileTest {
       var seen = watch.poll(10, TimeUnit.SECONDS).pollEvents();
       assertThat(seen)
           .first()
-          .satisfies(it -> assertThat(it.context()).hasToString(OwnedFile.UNFINISHED + "written"));
+          .satisfies(
+              it -> assertThat(it.context()).hasToString(AtomicWriter.UNFINISHED + "written"));
     }
     assertThat(dataDir).isDirectoryContaining(file::equals);
     assertThat(file).hasContent("1");
@@ -32,12 +33,12 @@ class OwnedFileTest {
 
   @Test
   void whatAnAgentLeftThatWasKilledIsWrittenOver() throws IOException {
-    Files.writeString(dataDir.resolve(OwnedFile.UNFINISHED + "written"), "half");
+    Files.writeString(dataDir.resolve(AtomicWriter.UNFINISHED + "written"), "half");
     var file = Files.writeString(dataDir.resolve("written"), "1");
     assertThat(OwnedFile.replace(file, text("2"), dataDir)).isTrue();
     assertThat(OwnedFile.replace(file, text("2"), dataDir)).isFalse();
     assertThat(file).hasContent("2");
-    assertThat(dataDir).isDirectoryNotContaining("glob:**" + OwnedFile.UNFINISHED + "*");
+    assertThat(dataDir).isDirectoryNotContaining("glob:**" + AtomicWriter.UNFINISHED + "*");
   }
 
   @Test
@@ -46,7 +47,7 @@ class OwnedFileTest {
     Files.createFile(taken.resolve("file"));
     assertThatThrownBy(() -> OwnedFile.replacePrivate(taken, text("secret"), dataDir))
         .isInstanceOf(IOException.class);
-    assertThat(dataDir).isDirectoryNotContaining("glob:**" + OwnedFile.UNFINISHED + "*");
+    assertThat(dataDir).isDirectoryNotContaining("glob:**" + AtomicWriter.UNFINISHED + "*");
   }
 
   private static byte[] text(String text) {

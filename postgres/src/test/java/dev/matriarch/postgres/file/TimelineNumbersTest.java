@@ -53,13 +53,13 @@ class TimelineNumbersTest {
     look(owner, seen, others);
     assertThat(others).isEmpty();
     assertThat(seen).hasSize(WANTED - 2);
-    assertThat(wal).isDirectoryNotContaining("glob:**" + OwnedFile.UNFINISHED + "*");
+    assertThat(wal).isDirectoryNotContaining("glob:**" + AtomicWriter.UNFINISHED + "*");
   }
 
   @Test
   void fileThatHasComeFromElsewhereIsNotReplaced() throws Exception {
     var file = Files.writeString(wal.resolve("00000002.history"), "1\t0/1\tr\n");
-    assertThatThrownBy(() -> DurableFiles.createFor(FileOwner.like(wal), file, ""))
+    assertThatThrownBy(() -> AtomicWriter.at(file).ownedBy(FileOwner.like(wal)).createEmpty())
         .isInstanceOf(FileAlreadyExistsException.class);
     assertThat(file).hasContent("1\t0/1\tr");
   }
@@ -68,7 +68,7 @@ class TimelineNumbersTest {
   void historyThatWasNotWholeWhenTheAgentWasKilledGoesWithTheOthers() throws Exception {
     Files.writeString(dir.resolve("control/reserved-timelines"), "4\n2\n3\n");
     Files.createFile(wal.resolve("00000002.history"));
-    Files.createFile(OwnedFile.unfinished(wal.resolve("00000003.history")));
+    Files.createFile(AtomicWriter.unfinished(wal.resolve("00000003.history")));
     PgFixture.assertDone(new TimelineNumbers(dir.resolve("data"), dir.resolve("control")).clear());
     assertThat(wal).isEmptyDirectory();
   }

@@ -1,13 +1,10 @@
 package dev.matriarch.app.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.demo.DemoCluster.DemoNode;
 import dev.matriarch.testkit.ClusterView;
-import java.io.IOException;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -17,12 +14,11 @@ final class DemoAgents implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   private final List<DemoNode> nodes;
-  private final ObjectMapper json = new ObjectMapper();
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(TIMEOUT).build();
+  private final AgentClient client;
 
   DemoAgents(List<DemoNode> nodes) {
     this.nodes = List.copyOf(nodes);
+    client = new AgentClient(nodes.stream().map(DemoNode::rest).toList());
   }
 
   /** The first of the nodes that calls itself the primary. */
@@ -56,27 +52,15 @@ final class DemoAgents implements AutoCloseable {
     return among.stream()
         .flatMap(node -> get(node, path).stream())
         .findFirst()
-        .orElse(json.missingNode());
+        .orElse(MissingNode.getInstance());
   }
 
-  /** Empty unless the agent answers with status 200. */
   private Optional<JsonNode> get(DemoNode node, String path) {
-    var request = HttpRequest.newBuilder(node.rest().resolve(path)).timeout(TIMEOUT).build();
-    try {
-      var response = http.send(request, BodyHandlers.ofString());
-      return response.statusCode() == 200
-          ? Optional.of(json.readTree(response.body()))
-          : Optional.empty();
-    } catch (IOException down) {
-      return Optional.empty();
-    } catch (InterruptedException stop) {
-      Thread.currentThread().interrupt();
-      return Optional.empty();
-    }
+    return client.getJson(node.rest(), path, TIMEOUT);
   }
 
   @Override
   public void close() {
-    http.shutdownNow();
+    client.close();
   }
 }

@@ -312,7 +312,8 @@ public final class AgentClient implements AutoCloseable {
                   method, BodyPublishers.ofString(ResponseJson.MAPPER.writeValueAsString(body)));
 
       var response = http.send(request.build(), true, BodyHandlers.ofString());
-      return new Reply(response.statusCode(), response.body(), response.headers().firstValue(REFUSAL_HEADER));
+      return new Reply(
+          response.statusCode(), response.body(), response.headers().firstValue(REFUSAL_HEADER));
     } catch (SSLHandshakeException failure) {
       throw new CliFailure(
           "%s: %s. The request was not executed.".formatted(to, reason(failure, patience)));
@@ -437,7 +438,12 @@ public final class AgentClient implements AutoCloseable {
   }
 
   private Optional<JsonNode> getJson(URI agent, String path) {
-    return body(ask(agent, path, READ_TIMEOUT, false));
+    return getJson(agent, path, READ_TIMEOUT);
+  }
+
+  /** One attempt at one agent; empty unless it responds with status 200. */
+  public Optional<JsonNode> getJson(URI agent, String path, Duration timeout) {
+    return body(ask(agent, path, timeout, false));
   }
 
   private static Optional<JsonNode> body(Answer answer) {
@@ -460,7 +466,8 @@ public final class AgentClient implements AutoCloseable {
       }
       return response.statusCode() == 200
           ? new Answer.Received(ResponseJson.MAPPER.readTree(response.body()))
-          : new Answer.Failed("HTTP status " + response.statusCode(), false, Optional.of(response.statusCode()));
+          : new Answer.Failed(
+              "HTTP status " + response.statusCode(), false, Optional.of(response.statusCode()));
     } catch (JsonProcessingException noJson) {
       return new Answer.Failed(
           "the response is not valid JSON. Check that this is the address of an agent.", false);

@@ -18,10 +18,12 @@ import java.util.regex.Pattern;
  * An HTTP server that replays recorded agent responses, and returns 503 for other paths. In a
  * response, {@code http://AGENT} becomes its own URL and {@code ORDERS} the number of change
  * requests so far. A response may begin with a status ({@code 409 too late}), and a path with a
- * method ({@code PUT /config}). A refusal code follows the status in brackets. Status 000 closes the connection.
+ * method ({@code PUT /config}). A refusal code follows the status in brackets. Status 000 closes
+ * the connection.
  */
 final class RecordedAgent implements AutoCloseable {
-  private static final Pattern STATUS = Pattern.compile("(\\d{3}) (?:\\[(\\w+)] )?(.*)", Pattern.DOTALL);
+  private static final Pattern STATUS =
+      Pattern.compile("(\\d{3}) (?:\\[(\\w+)] )?(.*)", Pattern.DOTALL);
 
   private final HttpServer server;
   private final Map<String, String> recorded;
@@ -51,13 +53,13 @@ final class RecordedAgent implements AutoCloseable {
     var said = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
     var path = exchange.getRequestURI().getPath();
     var method = exchange.getRequestMethod();
+    var body = recorded.getOrDefault(method + " " + path, recorded.getOrDefault(path, "503 null"));
     if (!method.equals("GET")) {
       posted.add("%s %s".formatted(exchange.getRequestURI(), said));
       recorded.putAll(changes.getOrDefault(path, Map.of()));
       Optional.ofNullable(exchange.getRequestHeaders().getFirst("Authorization"))
           .ifPresent(authorized::add);
     }
-    var body = recorded.getOrDefault(method + " " + path, recorded.getOrDefault(path, "503 null"));
     if (body.startsWith("000")) {
       exchange.close();
       return;

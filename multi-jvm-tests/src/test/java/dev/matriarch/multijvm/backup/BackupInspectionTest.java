@@ -49,8 +49,8 @@ class BackupInspectionTest extends WithPgBackRest {
         .contains("| good", "Hole: WAL segment " + lost)
         .containsPattern("Restorable: \\S+Z to ");
     assertThat(node.operate("backup", "--list", "-f", "json")).contains("\"hole\":\"" + lost);
-    assertThatThrownBy(() -> node.operate("backup", "--test"))
-        .hasMessageContainingAll("status 1", "the replay ended early");
+    assertThatThrownBy(() -> node.operate("backup", "--test", "-f", "json"))
+        .hasMessageContainingAll("status 1", "\"state\":\"failed\"", "the replay ended early");
     assertThat(node.operate("list")).contains("reports a failed restore test on node1");
 
     var server = suspendedTest(node);

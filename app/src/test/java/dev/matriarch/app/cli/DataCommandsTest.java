@@ -1,0 +1,161 @@
+package dev.matriarch.app.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the commands for the cluster's data request, and what they print for scripts. */
+final class DataCommandsTest {
+  private static final String CLUSTER =
+      """
+      {"scope": "main", "members": [
+        {"name": "db1", "role": "leader", "state": "running", "host": "h", "api_url": "http://AGENT",
+         "backup": {"job": {"id": 7, "state": "done", "percent": 100, "label": "1F"}}}]}\
+      """;
+
+  private static final String READY =
+      """
+      {"step": "ready", "to": "latest", "backup": "1F", "directory": "/d", "port": 5432}\
+      """;
+
+  private final InputStream terminal = System.in;
+
+  @AfterEach
+  void giveTheTerminalBack() {
+    System.setIn(terminal);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "restore --to latest, n, false, false",
+    "restore --to latest, y, false, false",
+    "restore --to latest --replace-data, n, false, false",
+    "restore --to latest --replace-data, y, true, false",
+    "restore main --to latest --replace-data --force, n, true, false",
+    "restore --replace-data, y, true, false",
+    "restore --confirm --force, n, true, false",
+    "restore --force, y, false, false",
+    "restore --to latest --force, n, true, true"
+  })
+  void restoredDataReplacesTheClustersOnlyOnRequest(
+      String words, String answer, boolean replaces, boolean warns) throws IOException {
+    try (var agent = agent(Map.of("/restore", READY))) {
+      System.setIn(new ByteArrayInputStream((answer + "\n").getBytes(StandardCharsets.UTF_8)));
+      var invoked = run(agent, words);
+      assertThat(steps(agent, "confirm")).hasSize(replaces ? 1 : 0);
+      assertThat(invoked.err().contains("deprecated")).isEqualTo(warns);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', false",
+    "--replace-data, false",
+    "--replace-data --force, true",
+    "--force, true"
+  })
+  void aNewRestoreIsConfirmedInAdvanceOnlyWithoutAPrompt(String options, boolean isConfirmed)
+      throws IOException {
+    try (var agent = agent(Map.of("/restore", "{}"))) {
+      run(agent, "restore --to latest " + options);
+      assertThat(steps(agent, "begin"))
+          .singleElement()
+          .asString()
+          .contains("\"confirm\":" + isConfirmed);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "restore other --to latest --replace-data --force, 1, 'cluster main, not other'",
+    "upgrade other --to 18 --force, 1, 'cluster main, not other'",
+    "accept-data other db1 --force, 1, does not exist in cluster main",
+    "accept-data main --force, 1, specify at least one member",
+    "restore --replace-data --abort, 2, can be combined",
+    "restore --to latest --confirm, 2, can be combined",
+    "restore --to latest -f tsv, 2, --format"
+  })
+  void aMistakeSendsNoRequest(String words, int status, String error) throws IOException {
+    try (var agent = agent(Map.of())) {
+      var invoked = run(agent, words);
+      assertThat(invoked.status()).isEqualTo(status);
+      assertThat(invoked.err()).contains(error);
+      assertThat(agent.posted()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          backup | /backup | 202 {"member": "db1", "id": 7} | 0 | /label | "1F"
+          backup --if-leader | /backup | not the leader | 0 | /state | "skipped"
+          backup --list | /list-backups | {"stanza": "s"} | 0 | /stanza | "s"
+          restore | /restore | {} | 0 | '' | {}
+          restore | /restore | {"step": "ready"} | 0 | /member | "db1"
+          restore | /restore | {"step": "failed", "error": "why"} | 1 | /error | "why"
+          restore --finish --force | /restore | {"directories": ["/d"]} | 0 | /deleted/db1 | ["/d"]
+          upgrade | /upgrade | {} | 0 | '' | {}
+          upgrade --to 18 --check | /upgrade | {"step": "checked", "to": 18} | 0 | /to | 18
+          show-config | /config | {"ttl": 30} | 0 | /ttl | 30
+          version main | /patroni | {"server_version": 170002} | 0 | /members/0/postgresql | "17.2"
+          """)
+  void standardOutputHasOneJsonObject(
+      String words, String path, String response, int status, String pointer, String value)
+      throws IOException {
+    try (var agent = agent(Map.of(path, response))) {
+      var invoked = run(agent, words + " -f json");
+      assertThat(invoked.status()).as(invoked.err()).isEqualTo(status);
+      assertThat(onlyJson(invoked.out()).at(pointer)).hasToString(value);
+    }
+  }
+
+  @Test
+  void yamlHasTheSameFields() throws IOException {
+    try (var agent = agent(Map.of("/restore", READY))) {
+      assertThat(run(agent, "restore -f yaml").out()).startsWith("member: db1\nstep: ready\n");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"412 [try_again] not yet", "412 not yet. Try again when it is."})
+  void aBackupWaitsOutATemporaryRefusal(String refusal) throws IOException {
+    try (var agent = agent(Map.of("/backup", refusal))) {
+      agent.after("/backup", Map.of("/backup", "202 {\"member\": \"db1\", \"id\": 7}"));
+      assertThat(run(agent, "backup").out()).startsWith("  not yet\n").contains("Success");
+    }
+  }
+
+  private static JsonNode onlyJson(String text) throws IOException {
+    return new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS).readTree(text);
+  }
+
+  private static List<String> steps(RecordedAgent agent, String step) {
+    return agent.posted().stream().filter(it -> it.contains("\"step\":\"" + step)).toList();
+  }
+
+  private static RecordedAgent agent(Map<String, String> responses) throws IOException {
+    var all = new HashMap<>(responses);
+    all.put("/cluster", CLUSTER);
+    return RecordedAgent.start(all);
+  }
+
+  private static Invoked run(RecordedAgent agent, String words) {
+    return Invoked.run((words + " --url " + agent.url()).split(" +", -1));
+  }
+}

@@ -303,6 +303,44 @@ class WireMessageTest {
     assertThat(bytes(new Election.Deliver(promise)).length).isLessThan((int) (frame / 2));
   }
 
+  /** A cluster that keeps failing over fills its history with error messages. */
+  @Test
+  void aHistoryWithLongReasonsAndNamesFitsIntoHalfAFrameAndKeepsItsNewestEntries() {
+    var leader = new NodeId("n".repeat(63));
+    var entries = new ArrayList<HistoryEntry>();
+    for (var it : record(ClusterRecord.HISTORY_MAX).history()) {
+      entries.add(
+          new HistoryEntry(
+              it.term(),
+              it.timeline(),
+              it.fork(),
+              leader,
+              it.at(),
+              "the leader is lost: " + "ü".repeat(200),
+              it.parent(),
+              it.parentEnd(),
+              it.course()));
+    }
+    var record =
+        new RecordChange.Replace(Long.MAX_VALUE, "8002", 17, 1, List.of(A, B))
+            .apply(record(1).withHistory(entries))
+            .withHistory(entries);
+    var frame =
+        kit.system()
+            .settings()
+            .config()
+            .getBytes("pekko.remote.artery.advanced.maximum-frame-size");
+    var accept = new ElectionMessage.Accept(new VersionedRecord(VERSION, record));
+    assertThat(bytes(new Election.Deliver(accept)).length).isLessThan((int) (frame / 2));
+    assertThat(record.history()).hasSizeGreaterThan(100).endsWith(entries.getLast());
+  }
+
+  @Test
+  void anOrdinaryHistoryKeepsAllItsEntries() {
+    var entries = record(ClusterRecord.HISTORY_MAX).history();
+    assertThat(record(1).withHistory(entries).history()).isEqualTo(entries);
+  }
+
   /** A fraction takes nine bytes on the wire, and four as JSON. */
   @Test
   void theLargestDynamicConfigurationFitsIntoTheOtherHalfOfAFrame() {

@@ -28,8 +28,8 @@ import java.util.stream.Stream;
  * @param outgoing the old voters during a membership change. A quorum then needs a majority of both
  *     sets, as in Raft's joint consensus
  * @param sync the synchronous set; empty in asynchronous mode
- * @param history the last {@link #HISTORY_MAX} leaderships that began a timeline in this
- *     generation, oldest first
+ * @param history the last leaderships that began a timeline in this generation, oldest first; at
+ *     most {@link #HISTORY_MAX}
  * @param ttlMs the length of the lease in milliseconds
  * @param systemIdentifier of the database cluster; empty until it has been initialized
  * @param config the dynamic configuration, as JSON values
@@ -53,6 +53,12 @@ public record ClusterRecord(
 
   /** Keeps the record, which is sent as one message, well below the maximum message size. */
   public static final int HISTORY_MAX = 500;
+
+  /**
+   * With the history of earlier generations, half of a message; the other half is for the dynamic
+   * configuration. It is reached first only if the reasons or the names are long.
+   */
+  private static final int HISTORY_BYTES_MAX = 106 << 10;
 
   public ClusterRecord {
     history =
@@ -262,6 +268,7 @@ public record ClusterRecord(
         Optional.of(list));
   }
 
+  /** Drops the oldest entries that do not fit. */
   public ClusterRecord withHistory(List<HistoryEntry> entries) {
     return new ClusterRecord(
         term,
@@ -271,7 +278,7 @@ public record ClusterRecord(
         voters,
         outgoing,
         sync,
-        entries,
+        HistoryEntry.newest(entries, HISTORY_BYTES_MAX),
         ttlMs,
         systemIdentifier,
         config,

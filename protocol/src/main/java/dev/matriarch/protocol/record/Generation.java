@@ -14,7 +14,8 @@ import java.util.Optional;
  * @param holders the members that had the data when it was accepted
  * @param lastTimeline every leader of this generation has a higher timeline, and none before it has
  * @param formerIdentifiers the system identifiers of the earlier generations, oldest first
- * @param formerHistory the newest history entries of the earlier generations; only for display
+ * @param formerHistory the newest history entries of the earlier generations, for display and for a
+ *     restore to their time
  */
 public record Generation(
     long id,
@@ -28,6 +29,7 @@ public record Generation(
   public static final long NONE = 0;
 
   private static final int FORMER_HISTORY_MAX = 100;
+  private static final int FORMER_HISTORY_BYTES_MAX = 20 << 10;
 
   public Generation {
     holders = List.copyOf(holders);
@@ -35,6 +37,12 @@ public record Generation(
     var excess = Math.max(0, formerHistory.size() - FORMER_HISTORY_MAX);
     formerHistory =
         formerHistory.stream().skip(excess).map(it -> it.withSummary(Optional.empty())).toList();
+  }
+
+  /** The {@link #formerHistory} of the generation that replaces that of this record. */
+  static List<HistoryEntry> inherited(ClusterRecord record) {
+    var entries = record.wholeHistory().stream().map(it -> it.withSummary(Optional.empty()));
+    return HistoryEntry.newest(entries.toList(), FORMER_HISTORY_BYTES_MAX);
   }
 
   /** The reason that the history gives for the first leader. */

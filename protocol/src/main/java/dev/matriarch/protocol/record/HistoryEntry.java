@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -40,6 +41,14 @@ public record HistoryEntry(
   /** How the reason of a forced election begins. */
   public static final String FORCED = "forced, commits may be lost: ";
 
+  /** Elections need the latest forks, however long their reasons are. */
+  private static final int KEPT_MIN = 10;
+
+  /** What an entry and its summary take in a message, without their texts. */
+  private static final int FIELDS_BYTES = 136;
+
+  private static final int SUMMARY_BYTES = 200;
+
   /** With an unknown parent. */
   public HistoryEntry(
       long term, int timeline, Lsn fork, NodeId leader, Optional<String> at, String reason) {
@@ -69,6 +78,30 @@ public record HistoryEntry(
 
   public boolean beginsGeneration() {
     return reason.startsWith(REPLACEMENT);
+  }
+
+  /**
+   * The newest entries that fit into this many bytes of a message, and at least {@link #KEPT_MIN}.
+   * Reasons and member names have no fixed length.
+   */
+  static List<HistoryEntry> newest(List<HistoryEntry> entries, int bytes) {
+    var kept = 0;
+    var left = bytes;
+    for (var entry : entries.reversed()) {
+      left -= entry.bytesAtMost();
+      if (left < 0 && kept >= KEPT_MIN) {
+        break;
+      }
+      kept++;
+    }
+    return entries.subList(entries.size() - kept, entries.size());
+  }
+
+  private int bytesAtMost() {
+    var texts = leader.value() + reason + course.map(FailoverSummary::state).orElse("");
+    return FIELDS_BYTES
+        + texts.chars().map(it -> it < 0x80 ? 1 : 3).sum() // UTF-8
+        + (course.isPresent() ? SUMMARY_BYTES : 0);
   }
 
   public HistoryEntry withFork(Lsn newFork, String newAt) {

@@ -226,7 +226,8 @@ public sealed interface RecordChange {
               record.ttlMs(),
               Optional.of(systemIdentifier),
               record.config(),
-              Optional.of(new Generation(id, major, holders, last, former, record.wholeHistory())),
+              Optional.of(
+                  new Generation(id, major, holders, last, former, Generation.inherited(record))),
               record.members())
           .resumed();
     }

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.etcd.key;
 
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.FailoverSummary;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.RecordChange;
@@ -9,10 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Converts the history key, which has a row for each timeline before the newest.
+ * Converts the history key, which has a row for each recent timeline before the newest.
  *
  * <p>Patroni takes the number after the last row for the current timeline. A skipped timeline
  * therefore gets a row too, with the same fork as the row before it.
@@ -44,7 +46,7 @@ public final class HistoryRows {
       return rows;
     }
     var all = new ArrayList<HistoryRow>();
-    for (int left = way.firstKey(); left < forked.timeline(); left++) {
+    for (int left = oldestKept(way); left < forked.timeline(); left++) {
       var row = row(left, way.floorEntry(left).getValue(), rows);
       all.add(
           left < forked.timeline() - 1 || row.at().isPresent()
@@ -57,6 +59,20 @@ public final class HistoryRows {
                   Optional.of(self)));
     }
     return all;
+  }
+
+  /**
+   * The key is written as a whole, so it keeps as many forks as a record does. It begins with a
+   * real ancestor, not with a skipped number, which would be taken for a parent.
+   */
+  private static int oldestKept(SortedMap<Integer, Lsn> way) {
+    var forks = way.values().stream().distinct().toList();
+    var oldest = forks.get(Math.max(0, forks.size() - ClusterRecord.HISTORY_MAX));
+    return way.entrySet().stream()
+        .filter(it -> it.getValue().equals(oldest))
+        .findFirst()
+        .orElseThrow()
+        .getKey();
   }
 
   /**

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.timeline.WalLoss;
@@ -44,6 +45,22 @@ class HistoryRowsTest {
         .extracting(HistoryRow::timeline, HistoryRow::fork, HistoryRow::leader)
         .containsExactly(
             tuple(1, new Lsn(100), Optional.empty()), tuple(2, new Lsn(300), Optional.of(SELF)));
+  }
+
+  @Test
+  void onlyTheNewestForksAreKeptAndTheOldestOfThemHasItsRealParent() {
+    var way = new TreeMap<Integer, Lsn>();
+    for (var timeline = 1; timeline < 2000; timeline += 2) {
+      way.put(timeline, new Lsn(timeline * 100L));
+    }
+
+    var rows = written(List.of(), 2001, 1999, way);
+    var entries = HistoryRows.entries(rows, Map.of());
+
+    assertThat(rows).hasSize(2 * ClusterRecord.HISTORY_MAX);
+    assertThat(entries).hasSize(ClusterRecord.HISTORY_MAX);
+    assertThat(entries.getFirst().parent()).contains(1001);
+    assertThat(WalLoss.fork(1001, 2001, entries)).contains(new Lsn(100_100));
   }
 
   @Test

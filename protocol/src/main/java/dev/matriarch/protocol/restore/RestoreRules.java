@@ -12,6 +12,7 @@ import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -82,7 +83,7 @@ public final class RestoreRules {
   public static Optional<Timelines> timelines(ClusterRecord record, RestoreTarget target) {
     var first = 1;
     var previous = Optional.<HistoryEntry>empty();
-    for (var entry : record.wholeHistory()) {
+    for (var entry : unbrokenHistory(record)) {
       var began = entry.at().flatMap(ScheduledTime::instant);
       var isLater = began.filter(it -> !target.isAfter(it)).isPresent();
       if (isLater && previous.isEmpty() && record.generation().isPresent()) {
@@ -98,6 +99,12 @@ public final class RestoreRules {
       previous = Optional.of(entry);
     }
     return Optional.of(new Timelines(first, record.timeline(), true));
+  }
+
+  /** Once the entry that began this generation is dropped, the end of the one before is unknown. */
+  private static List<HistoryEntry> unbrokenHistory(ClusterRecord record) {
+    var own = record.history();
+    return own.isEmpty() || own.getFirst().beginsGeneration() ? record.wholeHistory() : own;
   }
 
   /** The newest good backup that was complete at the target. */

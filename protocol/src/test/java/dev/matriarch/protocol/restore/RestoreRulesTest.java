@@ -73,6 +73,17 @@ class RestoreRulesTest {
     assertThat(RestoreRules.timelines(FIRST, early)).contains(new Timelines(1, 2, true));
   }
 
+  @Test
+  void aTimeInAnEarlierGenerationIsRefusedOnceTheHistoryHasDroppedItsEnd() {
+    var record = restored(FIRST, 13, 3);
+    for (var count = 1; count <= ClusterRecord.HISTORY_MAX; count++) {
+      record = led(record, 13 + count, 4);
+    }
+    assertThat(RestoreRules.timelines(record, RestoreTarget.parse("2027-03-14 02:30Z"))).isEmpty();
+    assertThat(RestoreRules.timelines(record, RestoreTarget.parse("2027-03-14 04:30Z")))
+        .contains(new Timelines(1, record.timeline(), true));
+  }
+
   @ParameterizedTest
   @CsvSource({
     "2027-03-14 02:00, has no time zone",

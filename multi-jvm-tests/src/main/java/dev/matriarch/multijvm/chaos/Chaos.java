@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -43,7 +44,15 @@ import picocli.CommandLine.Spec;
     })
 final class Chaos extends ClusterProgram {
   private static final Set<String> LIFE_OPTIONS =
-      Set.of("--life", "--minutes", "--seed", "--rounds", "--print", "--steps");
+      Set.of(
+          "--life",
+          "--minutes",
+          "--seed",
+          "--rounds",
+          "--print",
+          "--steps",
+          "--megabytes",
+          "--timelines");
 
   private static final Set<String> SWEEP_OPTIONS =
       Set.of(
@@ -171,6 +180,8 @@ final class Chaos extends ClusterProgram {
       description = "with --sweep: the pgBackRest repository: none (default), working or hanging")
   private String repository = "none";
 
+  @Mixin private MileageOptions mileageOptions = new MileageOptions();
+
   @Spec private CommandSpec command = CommandSpec.create();
 
   private Chaos() {}
@@ -193,8 +204,10 @@ final class Chaos extends ClusterProgram {
     if (life) {
       return life();
     }
-    if (!steps.isEmpty()) {
-      throw wrong("--steps requires --life");
+    for (var option : List.of("--steps", "--megabytes", "--timelines")) {
+      if (isGiven(option)) {
+        throw wrong(option + " requires --life");
+      }
     }
     var out = out();
     if (print > 0) {
@@ -256,14 +269,28 @@ final class Chaos extends ClusterProgram {
 
   private int life() {
     allowOnly(LIFE_OPTIONS, "--life");
-    var schedule =
+    var timelines = mileageOptions.steps(this);
+    if (timelines.isPresent()
+        && Stream.of("--steps", "--minutes", "--rounds").anyMatch(this::isGiven)) {
+      throw wrong("--timelines cannot be used with --steps, --minutes or --rounds");
+    }
+    var planned =
         steps.isEmpty() ? LifeStep.schedule(seed, Math.min(rounds, 100_000)) : namedSteps();
+    var mileage = mileageOptions.mileage(this);
+    var schedule =
+        mileage
+            .map(it -> MileageOptions.fitting(timelines.orElse(planned), it, this))
+            .orElse(planned);
     if (print > 0) {
       schedule.stream().limit(print).map(LifeStep::option).forEach(this::say);
       return 0;
     }
-    var time = steps.isEmpty() ? Duration.ofMinutes(minutes) : Duration.ofDays(365);
-    var problem = new LifeRun(seed, this::sayNow).run(schedule, time);
+    var time =
+        steps.isEmpty() && timelines.isEmpty() ? Duration.ofMinutes(minutes) : Duration.ofDays(365);
+    var run = new LifeRun(seed, this::sayNow);
+    mileage.ifPresent(run::measureWith);
+    var problem = run.run(schedule, time);
+    mileage.ifPresent(it -> say(System.lineSeparator() + it.summary()));
     say(problem.map("PROBLEM "::concat).orElse("all is well"));
     return problem.isEmpty() ? 0 : 1;
   }

@@ -50,6 +50,7 @@ public final class TestCluster implements AutoCloseable {
   /** The numbers in the {@link Network} of the hosts that were added or moved. */
   private final Map<JvmNode, Integer> numbers = new HashMap<>();
 
+  private int largeMegabytes;
   private boolean byEtcd;
   private final Thread lastResort = new Thread(this::end, "end-cluster");
   private final Reaper reaper;
@@ -248,6 +249,20 @@ public final class TestCluster implements AutoCloseable {
     return folder;
   }
 
+  /** Announces a table of this size, for which disks and timeouts allow. */
+  public void expectLargeTable(int megabytes) {
+    largeMegabytes = megabytes;
+  }
+
+  public int largeMegabytes() {
+    return largeMegabytes;
+  }
+
+  /** The additional timeout for work that copies the large table: 10 MB a second. */
+  public Duration copyTime() {
+    return Duration.ofSeconds(largeMegabytes / 10);
+  }
+
   /** Creates a directory in {@link #folder} that belongs to the user {@code postgres}. */
   public Path directory(String name) {
     var directory = folder.resolve(name);
@@ -381,7 +396,7 @@ public final class TestCluster implements AutoCloseable {
       var expected = count;
       await(
           "%d running servers among %s".formatted(expected, servers),
-          TIMEOUT,
+          TIMEOUT.plus(copyTime()),
           () -> servers.stream().filter(it -> it.rest().get("/health").ok()).count() >= expected);
     }
   }

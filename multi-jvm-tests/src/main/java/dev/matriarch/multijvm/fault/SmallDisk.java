@@ -132,6 +132,12 @@ public final class SmallDisk {
     OsProcess.run(List.of("rm", "-f", ballast(1), ballast(2)));
   }
 
+  /** Frees the blocks of deleted files in the image. They are free only after a journal commit. */
+  public void trim() {
+    require("sync", "--file-system", mount.toString());
+    require("fstrim", mount.toString());
+  }
+
   /** Blocks all writes until {@link #thaw}. */
   public synchronized void freeze() {
     if (!broken && freezes++ == 0) {

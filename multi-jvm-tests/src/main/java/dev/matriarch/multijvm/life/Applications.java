@@ -22,7 +22,8 @@ final class Applications implements AutoCloseable {
   /** The test's own superuser, whose password does not change. */
   static final String ADMINISTRATOR = "dba";
 
-  private static final String ROLE = "app";
+  static final String ROLE = "app";
+
   private static final RowWriter.Plan PLAN =
       new RowWriter.Plan(
           "life", Duration.ofSeconds(5), Duration.ofMillis(50), Duration.ofMillis(200));

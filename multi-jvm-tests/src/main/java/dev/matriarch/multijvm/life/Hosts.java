@@ -8,6 +8,7 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.cluster.Unpacked;
 import dev.matriarch.multijvm.cluster.VirtualIp;
 import dev.matriarch.multijvm.fault.SmallDisk;
+import dev.matriarch.multijvm.fault.Wipes;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.nio.file.Path;
@@ -29,7 +30,7 @@ final class Hosts {
   private static final String OLD_MINOR = "17.9";
 
   /** A restore requires 1 GB of free space. */
-  private static final String VOLUME = "2500M";
+  private static final int VOLUME_MB = 2500;
 
   private static final String DYNAMIC =
       """
@@ -73,7 +74,9 @@ final class Hosts {
   }
 
   private void provision(JvmNode node) {
-    disks.put(node, SmallDisk.onlyVolume(cluster, node, VOLUME));
+    // The image is sparse. A step leaves at most three copies of the data on it.
+    var megabytes = VOLUME_MB + 4L * cluster.largeMegabytes();
+    disks.put(node, SmallDisk.onlyVolume(cluster, node, megabytes + "M"));
     UncheckedFiles.write(
         pgBackRestFile(node),
         """
@@ -151,6 +154,17 @@ final class Hosts {
 
   SmallDisk disk(JvmNode node) {
     return Objects.requireNonNull(disks.get(node));
+  }
+
+  /** Returns the space of deleted files and removed members to the machine that runs the test. */
+  void releaseSpace() {
+    disks.forEach((node, disk) -> {
+      if (!cluster.nodes().contains(node)) {
+        UncheckedFiles.delete(node.dataDir());
+        Wipes.tidy(node);
+      }
+      disk.trim();
+    });
   }
 
   PgBouncers poolers() {

@@ -8,6 +8,7 @@ import dev.matriarch.multijvm.os.ChildProcess;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Faults from which the cluster must recover without an operator. */
 record Incidents(Life life) {
@@ -24,11 +25,22 @@ record Incidents(Life life) {
     life.hosts().powerOn(failOver());
   }
 
+  /** A failover that all agents survive. */
+  void partition() {
+    var cluster = life.cluster();
+    var former = failOver(it -> cluster.network().unplug(cluster.number(it)));
+    cluster.network().plug(cluster.number(former));
+  }
+
   /** Returns the former leader, whose host is off. */
   private JvmNode failOver() {
+    return failOver(life.hosts()::powerOff);
+  }
+
+  private JvmNode failOver(Consumer<JvmNode> fault) {
     var leader = life.leader();
     life.inspection().awaitForecast(life.anyMember(), true);
-    life.hosts().powerOff(leader);
+    fault.accept(leader);
     Await.until(
         "the failover that was forecast",
         TestCluster.TIMEOUT,

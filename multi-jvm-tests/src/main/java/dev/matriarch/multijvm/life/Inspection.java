@@ -35,7 +35,7 @@ record Inspection(TestCluster cluster, Terminal terminal) {
         () -> health.missing().or(this::missingSlot).or(this::missingPooler);
     Await.until(
         "a whole cluster",
-        RECOVERY,
+        RECOVERY.plus(cluster.copyTime()),
         () -> missing.get().isEmpty(),
         () -> "condition: " + missing.get().orElse(""));
   }
@@ -85,7 +85,7 @@ record Inspection(TestCluster cluster, Terminal terminal) {
     var runs = new ArrayList<List<String>>();
     Await.until(
         what,
-        TestCluster.TIMEOUT,
+        TestCluster.TIMEOUT.plus(cluster.copyTime()),
         () -> {
           runs.add(complaints(node));
           return expected.test(runs.getLast());
@@ -118,7 +118,7 @@ record Inspection(TestCluster cluster, Terminal terminal) {
                 .matches(
                     promisesFailover
                         ? ".* would be promoted, and no acknowledged commit would be lost(; its"
-                              + " cache .*)?"
+                            + " cache .*)?"
                         : ".* no (automatic )?failover.*"),
         forecast);
   }

@@ -22,10 +22,16 @@ public final class LifeRun {
   private final long seed;
   private final Consumer<String> say;
   private final List<LifeStep> begun = new ArrayList<>();
+  private Optional<Mileage> mileage = Optional.empty();
 
   public LifeRun(long seed, Consumer<String> say) {
     this.seed = seed;
     this.say = say;
+  }
+
+  /** Call it before {@link #run}. */
+  public void measureWith(Mileage measurement) {
+    mileage = Optional.of(measurement);
   }
 
   /**
@@ -38,21 +44,23 @@ public final class LifeRun {
     try (var cluster = TestCluster.asShipped(name, Network.Family.IPV4)) {
       say.accept("seed %d; commands and logs are in %s".formatted(seed, cluster.logs()));
       try {
-        live(cluster, steps, System.nanoTime() + time.toNanos());
-        return Optional.empty();
+        mileage.ifPresent(it -> cluster.expectLargeTable(it.megabytes()));
+        live(cluster, steps, time);
+        return mileage.flatMap(Mileage::problem);
       } catch (AssertionError | RuntimeException e) {
         return Optional.of(report(cluster, e));
       }
     }
   }
 
-  private void live(TestCluster cluster, List<LifeStep> steps, long end) {
+  private void live(TestCluster cluster, List<LifeStep> steps, Duration time) {
     var hosts = new Hosts(cluster);
     var terminal = new Terminal(cluster);
     cluster.startAll();
     var leader = cluster.awaitHealthy();
     hosts.poolers().startAll();
     hosts.createStanza(leader);
+    mileage.ifPresent(it -> it.createTable(cluster, leader));
     terminal.matriarch(leader, "backup --type full");
     try (var applications = new Applications(cluster, hosts)) {
       var life =
@@ -64,9 +72,12 @@ public final class LifeRun {
               new Inspection(cluster, terminal),
               new Random(seed));
       life.inspection().awaitWhole();
+      mileage.ifPresent(it -> it.start(life));
+      var end = System.nanoTime() + time.toNanos();
       for (var step : steps) {
         if (System.nanoTime() < end) {
           perform(step, life);
+          mileage.ifPresent(it -> it.sampleAfter(step, life));
         }
       }
       perform(LifeStep.LOSS_OF_ALL_DATA, life);
@@ -107,12 +118,16 @@ public final class LifeRun {
     }
     return begun.isEmpty()
         ? "in the setup: " + failure
-        : "in step %d, %s: %s%nTo replay: multi-jvm-tests/chaos --life --seed %d --steps %s"
-            .formatted(
-                begun.size(),
-                begun.getLast().option(),
-                failure,
-                seed,
-                begun.stream().map(LifeStep::option).collect(Collectors.joining(",")));
+        : "in step %d, %s: %s%nTo replay: multi-jvm-tests/chaos --life --seed %d %s"
+            .formatted(begun.size(), begun.getLast().option(), failure, seed, replayOptions());
+  }
+
+  private String replayOptions() {
+    var options = mileage.map(it -> it.options() + " ").orElse("");
+    return options.contains("--timelines")
+        ? options
+        : begun.stream()
+            .map(LifeStep::option)
+            .collect(Collectors.joining(",", options + "--steps ", ""));
   }
 }

@@ -51,6 +51,7 @@ public enum LifeStep implements Choice {
   CLUSTER_STOP,
   REBOOT_ALL,
   POWER_CUT,
+  PARTITION,
   LOSS_OF_ALL_DATA;
 
   private static final int STEPS_BETWEEN_POWER_CUTS = 4;
@@ -62,7 +63,7 @@ public enum LifeStep implements Choice {
   public static List<LifeStep> schedule(long seed, int length) {
     var random = new SplittableRandom(seed);
     var steps = new ArrayList<LifeStep>();
-    var deck = new ArrayList<>(EnumSet.complementOf(EnumSet.of(POWER_CUT, LOSS_OF_ALL_DATA)));
+    var deck = new ArrayList<>(EnumSet.complementOf(EnumSet.range(POWER_CUT, LOSS_OF_ALL_DATA)));
     while (steps.size() < length) {
       Collections.shuffle(deck, random);
       if (deck.contains(MAJOR_UPGRADE)) {
@@ -137,6 +138,7 @@ public enum LifeStep implements Choice {
       case CLUSTER_STOP -> new ClusterStop(life).run();
       case REBOOT_ALL -> incidents.rebootAll();
       case POWER_CUT -> incidents.powerCut();
+      case PARTITION -> incidents.partition();
       case LOSS_OF_ALL_DATA -> restores.lossOfAllData();
     }
   }

@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.life;
 
+import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -56,6 +57,8 @@ record Restores(Life life) {
       node.edit("\nbootstrap:\n", BOOTSTRAP);
     }
     life.cluster().nodes().forEach(life.hosts()::powerOn);
+    var cluster = life.cluster();
+    cluster.awaitPrimary(cluster.nodes(), TestCluster.TIMEOUT.plus(cluster.copyTime()));
     life.applications().discardSince(archived);
     life.matriarch("backup --type full");
   }

@@ -19,7 +19,6 @@ final class Terminal {
   private record Result(int status, String output) {}
 
   private final TestCluster cluster;
-  private final StringBuilder transcript = new StringBuilder();
 
   Terminal(TestCluster cluster) {
     this.cluster = cluster;
@@ -101,13 +100,15 @@ final class Terminal {
     var out = cluster.folder().resolve("output");
     UncheckedFiles.write(in, input);
     UncheckedFiles.write(out, "");
-    transcript.append("%tT %s%n".formatted(LocalTime.now(ZoneId.systemDefault()), line));
+    var transcript =
+        new StringBuilder("%tT %s%n".formatted(LocalTime.now(ZoneId.systemDefault()), line));
     try (var process = launch.reading(in).start(out)) {
-      return new Result(process.awaitExit(TIMEOUT), UncheckedFiles.read(out));
+      return new Result(
+          process.awaitExit(TIMEOUT.plus(cluster.copyTime())), UncheckedFiles.read(out));
     } finally {
       // The output of curl does not end with a newline.
       UncheckedFiles.read(out).lines().forEach(it -> transcript.append(it).append('\n'));
-      UncheckedFiles.write(cluster.logs().resolve("commands.log"), transcript.toString());
+      UncheckedFiles.append(cluster.logs().resolve("commands.log"), transcript.toString());
     }
   }
 }

@@ -25,7 +25,8 @@ class LifeTest {
     for (var seed = 0; seed < 50; seed++) {
       var steps = LifeStep.schedule(seed, 150);
       assertThat(steps)
-          .containsAll(EnumSet.complementOf(EnumSet.of(LifeStep.LOSS_OF_ALL_DATA)))
+          .containsAll(
+              EnumSet.complementOf(EnumSet.of(LifeStep.PARTITION, LifeStep.LOSS_OF_ALL_DATA)))
           .isNotEqualTo(LifeStep.schedule(seed + 1L, 150));
       assertThat(steps.subList(0, 10)).isEqualTo(LifeStep.schedule(seed, 10));
       for (var index = 0; index < steps.size(); index++) {

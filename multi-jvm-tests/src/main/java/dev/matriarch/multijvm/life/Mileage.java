@@ -1,0 +1,170 @@
+package dev.matriarch.multijvm.life;
+
+import dev.matriarch.multijvm.bench.result.Machine;
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.LargeTable;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.UncheckedFiles;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Gives a life a large table and a steady load, and samples the gauges after each step. It writes
+ * {@code mileage.tsv} and {@code mileage.md} beside the logs, so that a failed run has them too.
+ */
+public final class Mileage {
+  /** They then lie more than a minute apart, after which the agents forget a failover. */
+  private static final int TIMELINES_PER_FAILOVER = 20;
+
+  private static final int TIMELINES_PER_BACKUP = 100;
+
+  /** For WAL, backups and logs. */
+  private static final int OTHER_MEGABYTES = 5000;
+
+  private static final String CLUSTER = "cluster";
+
+  private final LargeTable table;
+  private final String options;
+  private final Samples samples = new Samples();
+  private Optional<SteadyLoad> load = Optional.empty();
+  private String machine = "";
+  private String summary = "";
+  private long begun;
+  private int steps;
+
+  /**
+   * Creates nothing yet.
+   *
+   * @param options the options of {@code chaos --life} that request it
+   */
+  public Mileage(int megabytes, String options) {
+    table = new LargeTable(megabytes, Math.max(1, megabytes / 10));
+    this.options = options;
+  }
+
+  /** Steps that begin this many timelines. None restarts an agent, which would hide a leak. */
+  public static List<LifeStep> throughTimelines(int count) {
+    var steps = new ArrayList<LifeStep>();
+    for (var number = 1; number <= count; number++) {
+      steps.add(number % TIMELINES_PER_FAILOVER == 2 ? LifeStep.PARTITION : LifeStep.SWITCHOVER);
+      if (number % TIMELINES_PER_BACKUP == 0) {
+        steps.add(LifeStep.BACKUP);
+      }
+    }
+    return steps;
+  }
+
+  /** The disk space that a life with this step needs: two or three copies for each member. */
+  public long megabytesFor(LifeStep step) {
+    var copies = step == LifeStep.MANUAL_UPGRADE || step == LifeStep.REVERTED_UPGRADE ? 3 : 2;
+    return 3L * copies * table.megabytes() + OTHER_MEGABYTES;
+  }
+
+  String options() {
+    return options;
+  }
+
+  int megabytes() {
+    return table.megabytes();
+  }
+
+  void createTable(TestCluster cluster, JvmNode leader) {
+    table.create(cluster, leader);
+    leader.executeSlow("GRANT ALL ON items TO PUBLIC");
+  }
+
+  /** Starts the load, which ends with the cluster. */
+  void start(Life life) {
+    var cluster = life.cluster();
+    var here = Machine.here();
+    var postgres = life.leader().query("SHOW server_version").getFirst();
+    machine =
+        new Machine(here.matriarch(), postgres, here.java(), here.kernel(), here.processors())
+            .text();
+    var servers =
+        cluster.nodes().stream().map(it -> life.hosts().poolers().target(it, Applications.ROLE));
+    var started = SteadyLoad.start(table, servers.toList());
+    cluster.whenItEnds(started::close, () -> {});
+    load = Optional.of(started);
+    begun = System.nanoTime();
+    UncheckedFiles.write(file(life, "tsv"), "seconds\tstep\ttimeline\tgauge\tof\tvalue\n");
+    var _ = started.takeLongestOutage();
+  }
+
+  /** Call it when the cluster is whole again. */
+  void sampleAfter(LifeStep step, Life life) {
+    var outage = (double) load.orElseThrow().takeLongestOutage().toMillis();
+    var leader = life.leader();
+    var timeline = life.cluster().awaitTimeline(leader);
+    var age = Duration.ofNanos(System.nanoTime() - begun);
+    var when = "%d\t%s\t%d".formatted(age.toSeconds(), step.option(), timeline);
+    for (var node : life.cluster().nodes()) {
+      add(life, when, node.name(), MemberGauges.of(node));
+    }
+    add(life, when, CLUSTER, MemberGauges.ofRecord(leader));
+    if (step == LifeStep.POWER_CUT || step == LifeStep.PARTITION) {
+      add(life, when, CLUSTER, Map.of(Gauge.FAILOVER, outage));
+    } else if (step == LifeStep.SWITCHOVER) {
+      add(life, when, CLUSTER, Map.of(Gauge.SWITCHOVER, outage));
+    }
+    steps++;
+    summary = summarize(age, timeline);
+    UncheckedFiles.write(file(life, "md"), summary);
+    life.hosts().releaseSpace();
+    // An outage that the release causes is not the next step's.
+    var _ = load.orElseThrow().takeLongestOutage();
+  }
+
+  private void add(Life life, String when, String owner, Map<Gauge, Double> values) {
+    var lines = new StringBuilder();
+    values.forEach((gauge, value) -> {
+      samples.add(gauge, owner, value);
+      lines.append(
+          String.format(Locale.ROOT, "%s\t%s\t%s\t%.1f\n", when, gauge.text, owner, value));
+    });
+    UncheckedFiles.append(file(life, "tsv"), lines.toString());
+  }
+
+  private static Path file(Life life, String type) {
+    return life.cluster().logs().resolve("mileage." + type);
+  }
+
+  private String summarize(Duration age, int timeline) {
+    return String.format(
+        Locale.ROOT,
+        """
+        `multi-jvm-tests/chaos --life %s`: %,d steps in %d minutes, up to timeline %,d.
+        The table has %,d MB, with one row on each page. Three clients tried %d transactions a second each \
+        through PgBouncer, and together committed %.0f a second, including all outages.
+        %s.
+
+        %s
+        """,
+        options,
+        steps,
+        age.toMinutes(),
+        timeline,
+        table.megabytes(),
+        SteadyLoad.TRANSACTIONS_PER_SECOND,
+        load.orElseThrow().commitsPerSecond(),
+        machine,
+        samples.table());
+  }
+
+  /** As Markdown; empty before the first step. */
+  public String summary() {
+    return summary;
+  }
+
+  /** What has not leveled off. */
+  Optional<String> problem() {
+    return Optional.of(samples.problems())
+        .filter(it -> !it.isEmpty())
+        .map(it -> "in the samples: " + String.join("; ", it));
+  }
+}

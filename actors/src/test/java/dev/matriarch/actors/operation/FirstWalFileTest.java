@@ -78,7 +78,7 @@ class FirstWalFileTest {
   }
 
   @Test
-  void itIsForTheFirstFileOnly() throws Exception {
+  void zeroFillingIsOffOnlyForTheFirstWalFile() throws Exception {
     file.look(node.state, EARLY);
     assertThat(configuration()).contains(OFF);
     file.look(node.state, DUE);
@@ -87,7 +87,7 @@ class FirstWalFileTest {
 
   /** A fenced server must not reload its configuration. */
   @Test
-  void aServerThatIsFencedIsLeftAlone() throws Exception {
+  void aFencedServerIsNotReconfigured() throws Exception {
     fence();
     node.end(new Learned.Closed());
     file.look(node.state, DUE);
@@ -100,7 +100,7 @@ class FirstWalFileTest {
   }
 
   @Test
-  void aPrimaryFillsItsFilesSoon() throws Exception {
+  void aPromotionTurnsZeroFillingOnAgain() throws Exception {
     node.lease(new LeaseView.Mine(Ballot.NONE, DUE, Samples.record(Samples.TIMELINE + 1)));
     node.see(Samples.standby());
     node.begins(Operation.PROMOTE);
@@ -111,7 +111,7 @@ class FirstWalFileTest {
   }
 
   @Test
-  void whatIsConfiguredStays() throws Exception {
+  void aConfiguredWalInitZeroIsKept() throws Exception {
     file.look(node(Map.of("wal_init_zero", "off")).state, DUE);
     var patience = System.nanoTime() + Duration.ofMillis(300).toNanos();
     while (System.nanoTime() < patience) {

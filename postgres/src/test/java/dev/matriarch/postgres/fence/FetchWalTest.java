@@ -50,7 +50,7 @@ class FetchWalTest {
   }
 
   @Test
-  void theOtherStandbysLogIsFetchedAndNoMore() throws Exception {
+  void onlyTheOtherStandbysWalIsFetched() throws Exception {
     var behind = c.fenced();
     a.execute("INSERT INTO t SELECT generate_series(2, 20000)");
     var ahead = b.fenced();
@@ -85,7 +85,7 @@ class FetchWalTest {
   }
 
   @Test
-  void whoHoldsEnoughFetchesNothing() throws Exception {
+  void aStandbyWithEnoughWalFetchesNothing() throws Exception {
     var own = c.fenced();
     a.execute("INSERT INTO t VALUES (2)");
     var ahead = b.fenced();
@@ -96,7 +96,7 @@ class FetchWalTest {
   }
 
   @Test
-  void whatTheSourceDoesNotHaveIsWaitedForAndThenTheStandbyIsFenced() throws Exception {
+  void aFetchOfWalThatTheSourceLacksTimesOutAndLeavesTheStandbyFenced() throws Exception {
     c.fenced();
     a.execute("INSERT INTO t VALUES (2)");
     var ahead = b.fenced();
@@ -121,7 +121,7 @@ class FetchWalTest {
   }
 
   @Test
-  void aFetchThatIsCalledOffLeavesTheStandbyFenced() throws Exception {
+  void aCanceledFetchLeavesTheStandbyFenced() throws Exception {
     c.fenced();
     var ahead = b.fenced();
     var beyond = new Position(1, new Lsn(ahead.position().lsn().bytes() + 1_000_000));

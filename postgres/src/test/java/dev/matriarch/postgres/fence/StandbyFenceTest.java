@@ -157,7 +157,7 @@ class StandbyFenceTest {
 
   /** After a restart it would have to replay all WAL since its last restartpoint. */
   @Test
-  void whileMuchIsReplayedTheStandbyGoesOn() throws Exception {
+  void aStandbyKeepsRunningWhileItReplaysABacklog() throws Exception {
     b.node.execute("SELECT pg_wal_replay_pause()");
     eventually(() -> b.startupWaitsFor().equals("RecoveryPause"));
     a.execute(
@@ -262,7 +262,7 @@ class StandbyFenceTest {
   }
 
   @Test
-  void nothingComesFromTheArchiveEither() throws Exception {
+  void aFencedStandbyRestoresNoWalFromTheArchive() throws Exception {
     var archive = Files.createDirectory(b.node.home().resolve("archive"));
     PgFixture.own(archive);
     b.node.configure("restore_command = 'cp \"%s/%%f\" \"%%p\"'".formatted(archive));
@@ -310,7 +310,7 @@ class StandbyFenceTest {
   }
 
   @Test
-  void aReceiverThatIsJustStartingDoesNotGetThrough() throws Exception {
+  void aStartingWalReceiverDoesNotPassTheFence() throws Exception {
     try (var writer = new SyncWriter(a, "b")) {
       for (var round = 0; round < 25; round++) {
         writer.awaitMore(1);

@@ -40,7 +40,7 @@ class GuardianClockTest {
   }
 
   @Test
-  void theDifferenceIsThatOfTheReadingThatTookLeast() {
+  void theClockOffsetComesFromTheFastestReading() {
     var paused = new Reading(1_000_000, 100_000, 1_007_000);
     var quick = new Reading(1_007_003, 107_000, 1_007_004);
 
@@ -78,7 +78,7 @@ class GuardianClockTest {
 
   /** A deadline in the host's uptime is hours ahead in the container's. */
   @Test
-  void aGuardianOfAnEarlierVersionThatWasMisledIsToldTheRightTime() throws Exception {
+  void anOlderGuardianWithAWrongDeadlineGetsTheRightOne() throws Exception {
     var misled = start(TestInstance.FIRST_GUARDIAN, TestInstance.in(Duration.ofHours(1)));
     misled.close();
 

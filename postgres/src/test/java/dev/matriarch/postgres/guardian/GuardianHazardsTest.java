@@ -167,7 +167,7 @@ class GuardianHazardsTest {
 
   /** Another member may be the leader by now, so there is no time for a clean shutdown. */
   @Test
-  void aServerOnAHostThatStoodStillBeyondTheDeadlineIsKilledAtOnce() throws Exception {
+  void aServerOnAHostThatWasFrozenBeyondTheDeadlineIsKilledAtOnce() throws Exception {
     try (var instance = TestInstance.create()) {
       var guardian = instance.primary();
       var writers = new Writers(instance);
@@ -208,7 +208,7 @@ class GuardianHazardsTest {
   }
 
   @Test
-  void aHungControlDiskKeepsNeitherTheAgentNorTheGuardian() throws Exception {
+  void aHungControlDiskBlocksNeitherTheAgentNorTheGuardian() throws Exception {
     try (var disk = FrozenDisk.make();
         var instance = TestInstance.create()) {
       var home =
@@ -263,7 +263,7 @@ class GuardianHazardsTest {
   }
 
   @Test
-  void aGuardianWhoseCpuOthersKeepBusyIsInTime() throws Exception {
+  void aGuardianOnABusyCpuMeetsItsDeadline() throws Exception {
     Assumptions.assumeTrue(Runtime.getRuntime().availableProcessors() > 1, "one for the others");
     try (var instance = TestInstance.create()) {
       var guardian = instance.primary();

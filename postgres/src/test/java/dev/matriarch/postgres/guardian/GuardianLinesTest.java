@@ -49,8 +49,7 @@ class GuardianLinesTest {
       """;
 
   @Test
-  void noLineIsCutOrJoinedWithAnotherWhenTheTimeIsOverWhileItIsRead()
-      throws IOException, InterruptedException {
+  void aReadTimeoutNeitherSplitsNorJoinsLines() throws IOException, InterruptedException {
     var process =
         new ProcessBuilder("timeout", "60", "bash", "-c", PROGRAM, TestInstance.GUARDIAN.toString())
             .redirectErrorStream(true)

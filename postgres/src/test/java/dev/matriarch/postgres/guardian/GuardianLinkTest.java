@@ -114,7 +114,7 @@ class GuardianLinkTest {
   }
 
   @Test
-  void aKilledGuardianIsNoticedWithoutAWordToIt() {
+  void aKilledGuardianIsNoticedWithoutWritingToIt() {
     assertThat(renew()).isTrue();
     signal("KILL", guardian.process());
     var began = now();
@@ -154,7 +154,7 @@ class GuardianLinkTest {
   }
 
   @Test
-  void aGuardianThatEndsWithPostgresIsNotMissed() {
+  void aGuardianThatExitsWithPostgresIsNotReportedAsLost() {
     signal("KILL", guardian.postmaster());
     var began = now();
     while (!guardian.hasExited()) {
@@ -167,7 +167,7 @@ class GuardianLinkTest {
   }
 
   @Test
-  void aGuardianThatReadsIsNeverTakenForDeaf() {
+  void aGuardianThatReadsItsPipeIsNeverReportedAsStuck() {
     var until = now().plusSeconds(3);
     while (now().compareTo(until) < 0) {
       assertThat(renew()).isTrue();
@@ -202,7 +202,7 @@ class GuardianLinkTest {
   }
 
   @Test
-  void withTheRequiredWatchdogInTheGuardiansHandItMayBePromoted() throws Exception {
+  void aStandbyMayBePromotedOnceTheGuardianHasTheRequiredWatchdog() throws Exception {
     link.use(
         new Watchdog(
             new WatchdogSettings(

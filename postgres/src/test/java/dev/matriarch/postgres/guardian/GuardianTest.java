@@ -53,7 +53,7 @@ class GuardianTest {
   }
 
   @Test
-  void postgresIsGoneAtTheDeadlineWhenNobodySaysAnything() throws Exception {
+  void postgresIsGoneAtTheDeadlineIfTheAgentSendsNothing() throws Exception {
     var deadline = TestInstance.in(Duration.ofMillis(1500));
 
     var guardian = instance.primary(deadline);
@@ -119,7 +119,7 @@ class GuardianTest {
   }
 
   @Test
-  void aStandbyLivesWithoutADeadline() throws Exception {
+  void aStandbyKeepsRunningWithoutADeadline() throws Exception {
     var guardian = instance.standby();
     var sleeps = sleeps(guardian);
 
@@ -134,7 +134,7 @@ class GuardianTest {
   }
 
   @Test
-  void nonsenseOnThePipeChangesNothing() throws Exception {
+  void invalidLinesOnThePipeChangeNothing() throws Exception {
     var guardian = instance.primary();
     var pipe = instance.home.controlDir().resolve("guardian.fifo");
 
@@ -163,7 +163,7 @@ class GuardianTest {
   }
 
   @Test
-  void aGuardianThatWasKeptFromRunningJudgesByTheNewestLine() throws Exception {
+  void aGuardianThatWasSuspendedUsesTheNewestDeadline() throws Exception {
     var guardian = instance.primary();
     guardian.process().signal(PosixCalls.SIGSTOP);
     guardian.setDeadline(TestInstance.in(Duration.ofMillis(100)));
@@ -324,7 +324,7 @@ class GuardianTest {
   }
 
   @Test
-  void aProcessThatGotThePostmastersNumberIsNotAdopted() {
+  void aProcessThatReusesThePostmastersPidIsNotAdopted() {
     var self = ProcessId.of((int) ProcessHandle.current().pid()).orElseThrow();
 
     var started =

@@ -27,7 +27,7 @@ class GuardianUpgradeTest {
   }
 
   @Test
-  void aNewAgentTakesAnOldGuardianOverAndTellsItDeadlines() throws Exception {
+  void aNewAgentSendsDeadlinesToAnOldGuardian() throws Exception {
     var old = instance.primary();
     old.close();
 
@@ -45,7 +45,7 @@ class GuardianUpgradeTest {
   }
 
   @Test
-  void anOldGuardianIsReplacedByAPresentOneWithoutTouchingPostgres() throws Exception {
+  void anOldGuardianIsReplacedWithoutTouchingPostgres() throws Exception {
     var old = instance.primary();
     var home =
         new GuardianHome(TestInstance.GUARDIAN, instance.home.controlDir(), instance.dataDir);

@@ -13,7 +13,7 @@ class PipeBacklogTest {
   }
 
   @Test
-  void whatStaysUnreadIsLostAfterAWhile() {
+  void aGuardianThatLeavesALineUnreadForHalfASecondIsLost() {
     attention.written(Duration.ofSeconds(1));
 
     assertThat(lost(5, 1100)).isFalse();
@@ -23,7 +23,7 @@ class PipeBacklogTest {
   }
 
   @Test
-  void aReaderThatReadsBetweenIsThere() {
+  void aGuardianThatEmptiesThePipeBetweenWritesIsNotLost() {
     for (var now = 1000; now < 5000; now += 400) {
       attention.written(Duration.ofMillis(now));
       assertThat(lost(5, now + 100)).isFalse();
@@ -32,7 +32,7 @@ class PipeBacklogTest {
   }
 
   @Test
-  void afterAPauseOfTheWholeHostTheReaderGetsItsTurn() {
+  void afterAHostFreezeTheGuardianGetsTimeToRead() {
     attention.written(Duration.ofSeconds(1));
 
     assertThat(lost(5, 60_000)).isFalse();
@@ -43,7 +43,7 @@ class PipeBacklogTest {
   }
 
   @Test
-  void anErrorSaysNothing() {
+  void aFailureToMeasureTheBacklogIsIgnored() {
     attention.written(Duration.ofSeconds(1));
 
     assertThat(lost(-9, 9000)).isFalse();

@@ -71,7 +71,7 @@ class WatchdogTest {
   }
 
   @Test
-  void theDeviceIsArmedWhileThereIsALeaseAndLetGoInOrder() throws Exception {
+  void theDeviceIsArmedDuringALeaseAndDisarmedCleanly() throws Exception {
     var guardian = instance.primary(TestInstance.in(TTL));
     var watchdog = watchdog(Mode.REQUIRED);
     assertThat(watchdog.obstacle(TTL)).isEmpty();
@@ -113,7 +113,7 @@ class WatchdogTest {
   }
 
   @Test
-  void inSynchronousModeItMayFireAtTheEndOfTheLease() throws Exception {
+  void inSynchronousModeTheWatchdogMayFireAtTheEndOfTheLease() throws Exception {
     var guardian = instance.primary(TestInstance.in(TTL));
     var watchdog = watchdog(Mode.REQUIRED);
 
@@ -128,7 +128,7 @@ class WatchdogTest {
   }
 
   @Test
-  void theDeviceOfAKilledGuardianGoesOnAndTheNextOneTakesIt() throws Exception {
+  void theDeviceOfAKilledGuardianStaysArmedAndTheNextGuardianTakesItOver() throws Exception {
     var killed = instance.primary(TestInstance.in(TTL));
     var watchdog = watchdog(Mode.REQUIRED);
     renewUntil(watchdog, killed, () -> written().endsWith("1"));
@@ -161,7 +161,7 @@ class WatchdogTest {
   }
 
   @Test
-  void withoutADeviceARequiredOneForbidsToLeadAndAnAutomaticOneDoesNot() throws Exception {
+  void aMissingDevicePreventsLeadershipOnlyInModeRequired() throws Exception {
     Files.delete(device);
     var guardian = instance.primary(TestInstance.in(TTL));
     var automatic = watchdog(Mode.AUTOMATIC);
@@ -182,14 +182,14 @@ class WatchdogTest {
   }
 
   @Test
-  void aFileIsNoDevice() {
+  void aRegularFileIsRejectedAsADevice() {
     var required = new Watchdog(new WatchdogSettings(Mode.REQUIRED, device, HALF, false));
 
     assertThat(required.obstacle(TTL).orElseThrow()).contains("is not a character device");
   }
 
   @Test
-  void aDeviceThatKnowsNoTimeOutsIsUsedUnlessOneIsRequired() throws Exception {
+  void aDeviceWithoutASettableTimeoutIsUsedExceptInModeRequired() throws Exception {
     // This device does not support the watchdog ioctls, which fail with ENOTTY.
     var guardian = instance.primary(TestInstance.in(TTL));
     var automatic = new Watchdog(new WatchdogSettings(Mode.AUTOMATIC, NO_WATCHDOG, HALF, false));
@@ -205,7 +205,7 @@ class WatchdogTest {
   }
 
   @Test
-  void aTimeOutWithoutRoomInTheLeaseIsRefused() {
+  void aTimeoutThatDoesNotFitIntoTheLeaseIsRefused() {
     var all = new Watchdog(new WatchdogSettings(Mode.REQUIRED, device, TTL, true));
     var none = new Watchdog(new WatchdogSettings(Mode.REQUIRED, device, Duration.ZERO, true));
 

@@ -280,7 +280,7 @@ final class WinRules {
       ElectionMessage request = new ElectionMessage.Accept(proposal.value());
       if (accepting.purpose() instanceof ElectionRole.Purpose.Inherit) {
         request = new ElectionMessage.Inherit(proposal.value());
-        DetectionRules.inquire(turn); // does not wait for the disk; see HandOverRules.onPreVote
+        DetectionRules.inquire(turn); // does not wait for the disk; see SuccessionRules.onPreVote
       }
       turn.role =
           new ElectionRole.Accepting(

@@ -74,7 +74,7 @@ class ConfigureRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void walIsCutOffFirstAndTheSettingsComeBeforeThePosition() {
+  void aServerIsFencedThenConfiguredThenMeasured() {
     for (var instance : List.of(STANDBY, SILENT)) {
       assertThat(duringAFence(changed(instance, VACANT), FenceState.OPEN))
           .isInstanceOf(Decision.Fence.class);

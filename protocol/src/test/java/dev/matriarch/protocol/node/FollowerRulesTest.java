@@ -29,7 +29,7 @@ class FollowerRulesTest extends HaPolicySpace {
   private static final Decision FOLLOW = new Decision.Follow(OTHER, "b is the leader");
 
   @Test
-  void itIsCutOffFirstSoThatWhatItHoldsIsKnown() {
+  void aStandbyOnAnOlderTimelineIsFencedBeforeItFollows() {
     assertThat(HaPolicy.decide(standbyAt(FORK, TIMELINE - 1).build()))
         .isInstanceOf(Decision.Fence.class);
     assertThat(HaPolicy.decide(standbyAt(FORK, TIMELINE).build()))
@@ -38,7 +38,7 @@ class FollowerRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whatTheLeaderHasTooFollowsAtOnce() {
+  void aStandbyWhoseWalTheLeaderHasFollowsAtOnce() {
     var view = sealedAt(FORK, TIMELINE - 1);
     view.leaderReady = false;
     assertThat(HaPolicy.decide(view.build())).isEqualTo(FOLLOW);
@@ -55,7 +55,7 @@ class FollowerRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whatTheLeaderMayLackIsJudgedBeforeItFollows() {
+  void walThatTheLeaderMayLackIsComparedBeforeTheStandbyFollows() {
     var view = sealedAt(FORK + 1, TIMELINE - 1);
     view.leaderReady = false;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
@@ -70,7 +70,7 @@ class FollowerRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aTimelineThatTheRecordDoesNotKnowIsJudged() {
+  void walOnATimelineThatTheRecordLacksIsCompared() {
     assertThat(HaPolicy.decide(sealedAt(1, TIMELINE - 2).build()))
         .isInstanceOf(Decision.CompareWal.class);
     assertThat(HaPolicy.decide(sealedAt(1, TIMELINE + 1).build()))
@@ -78,7 +78,7 @@ class FollowerRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void withoutSynchronousReplicationNobodyCountsWhatItConfirms() {
+  void inAsynchronousModeAStandbyFollowsWithoutBeingFenced() {
     var theirs = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));
     var ahead =
         view(
@@ -92,7 +92,7 @@ class FollowerRulesTest extends HaPolicySpace {
    * The standby may have been rewound to the lost leader, and still need WAL to become consistent.
    */
   @Test
-  void oneThatStartsBehindALeaderThatIsGoneFollowsTheNext() {
+  void aStandbyThatStartsWithALostLeaderAsItsSourceFollowsTheNewLeader() {
     var theirs = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));
     var starting = new Instance.Starting(Optional.of(OURS), false);
     var view = view(starting, theirs, new HaView.GuardianDeadline.None());
@@ -132,14 +132,14 @@ class FollowerRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void oneThatIsCutOffAndNotMeasuredYetMayHoldMoreThanItShows() {
+  void aFencedStandbyIsMeasuredBeforeItFollows() {
     var view = standbyAt(FORK, TIMELINE - 1);
     view.sealed = HaView.FenceState.CLOSED;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
   }
 
   @Test
-  void afterAHandOverNobodyHoldsMoreThanTheLeaderSoNobodyIsMeasured() {
+  void afterASwitchoverNoStandbyIsAheadOfTheLeaderSoNoneIsMeasured() {
     var record = synchronous();
     var entry = record.history().getLast();
     var inherited =
@@ -165,13 +165,13 @@ class FollowerRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void oneThatWasJustToldToFollowIsNotCutOffBeforeItShowsThat() {
+  void aStandbyThatWasJustRepointedIsNotFencedAgain() {
     assertThat(HaPolicy.decide(standbyAt(FORK, TIMELINE - 1).resting(Operation.FOLLOW).build()))
         .isInstanceOf(Decision.Stay.class);
   }
 
   @Test
-  void beforeAHandOverItGoesToTheSuccessorAndComesBackIfNothingComesOfIt() {
+  void aStandbyFollowsTheSuccessorBeforeASwitchoverAndReturnsIfThatFails() {
     var theirs = new LeaseView.Theirs(OTHER, synchronous());
     var behindLeader =
         view(streamingFrom(OTHER, FORK, TIMELINE), theirs, new HaView.GuardianDeadline.None());
@@ -187,14 +187,14 @@ class FollowerRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void oneOnAnEarlierTimelineGoesToNobodyButTheLeader() {
+  void aStandbyOnAnEarlierTimelineFollowsOnlyTheLeader() {
     var view = standbyAt(FORK, TIMELINE - 1);
     view.early = Optional.of(FORMER);
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
   }
 
   @Test
-  void aStoppedStandbyStartsWithNobodyToFollowUntilItsEndIsKnown() {
+  void aStoppedStandbyStartsWithoutASourceUntilItsEndOfWalIsKnown() {
     var alone = Optional.<NodeId>empty();
     assertThat(stopped(TIMELINE - 1, Instance.Shutdown.STANDBY, Rejoin.FOLLOW))
         .isInstanceOfSatisfying(
@@ -209,7 +209,7 @@ class FollowerRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aStandbyWhoseNextWalIsGoneIsStoppedAndCopiedAnewAlsoOnTheLeadersTimeline() {
+  void aStandbyWhoseNextWalIsGoneIsReinitializedEvenOnTheLeadersTimeline() {
     var alone =
         standby(
             OURS, new Position(TIMELINE, new Lsn(FORK)), Optional.of(OTHER), Duration.ofMinutes(1));

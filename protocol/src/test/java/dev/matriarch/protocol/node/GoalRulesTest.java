@@ -65,7 +65,7 @@ class GoalRulesTest {
   }
 
   @Test
-  void onlyTheLeaderHandsOverAndAShutdownDoesNotCancelIt() {
+  void onlyTheLeaderSwitchesOverAndAShutdownDoesNotCancelThat() {
     for (var lease : LEASES) {
       assertThat(goal(lease, FENCE, true).handover())
           .isEqualTo(Optional.of(NEXT).filter(_ -> lease instanceof LeaseView.Mine));

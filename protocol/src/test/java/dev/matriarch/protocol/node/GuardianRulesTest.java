@@ -98,7 +98,7 @@ class GuardianRulesTest {
    * later.
    */
   @Test
-  void whereAStoreKeepsTheLeaseItNeverOutlastsTheDeadline() {
+  void aLeaseInEtcdNeverOutlastsTheDeadline() {
     var until = Duration.ofSeconds(100);
     var alone = Optional.of(new SyncSet(Set.of(Incarnation.ofMember(HaPolicySpace.ME)), 1));
     var byStore = mine(until, alone, VoterSet.withUnknownStores(Set.of()));

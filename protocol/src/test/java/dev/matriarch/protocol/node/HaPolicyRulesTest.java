@@ -21,7 +21,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void noPromotionWithoutTheGuardiansLeave() {
+  void aPromotionRequiresTheGuardiansPermission() {
     everywhere(view ->
         !(HaPolicy.decide(view) instanceof Decision.Promote)
             || (view.guardianDeadline() instanceof GuardianDeadline.In(var left)
@@ -29,7 +29,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void nobodyBeginsToLeadWhoMustNot() {
+  void anIneligibleNodeNeverBecomesPrimary() {
     for (var lease : LEASES) {
       for (var instance : INSTANCES) {
         everyMood(
@@ -40,7 +40,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whatWasKilledAndIsStillThereIsNotTouched() {
+  void aKilledServerThatHasNotExitedIsLeftAlone() {
     for (var lease : LEASES) {
       everyMood(
           view(new Instance.Killed(), lease, HELD),
@@ -77,7 +77,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whoeverIsMakingAPrimaryStopsOnceLeaseAndFenceAreGone() {
+  void anOperationThatCreatesAPrimaryIsStoppedWithoutLeaseAndDeadline() {
     everywhere(view ->
         view.busy()
                 .filter(
@@ -90,7 +90,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void dataOfAnotherClusterAreLeftAlone() {
+  void dataOfAnotherClusterIsLeftAlone() {
     everywhere(view ->
         !isForeign(view)
             || view.busy().isPresent()
@@ -99,7 +99,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void dataThatMayBeAnotherClustersAreNotStarted() {
+  void dataThatMayBeAnotherClustersIsNotStarted() {
     everywhere(view ->
         view.noClusterExists()
             || view.lease().known().flatMap(ClusterRecord::systemIdentifier).isPresent()
@@ -116,7 +116,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void dataAreReplacedOnlyBehindALeaderThatIsReady() {
+  void dataIsReplacedOnlyFromALeaderThatIsReady() {
     everywhere(view ->
         switch (HaPolicy.decide(view)) {
           case Decision.Clone _, Decision.Rewind _ ->
@@ -146,7 +146,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void nobodyIsFollowedWhoseAddressIsNotKnown() {
+  void aLeaderWithoutAKnownAddressIsNotFollowed() {
     everywhere(view -> {
       var decision = HaPolicy.decide(view);
       var follows =

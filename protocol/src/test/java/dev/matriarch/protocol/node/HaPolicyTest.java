@@ -31,7 +31,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void aLeaderThatHandsOverStopsItsPrimaryAndThenNamesTheSuccessor() {
+  void aSwitchoverStopsThePrimaryAndThenNamesTheSuccessor() {
     var lease = mine(Optional.of(OURS));
     var primary = new Instance.Primary(OURS, new Position(TIMELINE, new Lsn(7)));
     assertThat(HaPolicy.decide(view(primary, lease, HELD).handingOverTo(OTHER).build()))
@@ -43,7 +43,7 @@ class HaPolicyTest extends HaPolicySpace {
 
   /** The last acknowledged commits may exist only on this server's disk. */
   @Test
-  void theLeaseGoesOnceAllIsWrittenThoughTheServerIsStillEnding() {
+  void theLeaseIsReleasedOnceAllWalIsWrittenEvenIfTheServerHasNotExited() {
     for (var how : Shutdown.values()) {
       var stopped = new Instance.Stopped(OURS, TIMELINE, how);
       var view = view(stopped, mine(Optional.of(OURS)), HELD).handingOverTo(OTHER);
@@ -55,7 +55,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void aPrimaryThatCrashedWhileItHandsOverStartsAgain() {
+  void aPrimaryThatCrashedDuringASwitchoverStartsAgain() {
     var crashed = new Instance.Stopped(OURS, TIMELINE, Shutdown.PRIMARY_UNCLEAN);
     assertThat(
             HaPolicy.decide(
@@ -64,7 +64,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void aNodeThatDoesNotLeadHandsNothingOver() {
+  void onlyTheLeaderPerformsASwitchover() {
     for (var instance : INSTANCES) {
       for (var lease : LEASES) {
         if (!(lease instanceof LeaseView.Mine)) {
@@ -117,7 +117,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void aPromotionThatNobodyWaitsForIsStopped() {
+  void anUnattendedPromotionIsStopped() {
     for (var lease : LEASES) {
       var decision =
           HaPolicy.decide(
@@ -148,7 +148,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void aRunningPrimaryThatNobodyManagedWaitsForTheFounderOfTheCluster() {
+  void anUnmanagedPrimaryWaitsForTheBootstrapOfTheCluster() {
     var primary = new Instance.Primary(FOREIGN, new Position(TIMELINE, new Lsn(7)));
     var unfounded = new LeaseView.Theirs(OTHER, record(Optional.empty()));
     assertThat(HaPolicy.decide(view(primary, unfounded, new GuardianDeadline.None()).build()))
@@ -159,7 +159,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void dataWithoutARecordAreStartedOnceAMajorityKnowsOfNoCluster() {
+  void dataWithoutARecordIsStartedOnceAMajorityKnowsOfNoCluster() {
     var stopped = new Instance.Stopped(OURS, TIMELINE, Shutdown.PRIMARY_CLEAN);
     for (var known :
         List.of(Optional.<ClusterRecord>empty(), Optional.of(record(Optional.empty())))) {
@@ -171,7 +171,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void aFormerPrimaryThatCannotBeRecoveredIsClonedAnew() {
+  void aFormerPrimaryThatCannotBeRecoveredIsReinitialized() {
     var theirs = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));
     var crashed = new Instance.Stopped(OURS, TIMELINE - 1, Shutdown.PRIMARY_UNCLEAN);
     var view = view(crashed, theirs, PAST);
@@ -182,7 +182,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void aStandbyWhoseReplayNeedsLargerLimitsIsStartedAnew() {
+  void aStandbyWhoseReplayNeedsLargerLimitsIsRestarted() {
     for (var lease : LEASES) {
       for (var instance : INSTANCES) {
         var view = view(instance, lease, HELD);
@@ -209,7 +209,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void aPrimaryToBeAdoptedRunsOnWhileItIsElected() {
+  void aPrimaryToBeAdoptedKeepsRunningDuringItsElection() {
     var electing = new LeaseView.Vacant(Optional.of(record(Optional.empty())));
     var primary = new Instance.Primary(OURS, new Position(TIMELINE, new Lsn(7)));
     assertThat(HaPolicy.decide(view(primary, electing, new GuardianDeadline.None()).build()))
@@ -220,7 +220,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void nobodyFollowsALeaderWhoseClusterHasNoNameYet() {
+  void aLeaderIsNotFollowedBeforeTheSystemIdentifierIsRecorded() {
     var unnamed = new LeaseView.Theirs(OTHER, record(Optional.empty()));
     for (var instance : INSTANCES) {
       if (!isPrimary(instance)) {
@@ -247,7 +247,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void whoMustNotLeadLeavesItToAnotherAndItsPrimaryToTheGuardian() {
+  void anIneligibleLeaderReleasesTheLeaseAndLeavesARunningPrimaryToTheGuardian() {
     var lease = mine(Optional.of(OURS));
     var here = new Position(TIMELINE - 1, new Lsn(7));
     for (var idle :
@@ -263,7 +263,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void standbyThatLetsNobodyInAnyMoreIsStartedAgainAfterAWhile() {
+  void aStandbyThatNoLongerAcceptsConnectionsIsRestartedAfterAWhile() {
     var lease = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));
     var here = new Position(TIMELINE, new Lsn(7));
     for (var instance :
@@ -298,7 +298,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void formerPrimaryIsRecoveredThenJudgedThenRewoundThenStarted() {
+  void aFormerPrimaryIsRecoveredThenComparedThenRewoundThenStarted() {
     var theirs = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));
     var crashed = new Instance.Stopped(OURS, TIMELINE - 1, Shutdown.PRIMARY_UNCLEAN);
     assertThat(decide(crashed, theirs)).isInstanceOf(Decision.RecoverCrash.class);
@@ -342,7 +342,7 @@ class HaPolicyTest extends HaPolicySpace {
   }
 
   @Test
-  void operationThatFailedRestsButAStopNever() {
+  void aFailedOperationIsRetriedAfterADelayButAStopAtOnce() {
     var theirs = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));
     var view = view(new Instance.Empty(false), theirs, new GuardianDeadline.None());
     view.resting = EnumSet.allOf(Operation.class);

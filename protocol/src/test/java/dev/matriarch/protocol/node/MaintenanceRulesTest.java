@@ -42,7 +42,7 @@ class MaintenanceRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whatTheAgentHasStoppedItStartsAgain() {
+  void theAgentStartsAServerThatItHasStoppedItself() {
     var down = new Instance.Stopped(OURS, TIMELINE, Shutdown.PRIMARY_CLEAN);
     assertThat(HaPolicy.decide(view(down, LEADS, HELD).paused(false).build()))
         .isInstanceOf(Decision.Stay.class);
@@ -62,7 +62,7 @@ class MaintenanceRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aPrimaryRunsOnWithoutALeaseUntilAnotherHasTakenItsPlace() {
+  void aPrimaryKeepsRunningWithoutALeaseUntilItIsReplaced() {
     assertThat(HaPolicy.decide(view(primaryOn(TIMELINE), NOBODY, PAST).paused(false).build()))
         .isInstanceOf(Decision.Stay.class);
     assertThat(HaPolicy.decide(view(primaryOn(TIMELINE + 1), FOLLOWS, PAST).paused(false).build()))
@@ -72,7 +72,7 @@ class MaintenanceRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void ordersAreCarriedOut() {
+  void operatorRequestsAreCarriedOut() {
     var handover = view(primaryOn(TIMELINE), LEADS, HELD).paused(false);
     handover.handover = Optional.of(OTHER);
     assertThat(HaPolicy.decide(handover.build())).isInstanceOf(Decision.Stop.class);
@@ -85,7 +85,7 @@ class MaintenanceRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void theAgentMayEndWithoutPostgresOnceNothingEndsThat() {
+  void theAgentLeavesPostgresRunningOnlyOnceNoDeadlineWouldStopIt() {
     var stopping = view(primaryOn(TIMELINE), LEADS, HELD).paused(false);
     assertThat(MaintenanceRules.leavesRunning(stopping.build())).isFalse();
     stopping = view(primaryOn(TIMELINE), NOBODY, PAST).paused(false);

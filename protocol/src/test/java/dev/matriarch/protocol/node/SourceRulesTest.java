@@ -17,27 +17,27 @@ class SourceRulesTest {
   private static final Duration NONE = Duration.ZERO;
 
   @Test
-  void goesOnWhileTheSourceLeadsOrNobodyDoes() {
+  void aCloneContinuesWhileItsSourceLeadsOrThereIsNoLeader() {
     var almost = SourceRules.SILENCE_MAX.minusMillis(1);
     assertThat(SourceRules.reasonToAbort(SOURCE, SOURCE, Optional.of(SOURCE), almost)).isEmpty();
     assertThat(SourceRules.reasonToAbort(SOURCE, SOURCE, Optional.empty(), almost)).isEmpty();
   }
 
   @Test
-  void endsAtOnceWhenAnotherLeads() {
+  void aCloneIsAbortedAtOnceWhenAnotherMemberLeads() {
     assertThat(SourceRules.reasonToAbort(SOURCE, SOURCE, Optional.of(new NodeId("b")), NONE))
         .hasValue("the leader has changed to b from a");
   }
 
   @Test
-  void endsWhenTheSourceIsSilentThoughItMayLead() {
+  void aCloneIsAbortedWhenItsSourceIsUnreachable() {
     assertThat(
             SourceRules.reasonToAbort(SOURCE, SOURCE, Optional.of(SOURCE), SourceRules.SILENCE_MAX))
         .hasValue("a has sent no data and no response for 10 s");
   }
 
   @Test
-  void aMemberThatIsThereForItIsCopiedInPlaceOfTheLeader() {
+  void aMemberWithTheTagClonefromIsClonedInPlaceOfTheLeader() {
     var behind = member("b", "streaming", 5, Map.of("clonefrom", true));
     var best = member("c", "streaming", 7, Map.of("clonefrom", true));
     var apart = member("d", "in archive recovery", 9, Map.of("clonefrom", true));

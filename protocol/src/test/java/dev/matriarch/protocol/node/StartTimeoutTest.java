@@ -41,7 +41,7 @@ class StartTimeoutTest {
   private static final Optional<Operation> STARTING = Optional.of(Operation.START_PRIMARY);
 
   @Test
-  void aPrimaryThatIsNotUpAgainInTimeIsLeftToAnother() {
+  void aPrimaryThatDoesNotRestartInTimeFailsOver() {
     assertThat(down(START.minusMillis(1)).judge()).isEqualTo(new WritePathVerdict.Fine());
     assertThat(down(START).judge())
         .isEqualTo(
@@ -61,7 +61,7 @@ class StartTimeoutTest {
   }
 
   @Test
-  void whereCommitsWouldBeLostItMayTakeMinutesAndWhatPeopleSayCounts() {
+  void theTimeoutIsMinutesInAsynchronousModeUnlessItIsConfigured() {
     assertThat(WritePathRules.startTimeout(Optional.empty(), false, true)).isEqualTo(START);
     for (var synchronous : List.of(true, false)) {
       assertThat(WritePathRules.startTimeout(Optional.of(TIMEOUT), synchronous, true))
@@ -70,7 +70,7 @@ class StartTimeoutTest {
   }
 
   @Test
-  void anotherMemberServesSoonerIfItIsUpToDateAndItsCommitsFindSomebodyToWaitFor() {
+  void aFailoverIsFasterIfTheSuccessorIsUpToDateAndHasASynchronousStandby() {
     var little = 30L << 20;
     var set = sync(2, "a", "b", "c");
     assertThat(faster(CRASHED, IDLE, set, nodes("b", "c"), little)).isTrue();
@@ -90,7 +90,7 @@ class StartTimeoutTest {
   }
 
   @Test
-  void aServerThatStayedForRoomStartsInPlaceOnceThereIs() {
+  void aServerStartsInPlaceOnceDiskSpaceIsFreed() {
     var set = sync(2, "a", "b", "c");
     for (var room : WalDiskState.values()) {
       assertThat(WritePathRules.handsOverFaster(CRASHED, IDLE, room, set, nodes("b", "c"), 0))
@@ -119,7 +119,7 @@ class StartTimeoutTest {
   }
 
   @Test
-  void whereAFullDiskKeepsItFromComingUpWhatIsSaidOfFullDisksCounts() {
+  void onDiskFullAppliesWhenAFullDiskPreventsTheStart() {
     assertThat(down(START).full(OnDiskFull.STAY, Optional.of(THIRD)).judge())
         .isInstanceOfSatisfying(
             WritePathVerdict.RemainLeader.class,
@@ -127,7 +127,7 @@ class StartTimeoutTest {
   }
 
   @Test
-  void withoutPatienceACrashIsEnough() {
+  void withATimeoutOfZeroACrashCausesAFailover() {
     var view = down(Duration.ZERO);
     view.timeout = Duration.ZERO;
     view.startTimeout = Duration.ZERO;
@@ -136,7 +136,7 @@ class StartTimeoutTest {
   }
 
   @Test
-  void theTimeCountsFromTheCrashUntilItIsPrimaryAgain() {
+  void theTimeoutRunsFromTheCrashUntilTheServerIsPrimaryAgain() {
     var down = Downtime.NONE.after(MINE, CRASHED, IDLE, WalDiskState.AVAILABLE, seconds(1));
     down =
         down.after(MINE, new Instance.Unobserved(), STARTING, WalDiskState.AVAILABLE, seconds(2));
@@ -156,7 +156,7 @@ class StartTimeoutTest {
 
   /** The postmaster restarts recovery after each crash, and does not respond in between. */
   @Test
-  void theTimeCountsOnWhileAServerCrashesInItsRecovery() {
+  void theTimeoutKeepsRunningIfTheServerCrashesInRecovery() {
     var recovering = new Instance.Starting(Optional.of(OURS), true);
     var unresponsive = new Instance.Unresponsive(Optional.of(OURS), true, Duration.ZERO);
     var down = Downtime.NONE.after(MINE, unresponsive, IDLE, WalDiskState.AVAILABLE, seconds(1));
@@ -175,7 +175,7 @@ class StartTimeoutTest {
    * starting.
    */
   @Test
-  void noTimeCountsWhileItIsBeingStopped() {
+  void theTimeoutDoesNotRunWhileTheServerIsBeingStopped() {
     var ending = new Instance.Starting(Optional.of(OURS), true);
     var stop = Optional.of(Operation.STOP);
     assertThat(Downtime.NONE.after(MINE, ending, stop, WalDiskState.AVAILABLE, seconds(1)).since())
@@ -183,7 +183,7 @@ class StartTimeoutTest {
   }
 
   @Test
-  void noTimeCountsForWhoDoesNotLeadOrStoppedItInOrder() {
+  void theTimeoutDoesNotRunOnAStandbyOrAfterACleanStop() {
     var theirs = new LeaseView.Theirs(OTHER, HaPolicySpace.record(Optional.of(OURS)));
     assertThat(
             Downtime.NONE
@@ -201,7 +201,7 @@ class StartTimeoutTest {
   }
 
   @Test
-  void onceAFullDiskHasRoomAgainTheTimeBeginsAnew() {
+  void theTimeoutRestartsOnceDiskSpaceIsFreed() {
     var full = Downtime.NONE.after(MINE, CRASHED, IDLE, WalDiskState.FULL, seconds(1));
     assertThat(
             full.after(MINE, CRASHED, STARTING, WalDiskState.FULL, seconds(60))

@@ -41,7 +41,7 @@ class TaskRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void onlyAStandbyOfALeaderIsCopiedAnew() {
+  void onlyAStandbyOfALeaderIsReinitialized() {
     everywhereWith(
         NodeTask.REBUILD,
         (view, with) ->
@@ -51,7 +51,7 @@ class TaskRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aPrimaryIsRestartedInOrderUnderItsLease() {
+  void aPrimaryIsRestartedCleanlyUnderItsLease() {
     var view = view(PRIMARY, LEADS, HELD);
     view.task = Optional.of(NodeTask.RESTART);
     assertThat(HaPolicy.decide(view.build()))
@@ -61,7 +61,7 @@ class TaskRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aStoppedStandbyIsCopiedOnceItsLeaderIsReady() {
+  void aStoppedStandbyIsClonedOnceItsLeaderIsReady() {
     var stopped = INSTANCES.stream().filter(Instance.Stopped.class::isInstance).findFirst();
     var view = view(stopped.orElseThrow(), FOLLOWS, new HaView.GuardianDeadline.None());
     view.task = Optional.of(NodeTask.REBUILD);

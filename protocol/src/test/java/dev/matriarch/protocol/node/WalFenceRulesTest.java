@@ -54,7 +54,7 @@ class WalFenceRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whatMayFollowIsNotTakenForFenced() {
+  void aServerThatMayReceiveWalIsNotReportedAsFenced() {
     everySeal((instance, state, busy) -> {
       var kept = WalFenceRules.isFenced(instance, state, busy);
       var runs =
@@ -70,7 +70,7 @@ class WalFenceRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void anOperationThatEndsInFollowingBreaksTheFenceUnlessItWasSealed() {
+  void anOperationThatEndsInStreamingIsFencedOnlyIfTheFenceWasClosed() {
     for (var operation :
         EnumSet.of(Operation.START_STANDBY, Operation.CLONE, Operation.REWIND, Operation.FOLLOW)) {
       assertThat(
@@ -89,7 +89,7 @@ class WalFenceRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whoeverIsMakingAPrimaryStopsWhenFenced() {
+  void anOperationThatCreatesAPrimaryIsStoppedByAFence() {
     for (var operation : EnumSet.of(Operation.PROMOTE, Operation.START_PRIMARY, Operation.INITDB)) {
       var view = fenced(new Instance.Promoting(TIMELINE), mine(Optional.of(OURS)));
       view.busy = Optional.of(operation);
@@ -122,7 +122,7 @@ class WalFenceRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void stoppedDataAreStartedWithoutAnybodyToFollow() {
+  void aStoppedServerIsStartedWithoutASource() {
     for (var shutdown : Instance.Shutdown.values()) {
       var stopped = new Instance.Stopped(OURS, TIMELINE, shutdown);
       var view = fenced(stopped, new LeaseView.Theirs(OTHER, record(Optional.of(OURS))));
@@ -136,7 +136,7 @@ class WalFenceRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void dataGetTheNumberOfTheirIncarnation() {
+  void aDataDirectoryIsAssignedAnIncarnation() {
     var standby = standby(OURS, THERE, Optional.of(OTHER), Duration.ZERO);
     var view = view(standby, new LeaseView.Theirs(OTHER, record(Optional.of(OURS))), HELD);
     view.orders = new ElectionOrders(Optional.empty(), Optional.empty(), Optional.of(42L));
@@ -147,7 +147,7 @@ class WalFenceRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aFencedStandbyGetsItsNumberSoThatItCanStand() {
+  void aFencedStandbyIsAssignedAnIncarnationSoThatItCanBeACandidate() {
     var standby = standby(OURS, THERE, Optional.empty(), Duration.ZERO);
     var view = view(standby, new LeaseView.Vacant(Optional.of(record(Optional.of(OURS)))), HELD);
     view.orders = new ElectionOrders(Optional.of(BALLOT), Optional.empty(), Optional.of(42L));
@@ -158,7 +158,7 @@ class WalFenceRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void nobodyIsFollowedBeforeTheElectionKnowsTheNumberOfTheData() {
+  void noLeaderIsFollowedBeforeTheElectionKnowsTheIncarnation() {
     for (var instance : INSTANCES) {
       for (var lease : LEASES) {
         var view = view(instance, lease, HELD);

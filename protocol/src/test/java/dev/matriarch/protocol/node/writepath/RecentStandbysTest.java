@@ -15,7 +15,7 @@ class RecentStandbysTest {
   private final RecentStandbys both = RecentStandbys.NONE.after(Set.of(B, C), true, CRASH);
 
   @Test
-  void whoMissesTheStreamBeforeTheCrashIsSeenHasStreamed() {
+  void aStandbyThatDisconnectsJustBeforeTheCrashIsDetectedIsRemembered() {
     var missed = both.after(Set.of(C), true, CRASH.plusMillis(40));
     assertThat(missed.nodes()).containsExactlyInAnyOrder(B, C);
     assertThat(missed.after(Set.of(), true, CRASH.plusMillis(80))).isEqualTo(missed);
@@ -23,12 +23,12 @@ class RecentStandbysTest {
   }
 
   @Test
-  void whoHasNotStreamedForLongIsForgotten() {
+  void aStandbyThatHasNotStreamedForLongIsForgotten() {
     assertThat(both.after(Set.of(C), true, CRASH.plusSeconds(2)).nodes()).containsExactly(C);
   }
 
   @Test
-  void whoStreamsFromSomebodyElseAfterTheCrashDoesNotCount() {
+  void aStandbyThatStreamsFromAnotherMemberAfterTheCrashIsIgnored() {
     var one = RecentStandbys.NONE.after(Set.of(B), true, CRASH);
     assertThat(one.after(Set.of(C), false, CRASH.plusMillis(40)).nodes()).containsExactly(B);
   }

@@ -23,13 +23,13 @@ class SuccessorTest extends HaPolicySpace {
   private static final NodeId THIRD = new NodeId("c");
 
   @Test
-  void theOneWithTheMostWalIsTheSuccessor() {
+  void theStandbyWithTheMostWalIsTheSuccessor() {
     assertThat(successor(false, member(OTHER, 900), member(THIRD, 950))).contains(THIRD);
     assertThat(successor(false, member(OTHER, 900), member(THIRD, 900))).contains(OTHER);
   }
 
   @Test
-  void whoCouldNotLeadIsNoSuccessor() {
+  void anIneligibleMemberIsNoSuccessor() {
     assertThat(successor(false, hindered(Hindrance.REBUILDING))).isEmpty();
     assertThat(successor(false, member(ME, 950))).isEmpty();
     assertThat(successor(false, member(OTHER, 899))).as("lacks more than the limit").isEmpty();
@@ -38,7 +38,7 @@ class SuccessorTest extends HaPolicySpace {
   }
 
   @Test
-  void whoStreamedWhenPostgresWasLastUpCounts() {
+  void aStandbyThatStreamedWhenPostgresWasLastUpQualifies() {
     var requirements =
         new WritePathRules.Requirements(
             ME, Optional.of(new Lsn(1000)), Set.of(OTHER), Map.of(), Optional.empty(), 100, false);
@@ -47,7 +47,7 @@ class SuccessorTest extends HaPolicySpace {
   }
 
   @Test
-  void whoLedBeforeTakesTheLeaseBackAlthoughItsPositionIsNotKnownYet() {
+  void theFormerLeaderTakesTheLeaseBackBeforeItsPositionIsKnown() {
     assertThat(WritePathRules.takesBack(silent(OTHER))).isTrue();
     assertThat(WritePathRules.takesBack(hindered(Hindrance.UNKNOWN_POSITION))).isTrue();
     assertThat(WritePathRules.takesBack(hindered(Hindrance.REBUILDING))).isFalse();
@@ -55,7 +55,7 @@ class SuccessorTest extends HaPolicySpace {
   }
 
   @Test
-  void roomCountsWhereItIsAskedFor() {
+  void aFullDiskExcludesASuccessorOnlyIfFreeSpaceIsRequired() {
     var full = member(OTHER, 950, new Ability(Set.of(), Optional.empty(), false));
     assertThat(successor(false, full)).contains(OTHER);
     assertThat(successor(true, full)).isEmpty();
@@ -75,7 +75,7 @@ class SuccessorTest extends HaPolicySpace {
   }
 
   @Test
-  void whereNobodyWasSeenToStreamFromANewLeaderItsSetTakesOver() {
+  void theSynchronousSetQualifiesIfNoStandbyHasStreamedFromANewLeader() {
     var set = new SyncSet(Set.of(new Incarnation(ME, 1), new Incarnation(OTHER, 1)), 2);
     var members = List.of(silent(OTHER), silent(THIRD));
     assertThat(WritePathRules.successor(members, after(Set.of(), Optional.of(set)), true))

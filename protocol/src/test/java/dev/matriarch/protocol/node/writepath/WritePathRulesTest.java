@@ -47,7 +47,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aHungOrBrokenWritePathGoesToWhoCanTakeOver() {
+  void aHungOrBrokenWritePathFailsOverToAnEligibleStandby() {
     for (var fault : List.of(Fault.SILENT, Fault.BROKEN)) {
       assertThat(failing(fault, TIMEOUT).judge())
           .isEqualTo(
@@ -57,7 +57,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whatHangsInItsDiskIsNotAskedToEndInOrder() {
+  void aServerWithAHungDiskIsStoppedImmediately() {
     assertThat(failing(Fault.HANGING, TIMEOUT).judge())
         .isEqualTo(
             new WritePathVerdict.StepDown(
@@ -77,7 +77,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whatAnOperatorStopsWhileTheClusterIsPausedIsLeftAlone() {
+  void aServerThatAnOperatorStopsInAPauseIsLeftAlone() {
     for (var successor : List.of(Optional.<NodeId>empty(), Optional.of(OTHER))) {
       var view = ending();
       view.paused = true;
@@ -87,7 +87,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void theLeaderStaysWhereNobodyCanTakeOver() {
+  void theLeaderStaysIfNoStandbyCanTakeOver() {
     assertThat(failing(Fault.SILENT, LONG).alone().judge())
         .isInstanceOfSatisfying(
             WritePathVerdict.RemainLeader.class,
@@ -95,7 +95,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void zeroSwitchesItOff() {
+  void aTimeoutOfZeroDisablesTheFailover() {
     for (var fault : Fault.values()) {
       for (var crashes : List.of(0, 5)) {
         var view = failing(fault, LONG).full(OnDiskFull.HAND_OVER, Optional.of(OTHER));
@@ -107,7 +107,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whatSaysNothingOfCommitsIsNoReason() {
+  void anUnknownOrHealthyWritePathCausesNoFailover() {
     for (var path : List.of(new WritePath.Unknown(), new WritePath.Healthy())) {
       var view = new LeaderViewBuilder();
       view.path = path;
@@ -116,7 +116,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aFullDiskGoesOnlyToSomebodyWithRoom() {
+  void aFullDiskFailsOverOnlyToAStandbyWithFreeSpace() {
     assertThat(full(OnDiskFull.HAND_OVER, LONG, Optional.of(THIRD)))
         .isEqualTo(
             new WritePathVerdict.StepDown(
@@ -126,7 +126,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whateverFailsOnAFullDiskIsTreatedAsTheFullDisk() {
+  void anyFailureOnAFullDiskIsAttributedToTheDisk() {
     assertThat(full(Fault.BROKEN, OnDiskFull.HAND_OVER, LONG, Optional.of(THIRD)))
         .isEqualTo(
             new WritePathVerdict.StepDown(
@@ -152,7 +152,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whatAServerDidNotComeUpForCountsAsACrash() {
+  void aFailedStartOrPromotionCountsAsACrash() {
     for (var leads : List.of(true, false)) {
       assertThat(WritePathRules.isCrash(Operation.START_PRIMARY, leads, false)).isTrue();
       assertThat(WritePathRules.isCrash(Operation.PROMOTE, leads, true)).isTrue();
@@ -163,7 +163,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aNewLeaderWhoseDiskIsFullDoesNotHopOn() {
+  void aNewLeaderWhoseDiskIsFullDoesNotFailOverAgain() {
     var young = LEADS_AT_LEAST.minusMillis(1);
     assertThat(full(OnDiskFull.HAND_OVER, young, Optional.of(THIRD)))
         .isInstanceOfSatisfying(
@@ -174,7 +174,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whoIsToStayOnAFullDiskStays() {
+  void onDiskFullStayKeepsTheLeader() {
     assertThat(full(OnDiskFull.STAY, LONG, Optional.of(THIRD)))
         .isInstanceOfSatisfying(
             WritePathVerdict.RemainLeader.class,
@@ -206,7 +206,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aSickPrimaryIsStoppedAndThenTheLeaseIsHandedOver() {
+  void aFailingPrimaryIsStoppedBeforeTheLeaseIsReleased() {
     var lease = mine(Optional.of(OURS));
     for (var sick :
         List.of(
@@ -230,7 +230,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aStartThatTakesTooLongIsBrokenOff() {
+  void aStartThatTakesTooLongIsAborted() {
     var starting =
         view(new Instance.Starting(Optional.of(OURS), true), mine(Optional.of(OURS)), HELD);
     starting.busy = Optional.of(Operation.START_PRIMARY);
@@ -254,7 +254,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aServerThatIsToStartAgainIsStoppedInOrderAndStartedInPlace() {
+  void aRestartInPlaceStopsTheServerCleanly() {
     var lease = mine(Optional.of(OURS));
     for (var ending :
         List.of(new Instance.Primary(OURS, HERE), new Instance.Starting(Optional.of(OURS), true))) {
@@ -294,7 +294,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void whoDoesNotLeadDecidesAsWithoutAnyVerdict() {
+  void aNodeThatDoesNotLeadIgnoresTheVerdict() {
     for (var lease : LEASES) {
       for (var instance : INSTANCES) {
         for (var verdict : List.of(LEAVE, LEAVE_AT_ONCE, RESTART, ENDURE)) {

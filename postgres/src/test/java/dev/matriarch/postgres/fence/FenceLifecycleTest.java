@@ -40,7 +40,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Fencing across stops, starts, demotions and canceled operations. */
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
-class FenceLifeTest {
+class FenceLifecycleTest {
   private static final Duration A_WHILE = Duration.ofMillis(400);
 
   /** Excludes the session that runs the query. */
@@ -91,7 +91,7 @@ class FenceLifeTest {
 
   /** Simulates an overloaded host. */
   @Test
-  void aServerThatTakesLongToLetAnybodyInSaysWhatItHas() throws Exception {
+  void aServerWithSlowLoginsStillReportsItsPosition() throws Exception {
     b.node.execute("ALTER SYSTEM SET pre_auth_delay = 1");
     var held = b.position();
     b.node.kill();
@@ -104,7 +104,7 @@ class FenceLifeTest {
   }
 
   @Test
-  void whoEndsTheWalSendersDoesNotHaveTheFenceBeginAnew() throws Exception {
+  void terminatingTheWalSendersDoesNotReopenTheFencesConnections() throws Exception {
     assertThat(b.fence.prepare()).isTrue();
     var before = b.node.query(SESSIONS_OF_AGENT);
     assertThat(b.node.query("SELECT count(pg_terminate_backend(pid)) FROM pg_stat_replication"))
@@ -118,7 +118,7 @@ class FenceLifeTest {
   }
 
   @Test
-  void whatTheOperatorSetByAlterSystemDoesNotOpenTheFence() throws Exception {
+  void alterSystemSettingsDoNotOpenTheFence() throws Exception {
     b.node.followByReload(a);
     b.node.execute("ALTER SYSTEM SET restore_command = 'false'");
     b.node.execute("SELECT pg_reload_conf()");
@@ -217,7 +217,7 @@ class FenceLifeTest {
   }
 
   @Test
-  void aPromotionGoesOnWithTheConnectionsOfTheFence() throws Exception {
+  void aPromotionReusesTheConnectionsOfTheFence() throws Exception {
     var fenced = b.fenced();
     try (var superuser = b.fence.takeConnection().orElseThrow()) {
       assertThat(
@@ -232,7 +232,7 @@ class FenceLifeTest {
   }
 
   @Test
-  void connectionsThatEndedWithAnEarlierServerAreOpenedAnew() throws Exception {
+  void connectionsToAnEarlierServerAreReopened() throws Exception {
     assertThat(b.fence.prepare()).isTrue();
     b.restart();
     assertThat(b.fence.prepare()).as("a fence may have to be made any moment").isTrue();
@@ -245,7 +245,7 @@ class FenceLifeTest {
   }
 
   @Test
-  void whatIsCancelledBeforeItBeganIsUntouched() throws Exception {
+  void aFenceCanceledBeforeItBeginsChangesNothing() throws Exception {
     var before = Files.readString(b.node.dataDir().resolve("postgresql.conf"));
 
     Thread.currentThread().interrupt();
@@ -258,7 +258,7 @@ class FenceLifeTest {
   }
 
   @Test
-  void whatIsCancelledOnTheWayIsFenced() throws Exception {
+  void aFenceCanceledMidwayLeavesTheServerFenced() throws Exception {
     for (var afterMs = 0; afterMs <= 240; afterMs += 40) {
       try (var writer = new SyncWriter(a, "b")) {
         writer.awaitMore(5);
@@ -312,7 +312,7 @@ class FenceLifeTest {
   }
 
   @Test
-  void aHalfMadeCopyIsShutOffAndHoldsNothing() throws Exception {
+  void anIncompleteCloneIsFencedAndHasNoPosition() throws Exception {
     b.node.mark().set(RebuildMark.Work.CLONE, b.node.dataDir());
 
     var result = b.fence.fence(FencedNode.LIMITS);

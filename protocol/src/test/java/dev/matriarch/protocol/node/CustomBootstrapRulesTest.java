@@ -24,7 +24,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Bootstrapping a cluster from a backup. */
-class RestoringTest extends HaPolicySpace {
+class CustomBootstrapRulesTest extends HaPolicySpace {
   private static final GuardianDeadline NO_GUARDIAN = new GuardianDeadline.None();
   private static final Instance TO_RESTORE = new Instance.Empty(false, true, false);
 
@@ -57,7 +57,7 @@ class RestoringTest extends HaPolicySpace {
   }
 
   @Test
-  void hoursOfWorkOutlastALeaseUnlessAnotherMemberMakesTheCluster() {
+  void aLongBootstrapOutlastsTheLeaseUnlessAnotherMemberBootstraps() {
     var lost = view(TO_RESTORE, new LeaseView.Vacant(Optional.of(FOUNDED_JUST_NOW)), NO_GUARDIAN);
     lost.busy = Optional.of(Operation.CUSTOM_BOOTSTRAP);
     assertThat(HaPolicy.decide(lost.build())).isInstanceOf(Decision.Stay.class);

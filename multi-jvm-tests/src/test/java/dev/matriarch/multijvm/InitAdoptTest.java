@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.multijvm.cluster.Initialized;
 import dev.matriarch.multijvm.cluster.JvmNode;
@@ -8,6 +9,7 @@ import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.UncheckedFiles;
+import dev.matriarch.multijvm.store.EtcdServers;
 import dev.matriarch.multijvm.trial.ForeignData;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +33,44 @@ class InitAdoptTest {
   }
 
   @Test
+  void aServerIsAdoptedWithEtcdAlthoughTheEmptyMembersStartFirst() {
+    var etcd = EtcdServers.start(List.of(4), cluster.network()::join, cluster.folder());
+    startServer();
+    local(first, "CREATE TABLE kept AS SELECT 1 AS n");
+    var started = local(first, "SELECT pg_postmaster_start_time()");
+    install("--etcd=" + etcd.hosts());
+    cluster.expectEtcd();
+
+    var empty = cluster.others(first);
+    empty.forEach(JvmNode::start);
+    cluster.await(
+        "the empty members to wait",
+        TestCluster.TIMEOUT,
+        () ->
+            empty.stream()
+                .allMatch(it -> it.rest().self().toString().contains("has the adopted data")));
+    first.start();
+    awaitAdoption();
+    assertThat(local(first, "SELECT pg_postmaster_start_time()")).isEqualTo(started);
+    first.operate("restart", "--force", "trial", first.name());
+    assertThat(cluster.awaitHealthy()).isEqualTo(first);
+    cluster.awaitQuorum(first, 2);
+
+    assertThat(cluster.nodes())
+        .extracting(it -> local(it, SETTINGS))
+        .containsOnly("Asia/Tokyo 7MB 1");
+    var again =
+        List.of(
+            "init",
+            "trial",
+            "10.0.0.1",
+            "--etcd=" + etcd.hosts(),
+            "--dir=" + first.folder() + "/again");
+    assertThatThrownBy(first.launch(again)::require)
+        .hasMessageContaining("etcd already has a cluster trial");
+  }
+
+  @Test
   void aServerSurvivesBackingOutAndKeepsItsSettingsThroughASwitchover() {
     startServer();
     var started = local(first, "SELECT pg_postmaster_start_time()");
@@ -44,11 +84,7 @@ class InitAdoptTest {
     assertThat(first.stop(TestCluster.TIMEOUT)).isZero();
 
     cluster.startAll();
-    cluster.await(
-        "the adoption",
-        TestCluster.TIMEOUT,
-        () ->
-            local(first, "SELECT count(*) FROM pg_roles WHERE rolname = 'replicator'").equals("1"));
+    awaitAdoption();
     local(first, "CREATE TABLE kept AS SELECT 1 AS n");
     assertThat(local(first, "SELECT pg_postmaster_start_time()")).isEqualTo(started);
 
@@ -61,6 +97,14 @@ class InitAdoptTest {
     assertThat(cluster.nodes())
         .extracting(it -> local(it, SETTINGS))
         .containsOnly("Asia/Tokyo 7MB 1");
+  }
+
+  private void awaitAdoption() {
+    cluster.await(
+        "the adoption",
+        TestCluster.TIMEOUT,
+        () ->
+            local(first, "SELECT count(*) FROM pg_roles WHERE rolname = 'replicator'").equals("1"));
   }
 
   private void startServer() {
@@ -81,12 +125,13 @@ class InitAdoptTest {
         """);
   }
 
-  private void install() {
+  private void install(String... options) {
     var directory = Initialized.directory(cluster);
     var init =
         new ArrayList<>(
             List.of(
                 "init", "trial", "--adopt", "--dir=" + directory, "--dsn=host=" + first.folder()));
+    init.addAll(List.of(options));
     cluster.nodes().forEach(it -> init.add(it.place().host()));
     first.launch(init).require();
     for (var node : cluster.nodes()) {

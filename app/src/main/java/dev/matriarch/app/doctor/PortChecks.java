@@ -71,7 +71,13 @@ final class PortChecks {
         while (System.nanoTime() < until) {
           LockSupport.parkNanos(until - System.nanoTime());
         }
-        if (listen.isPositive()) {
+        if (settings.store().isPresent()) {
+          findings.add(
+              PORTS.unknown(
+                  "incoming connections were not checked: with etcd, the members learn each"
+                      + " other's addresses when they start",
+                  "Run `matriarch doctor` again when the agents are running."));
+        } else if (listen.isPositive()) {
           for (var port : open.entrySet()) {
             findings.add(incoming(port.getKey(), port.getValue()));
           }
@@ -97,9 +103,7 @@ final class PortChecks {
    */
   private static Map<String, Endpoint> own(AgentSettings settings) {
     var own = new LinkedHashMap<String, Endpoint>();
-    if (settings.store().isEmpty()) {
-      own.put("cluster.listen " + settings.cluster().listen(), settings.cluster().listen());
-    }
+    own.put("cluster.listen " + settings.cluster().listen(), settings.cluster().listen());
     own.put("restapi.listen " + settings.restApi().listen(), settings.restApi().listen());
     settings
         .postgresql()

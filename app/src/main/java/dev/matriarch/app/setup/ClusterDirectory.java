@@ -69,6 +69,7 @@ record ClusterDirectory(Path path) {
       }
       files.put(folder.file(MemberFolder.CONFIGURATION), cluster.configuration(member));
       cluster.origin().files(member).forEach((name, text) -> files.put(folder.file(name), text));
+      options.etcd().files().forEach((name, text) -> files.put(folder.file(name), text));
       files.put(folder.file("haproxy.cfg"), cluster.haproxy(options.withPgBouncer()));
     }
     files.write();

@@ -82,6 +82,7 @@ final class ClusterOptions {
 
   @Mixin private final S3Keys keys = new S3Keys();
   @Mixin private final BackupKeyFile backupKey = new BackupKeyFile();
+  @Mixin private final EtcdOptions etcd = new EtcdOptions();
 
   /** The stanza of {@code --from-backup}. */
   private Optional<String> existingStanza = Optional.empty();
@@ -102,6 +103,10 @@ final class ClusterOptions {
       virtualIps = carried.routing().virtualIps();
     }
     isCopy = asCopy;
+  }
+
+  EtcdOptions etcd() {
+    return etcd;
   }
 
   boolean archives() {
@@ -154,7 +159,7 @@ final class ClusterOptions {
    * @throws CliFailure if the agents would not accept them
    */
   Map<String, Object> dynamic(String scope, List<Member> members) {
-    var config = new LinkedHashMap<String, Object>();
+    var config = new LinkedHashMap<>(etcd.dynamic());
     if (!virtualIps.isEmpty()) {
       config.put("virtual_ip", virtualIps);
     }

@@ -83,6 +83,7 @@ public final class InitCommand implements Callable<Integer> {
             : hosts;
     var members = Member.parseAll(written, witnesses);
     var project = compose.project(scope, members, spec.commandLine().getParseResult());
+    options.etcd().check(scope, members, options.isSecure());
     var origin =
         adoption
             .origin(members, options, spec.commandLine().getParseResult())
@@ -95,10 +96,11 @@ public final class InitCommand implements Callable<Integer> {
     } else if (origin instanceof Adoption it) {
       it.requireUnusedStanza(cluster.settings());
     }
+    options.etcd().requireUnusedName(scope).ifPresent(this::warn);
     var target = new ClusterDirectory(directory.orElse(Path.of(scope)));
     target.create(cluster, members, options);
-    if (members.size() == 2) {
-      spec.commandLine().getErr().println("warning: " + SettingsWarnings.TWO_MEMBERS);
+    if (members.size() == 2 && !options.etcd().isGiven()) {
+      warn(SettingsWarnings.TWO_MEMBERS);
     }
     var steps =
         project.isPresent() ? project.get().write(target) : nextSteps(target, cluster, members);
@@ -110,6 +112,10 @@ public final class InitCommand implements Callable<Integer> {
     }
     spec.commandLine().getOut().flush();
     return CommandLine.ExitCode.OK;
+  }
+
+  private void warn(String text) {
+    spec.commandLine().getErr().println("warning: " + text);
   }
 
   /**
@@ -221,6 +227,10 @@ public final class InitCommand implements Callable<Integer> {
 
   private String notes(ClusterDirectory target) {
     var notes = new StringBuilder();
+    if (options.etcd().isGiven()) {
+      notes.append(
+          "Members must also reach etcd. Without it, the primary runs only while all members respond.\n");
+    }
     if (options.withPgBouncer()) {
       notes.append(
           "Applications connect to port 6432 of any member, or to port 5002 of HAProxy.\n");

@@ -205,12 +205,13 @@ public final class InstallCommand implements Callable<Integer> {
             .withDataDirectory(PrivateFiles.read(source.file(CONFIGURATION)), Files::exists);
     // The agent's TLS files must exist to be validated. PostgreSQL's keep their paths, because
     // PgBouncer is set up with them.
-    var settings = settings(withTlsFilesIn(source, "[^_]file", configuration), source);
+    var settings = settings(withTlsFilesIn(source, "[^_]file|cert|key", configuration), source);
     var texts = new LinkedHashMap<Path, String>();
-    TLS_FILES.forEach(it -> texts.put(target.file(it), PrivateFiles.read(source.file(it))));
+    Stream.concat(TLS_FILES.stream(), source.etcdFiles().stream())
+        .forEach(it -> texts.put(target.file(it), PrivateFiles.read(source.file(it))));
     texts.put(
         target.file(CONFIGURATION),
-        to.isEmpty() ? configuration : withTlsFilesIn(target, "file", configuration));
+        to.isEmpty() ? configuration : withTlsFilesIn(target, "file|cert|key", configuration));
     var files = new PrivateFiles();
     texts.forEach((file, text) -> {
       if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
@@ -358,14 +359,15 @@ public final class InstallCommand implements Callable<Integer> {
     };
   }
 
-  private static String withTlsFilesIn(MemberFolder place, String keyEnding, String configuration) {
+  private static String withTlsFilesIn(
+      MemberFolder place, String keyEndings, String configuration) {
     var text = configuration;
-    for (var name : TLS_FILES) {
+    for (var name : Stream.concat(TLS_FILES.stream(), MemberFolder.ETCD_FILES.stream()).toList()) {
       var quoted = "'" + place.file(name).toAbsolutePath().toString().replace("'", "''") + "'";
       text =
           text.replaceAll(
-              "(?<=%s: )(['\"]?)%s\\1(?![\\w.-])"
-                  .formatted(keyEnding, Pattern.quote(ETC + "/" + name)),
+              "(?<=(?:%s): )(['\"]?)%s\\1(?![\\w.-])"
+                  .formatted(keyEndings, Pattern.quote(ETC + "/" + name)),
               Matcher.quoteReplacement(quoted));
     }
     return text;

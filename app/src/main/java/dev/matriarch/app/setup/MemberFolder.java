@@ -24,9 +24,18 @@ record MemberFolder(Path path) {
   static final String KEY = "member.key";
   static final String CERTIFICATE = "member.crt";
   static final List<String> TLS_FILES = List.of(CA, KEY, CERTIFICATE);
+  static final String ETCD_CA = "etcd-ca.crt";
+  static final String ETCD_KEY = "etcd-client.key";
+  static final String ETCD_CERTIFICATE = "etcd-client.crt";
+  static final List<String> ETCD_FILES = List.of(ETCD_CA, ETCD_KEY, ETCD_CERTIFICATE);
 
   Path file(String name) {
     return path.resolve(name);
+  }
+
+  /** The names of the files for etcd that it has. All members have the same. */
+  List<String> etcdFiles() {
+    return ETCD_FILES.stream().filter(it -> Files.exists(file(it))).toList();
   }
 
   /** Adds its TLS files to those that are to be written. */

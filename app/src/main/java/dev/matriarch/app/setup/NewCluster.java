@@ -140,8 +140,15 @@ final class NewCluster {
       case "listen:" ->
           Stream.of(key + " " + scalar(anyAddress(own, port(line)) + ":" + port(line)));
       case "connect_address:" -> Stream.of(key + " " + scalar(own.at(port(line))));
+      case "cluster:" ->
+          usesEtcd()
+              ? Stream.concat(
+                  block(Map.of("etcd3", options.etcd().section()), 0), Stream.of("", line))
+              : Stream.of(line);
+      case "members:" -> Stream.of(line).filter(_ -> !usesEtcd());
       case "node1:" ->
           members.stream()
+              .filter(_ -> !usesEtcd())
               .map(it -> "    %s: %s".formatted(scalar(it.name()), scalar(it.at(port(line)))));
       case "rewind:" ->
           Stream.of(
@@ -159,6 +166,10 @@ final class NewCluster {
       case "node2:", "node3:" -> Stream.empty();
       default -> Stream.of(line);
     };
+  }
+
+  private boolean usesEtcd() {
+    return options.etcd().isGiven();
   }
 
   private Stream<String> dynamicKeys(Predicate<String> chosen) {

@@ -64,8 +64,8 @@ final class ServerHandover {
                 settings.scope(),
                 new ServerTraits(login.major())));
     plan.announce(
-        "the server in %s keeps running, and becomes the leader once a majority of the agents is running. From then on it needs that majority."
-            .formatted(dataDir));
+        "the server in %s keeps running, and becomes the leader once %s. From then on it needs %s."
+            .formatted(dataDir, condition(), usesEtcd() ? "etcd" : "that majority"));
     plan.announce(
         "the cluster's configuration will replace %s, pg_hba.conf, pg_ident.conf and the settings of ALTER SYSTEM. The files are kept as *%s."
             .formatted(server.running().configFile(), PostgresShell.ORIGINAL));
@@ -74,6 +74,16 @@ final class ServerHandover {
             ? "no restart is needed."
             : "one restart is needed, at a time that you choose, for %s."
                 .formatted(String.join(", ", restartFor)));
+  }
+
+  private boolean usesEtcd() {
+    return settings.store().isPresent();
+  }
+
+  private String condition() {
+    return usesEtcd()
+        ? "its agent has reached etcd"
+        : "a majority of the agents is running and connected";
   }
 
   void moveConfiguration() {
@@ -113,13 +123,11 @@ final class ServerHandover {
     }
   }
 
-  /**
-   * Waits for the election if a majority of the agents is running, so that a restart can follow at
-   * once.
-   */
+  /** Waits for the election if it needs no further agents, so that a restart can follow at once. */
   boolean awaitAdoption() {
     var members = settings.cluster().members().values();
-    if (members.stream().filter(it -> answers(it.host())).count() * 2 <= members.size()) {
+    if (!usesEtcd()
+        && members.stream().filter(it -> answers(it.host())).count() * 2 <= members.size()) {
       return false;
     }
     // The leader creates this role.
@@ -150,7 +158,7 @@ final class ServerHandover {
     var text =
         isAdopted
             ? "The cluster has adopted the server."
-            : "The server is adopted once a majority of the agents is running and connected.";
+            : "The server is adopted once %s.".formatted(condition());
     return restartFor.isEmpty()
         ? text
         : "%s It needs one restart%s:\n  matriarch restart %s %s"

@@ -184,6 +184,58 @@ class SetupCommandsTest {
   }
 
   @Test
+  void aClusterWithEtcdHasAShortLeaseAndItsFilesAreInstalled() throws IOException {
+    succeeds("init other --dir ./etcd client=192.0.2.9");
+    Files.writeString(folder.resolve("password"), "a: '#b\n");
+
+    var printed =
+        succeeds(
+            "init main --dir ./c 192.0.2.1 192.0.2.2 --secure --etcd https://127.0.0.1:1"
+                + " --etcd-cacert ./etcd/ca.crt --etcd-cert ./etcd/client/member.crt"
+                + " --etcd-key ./etcd/client/member.key --etcd-username agent"
+                + " --etcd-password-file ./password");
+    succeeds("install --force --to ./node1 ./c/node1");
+
+    assertThat(printed)
+        .contains("could not check that etcd has no keys below /service/main/")
+        .doesNotContain(SettingsWarnings.TWO_MEMBERS);
+    var settings = loaded(text("node1/matriarch.yml"));
+    var etcd = settings.store().orElseThrow();
+    assertThat(etcd.members()).singleElement().hasToString("https://127.0.0.1:1");
+    assertThat(etcd.login().orElseThrow().password()).isEqualTo("a: '#b");
+    assertThat(etcd.caFile().orElseThrow())
+        .hasParent(folder.resolve("node1"))
+        .hasContent(text("etcd/ca.crt"));
+    assertThat(etcd.certificate().orElseThrow().keyFile())
+        .hasParent(folder.resolve("node1"))
+        .hasContent(text("etcd/client/member.key"));
+    assertThat(settings.cluster().tls()).isPresent();
+    assertThat(dynamic(settings).ttl()).hasSeconds(5);
+    assertThat(dynamic(settings).loopWait()).hasSeconds(1);
+    assertThat(settings.bootstrap().dcs()).containsEntry("failsafe_mode", true);
+  }
+
+  @Test
+  void optionsThatCannotWorkWithEtcdAreRefused() throws IOException {
+    Files.writeString(folder.resolve("empty"), "");
+    var init = "init main --dir ./c 192.0.2.1 192.0.2.2 ";
+    var plain = init + "--etcd 127.0.0.1:1 ";
+    var encrypted = init + "--etcd https://127.0.0.1:1 ";
+
+    changesNothing(init + "--etcd-username agent", "require --etcd URL");
+    changesNothing(init + "--etcd ftp://127.0.0.1", "--etcd is ");
+    changesNothing(plain + "--witness 192.0.2.3", "members have no votes");
+    changesNothing(plain + "--compose", "--etcd cannot be used with --compose");
+    changesNothing(plain + "--etcd-username agent", "specify both");
+    changesNothing(plain + "--etcd-username agent --etcd-password-file ./empty", "one line");
+    changesNothing(plain + "--etcd-cacert ./empty", "begin with https://");
+    changesNothing(encrypted + "--secure", "--secure requires");
+    changesNothing(encrypted + "--etcd-key ./empty", "requires --etcd-cert");
+    changesNothing(encrypted + "--etcd-cacert ./missing", "does not exist");
+    changesNothing(encrypted + "--etcd-cacert ./empty", "--etcd-cacert is");
+  }
+
+  @Test
   void plainNamesBecomeTheServicesOfOneComposeFile() throws IOException {
     succeeds("init --compose Main --dir ./c pg1 no --witness w --image example/db:1");
 

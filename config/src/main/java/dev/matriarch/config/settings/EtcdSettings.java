@@ -4,6 +4,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * How to connect to the etcd that holds the leader lease.
@@ -29,6 +30,19 @@ public record EtcdSettings(
 
   public EtcdSettings {
     members = List.copyOf(members);
+  }
+
+  /** These settings with other paths for the TLS files. */
+  public EtcdSettings withFiles(UnaryOperator<Path> place) {
+    return new EtcdSettings(
+        prefix,
+        members,
+        domain,
+        throughProxies,
+        login,
+        caFile.map(place),
+        certificate.map(
+            it -> new Certificate(place.apply(it.certFile()), place.apply(it.keyFile()))));
   }
 
   /**

@@ -216,6 +216,11 @@ public final class TestCluster implements AutoCloseable {
     }
   }
 
+  /** Records that the agents' files name etcd, as after {@code init --etcd}. */
+  public void expectEtcd() {
+    byEtcd = true;
+  }
+
   public boolean usesEtcd() {
     return byEtcd;
   }

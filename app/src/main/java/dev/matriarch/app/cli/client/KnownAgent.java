@@ -2,6 +2,7 @@ package dev.matriarch.app.cli.client;
 
 import dev.matriarch.config.password.RotationFile;
 import dev.matriarch.config.section.EtcdSection;
+import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.source.MemberListFile;
 import dev.matriarch.config.yaml.Findings;
@@ -21,6 +22,7 @@ import dev.matriarch.protocol.record.MemberList;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -105,10 +107,7 @@ record KnownAgent(ConfigurationSource source, Section root) {
    * The agents that have a key in etcd; none if the file names no etcd, or that does not answer.
    */
   List<URI> registered() {
-    var etcd =
-        text("scope")
-            .filter(_ -> EtcdSection.isInUse(root))
-            .flatMap(scope -> EtcdSection.read(root, Optional.of(scope)));
+    var etcd = etcd();
     if (etcd.isEmpty()) {
       return List.of();
     }
@@ -124,6 +123,27 @@ record KnownAgent(ConfigurationSource source, Section root) {
       }
       return List.of();
     }
+  }
+
+  Optional<EtcdSettings> etcd() {
+    return text("scope")
+        .filter(_ -> EtcdSection.isInUse(root))
+        .flatMap(scope -> EtcdSection.read(root, Optional.of(scope)))
+        .map(it -> it.withFiles(this::located));
+  }
+
+  /**
+   * An operator's folder has relative paths, and a member's names files that are not installed yet.
+   */
+  Path located(Path path) {
+    if (path.isAbsolute() && Files.exists(path)) {
+      return path;
+    }
+    return source
+        .path()
+        .map(it -> it.resolveSibling(path.isAbsolute() ? path.getFileName() : path))
+        .filter(it -> Files.exists(it))
+        .orElse(path);
   }
 
   /** The Authorization header, from the credentials in {@code ctl} or else {@code restapi}. */

@@ -73,20 +73,8 @@ record KnownTls(KnownAgent file) {
         written.insecure());
   }
 
-  /**
-   * An operator's folder has relative paths, and a member's names files that are not installed yet.
-   */
   private PemContext.Named located(PemContext.Named named) {
-    var path = named.file();
-    if (path.isAbsolute() && Files.exists(path)) {
-      return named;
-    }
-    return file.source()
-        .path()
-        .map(it -> it.resolveSibling(path.isAbsolute() ? path.getFileName() : path))
-        .filter(it -> Files.exists(it))
-        .map(it -> new PemContext.Named(named.key(), it))
-        .orElse(named);
+    return new PemContext.Named(named.key(), file.located(named.file()));
   }
 
   private Optional<PemContext.Reading> withClusterCa(ClientTls client) {

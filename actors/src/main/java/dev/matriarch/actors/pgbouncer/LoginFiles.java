@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -134,6 +135,10 @@ public record LoginFiles(Path directory) {
     var text =
         new StringBuilder(
             "; %s Checksum of the rules and certificates: %s\n".formatted(HEAD, checksum));
+    // Newer PgBouncers keep the password of auth_user until a reload.
+    lookup
+        .map(it -> Objects.hashCode(it.passwords().get(it.user())))
+        .ifPresent(it -> text.append("; Checksum of the lookup login: %08x\n".formatted(it)));
     values.forEach((key, value) -> text.append(key).append(" = ").append(value).append('\n'));
     replace(settings(), text.toString(), user);
     return gaps;
@@ -197,10 +202,7 @@ public record LoginFiles(Path directory) {
     }
   }
 
-  /**
-   * PgBouncer has one {@code auth_file}, so the operator's entries are copied. It rereads the file
-   * by itself.
-   */
+  /** PgBouncer has one {@code auth_file}, so the operator's entries are copied. */
   private void writeUsers(LookupLogins lookup, OperatorFile own, OsUser user) throws IOException {
     var lines = new ArrayList<>(List.of("; " + HEAD));
     lookup

@@ -323,6 +323,30 @@ class PooledLoginsTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "newest"})
+  void aPgBouncerThatMissedARotationUsesTheNewPassword(String version) throws Exception {
+    try (var server = new PooledServer(version, List.of(OWN_HOST), it -> it)) {
+      var host = server.host;
+      host.execute("CREATE ROLE app LOGIN PASSWORD 'secret'");
+      logIn(server, "app", "postgres");
+      var local =
+          new LocalPasswords(
+              () -> host.agent,
+              new RotationStore(host.postgres.agentDir(), _ -> {}),
+              Optional.of(host.postgres),
+              Optional::empty);
+
+      synchronized (server) { // PgBouncer sees none of the phases
+        rotate(server, local, "second", () -> {});
+      }
+      server.round();
+
+      logIn(server, "app", "postgres");
+      assertThat(server.log()).doesNotContain("authentication failed");
+    }
+  }
+
   /** In PgBouncer 1.18 it waits for a lookup until the login times out. */
   private static Socket beginConsoleLogin(PooledServer server) throws IOException {
     var socket = new Socket(InetAddress.getLoopbackAddress(), server.port);
@@ -334,6 +358,18 @@ class PooledLoginsTest {
   }
 
   private static void rotate(PooledServer server, LocalPasswords local, String wanted)
+      throws IOException, SQLException {
+    rotate(
+        server,
+        local,
+        wanted,
+        () ->
+            assertThat(local.receive(Rotations.NONE, List.of(Account.PGBOUNCER)).lookupObstacle())
+                .isEmpty());
+  }
+
+  private static void rotate(
+      PooledServer server, LocalPasswords local, String wanted, Runnable share)
       throws IOException, SQLException {
     var achieved = RotationSteps.Achieved.NOTHING;
     while (true) {
@@ -348,9 +384,7 @@ class PooledLoginsTest {
       switch (step) {
         case RotationSteps.Save(var it) ->
             local.receive(new Rotations(Map.of(Account.PGBOUNCER, it)), List.of());
-        case RotationSteps.Share() ->
-            assertThat(local.receive(Rotations.NONE, List.of(Account.PGBOUNCER)).lookupObstacle())
-                .isEmpty();
+        case RotationSteps.Share() -> share.run();
         case RotationSteps.AlterRole() -> {
           try (var connection = server.host.connect()) {
             assertThat(LookupRole.rotate(connection, server.host.agent, true))

@@ -22,6 +22,12 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 public final class CertificateExchange {
   private static final Duration LOOK_EVERY = Duration.ofMillis(500);
 
+  /**
+   * With etcd, two standbys exchange nothing else. Their connection must not expire, because a
+   * rotation after a failover sends each message only once.
+   */
+  private static final Duration REPEAT_EVERY = Duration.ofMinutes(2);
+
   /** An earlier agent would log each message as unknown. */
   private static final int SINCE_CONFIG_VERSION = 2;
 
@@ -46,6 +52,8 @@ public final class CertificateExchange {
 
   private record Look() implements Command {}
 
+  private record Repeat() implements Command {}
+
   /**
    * @param transport changes when the member's agent restarts, perhaps with an empty directory
    */
@@ -69,6 +77,7 @@ public final class CertificateExchange {
     return Behaviors.withTimers(timers -> {
       var actor = new CertificateExchange(store, peers, view);
       timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
+      timers.startTimerWithFixedDelay(new Repeat(), REPEAT_EVERY);
       return Behaviors.receiveMessage(command -> {
         store.own().ifPresent(own -> actor.on(command, own));
         store.settle();
@@ -81,6 +90,7 @@ public final class CertificateExchange {
     switch (command) {
       case Look() ->
           view.get().ifPresent(it -> it.members().values().forEach(member -> offer(member, own)));
+      case Repeat() -> view.get().flatMap(NodeView::store).ifPresent(_ -> confirmed.clear());
       case Offered(var report, var revocations) ->
           peers
               .of(report.inUse().member())

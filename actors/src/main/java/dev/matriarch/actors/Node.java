@@ -22,6 +22,8 @@ import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
@@ -32,6 +34,7 @@ import dev.matriarch.protocol.status.NodeView;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -217,7 +220,7 @@ public final class Node {
     host.map(it ->
             Prewarming.create(
                 it,
-                Peers.of(system, book, PREWARM),
+                Peers.of(system, book, this::registered, PREWARM),
                 parts.view()::get,
                 publisher.warmth(),
                 publisher.problems()))
@@ -225,7 +228,7 @@ public final class Node {
     var trials =
         new SettingsExchange(
             self,
-            Peers.<SettingsExchange.Command>of(system, book, SETTINGS)::of,
+            Peers.<SettingsExchange.Command>of(system, book, this::registered, SETTINGS)::of,
             host,
             parts.view()::get);
     context.watch(context.spawn(trials.behavior(publisher.problems()), SETTINGS));
@@ -251,16 +254,29 @@ public final class Node {
             Passwords.create(
                 local,
                 parts.certificates(),
-                Peers.of(system, book, PASSWORDS),
+                Peers.of(system, book, this::registered, PASSWORDS),
                 publisher.problems()),
             PASSWORDS);
     parts
         .certificates()
         .map(it ->
-            CertificateExchange.create(it, Peers.of(system, book, CERTIFICATES), parts.view()::get))
+            CertificateExchange.create(
+                it, Peers.of(system, book, this::registered, CERTIFICATES), parts.view()::get))
         .ifPresent(it -> context.watch(context.spawn(it, CERTIFICATES)));
     List.of(joiner, supervisor, operator, passwords).forEach(context::watch);
     context.scheduleOnce(WARM_UP_AFTER, context.getSelf(), new WarmUpElection());
+  }
+
+  /**
+   * The agents to call when etcd holds the lease. Without {@code cluster.tls} there are none: any
+   * host could register, and a cluster that came from Patroni need not have opened the agent port.
+   */
+  private Map<NodeId, Endpoint> registered() {
+    return parts
+        .certificates()
+        .flatMap(_ -> parts.view().get())
+        .<Map<NodeId, Endpoint>>map(NodeView::registeredAgents)
+        .orElse(Map.of());
   }
 
   public static Behavior<Command> create(Parts parts) {

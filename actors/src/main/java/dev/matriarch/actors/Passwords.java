@@ -170,6 +170,10 @@ public final class Passwords {
     }
   }
 
+  private Set<NodeId> certified() {
+    return certificates.map(CertificateStore::holders).orElse(Set.of());
+  }
+
   private Optional<Set<Revocation>> revocations() {
     return certificates.map(it -> it.get().revocations());
   }
@@ -179,11 +183,6 @@ public final class Passwords {
   }
 
   private static Optional<String> unsupported(AgentSettings settings) {
-    if (settings.store().isPresent()) {
-      return Optional.of(
-          "the cluster uses etcd. Run `matriarch leave-etcd` first, or change the password"
-              + " manually.");
-    }
     return Optional.of(
             "passwords are sent only over TLS. Set cluster.tls and run `matriarch apply-tls`, or"
                 + " change the password manually.")
@@ -194,7 +193,8 @@ public final class Passwords {
     var view = local.view().get();
     var leader = view.flatMap(NodeView::leader);
     var refusal =
-        unsupported(local.settings().get()).or(() -> view.flatMap(RotationPolicy::otherVersion));
+        unsupported(local.settings().get())
+            .or(() -> view.flatMap(it -> RotationPolicy.otherVersion(it, certified())));
     if (refusal.isPresent() || leader.isEmpty()) {
       reply.accept(OperatorAnswer.notPossible(refusal.orElse("the cluster has no leader.")));
     } else if (leader.get().equals(self)) {
@@ -223,7 +223,7 @@ public final class Passwords {
         Optional.of(
             BlockingWork.start(
                 "rotation",
-                () -> new RotationRun(local, this::offer, request).run(),
+                () -> new RotationRun(local, this::offer, certified(), request).run(),
                 reply,
                 e -> reply.accept(new OperatorAnswer(OperatorAnswer.Result.FAILED, e.toString()))));
   }

@@ -179,7 +179,9 @@ public final class SettingsExchange implements ClusterTrial.Others {
     return view.get().orElseThrow().settings();
   }
 
-  /** Blocks; empty without an answer. With etcd the agents may not know each other's addresses. */
+  /**
+   * Blocks; empty without an answer. With etcd and without TLS, the agents do not call each other.
+   */
   private Optional<Reply> ask(NodeId member, Function<Long, Command> request) {
     if (peers.apply(member).isEmpty()) {
       return Optional.empty();

@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
@@ -74,6 +75,11 @@ public final class CertificateStore {
 
   public CertificateLedger get() {
     return ledger;
+  }
+
+  /** See {@link CertificateLedger#holders}. */
+  public Set<NodeId> holders() {
+    return ledger.holders(Instant.now().getEpochSecond());
   }
 
   /** Why the file could not be read or written. */

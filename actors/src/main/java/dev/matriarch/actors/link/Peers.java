@@ -19,7 +19,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * valid when that agent restarts.
  */
 public final class Peers<T> {
-  private record Resolved<T>(Map<NodeId, Endpoint> addresses, Map<NodeId, ActorRef<T>> refs) {}
+  private record Resolved<T>(
+      Map<NodeId, Endpoint> listed,
+      Map<NodeId, Endpoint> registered,
+      Map<NodeId, ActorRef<T>> refs) {}
 
   private final Supplier<Map<NodeId, ActorRef<T>>> refs;
 
@@ -29,12 +32,32 @@ public final class Peers<T> {
 
   /** References to the actor {@code name} below each other agent's root actor. */
   public static <T> Peers<T> of(ActorSystem<?> system, AddressBook book, String name) {
-    var last = new Latest<Resolved<T>>(resolve(system, book, name));
+    return of(system, book, Map::of, name);
+  }
+
+  /**
+   * As {@link #of(ActorSystem, AddressBook, String)}, with further agents.
+   *
+   * @param registered those that are known only from etcd
+   */
+  public static <T> Peers<T> of(
+      ActorSystem<?> system,
+      AddressBook book,
+      Supplier<Map<NodeId, Endpoint>> registered,
+      String name) {
+    var last = new Latest<Resolved<T>>(new Resolved<>(Map.of(), Map.of(), Map.of()));
     return new Peers<>(() -> {
-      if (!last.get().addresses().equals(book.addresses())) {
-        last.set(resolve(system, book, name));
+      var known = last.get();
+      var listed = book.addresses();
+      var further = registered.get();
+      if (!known.listed().equals(listed) || !known.registered().equals(further)) {
+        var all = new TreeMap<>(further);
+        all.putAll(listed);
+        all.remove(book.known().self());
+        known = new Resolved<>(listed, further, resolve(system, all, name));
+        last.set(known);
       }
-      return last.get().refs();
+      return known.refs();
     });
   }
 
@@ -47,19 +70,16 @@ public final class Peers<T> {
     return Optional.ofNullable(refs.get().get(node));
   }
 
-  private static <T> Resolved<T> resolve(ActorSystem<?> system, AddressBook book, String name) {
+  private static <T> Map<NodeId, ActorRef<T>> resolve(
+      ActorSystem<?> system, Map<NodeId, Endpoint> addresses, String name) {
     var resolver = ActorRefResolver.get(system);
-    var addresses = book.addresses();
     var refs = new TreeMap<NodeId, ActorRef<T>>();
-    addresses.forEach((node, endpoint) -> {
-      if (!node.equals(book.known().self())) {
+    addresses.forEach((node, endpoint) ->
         refs.put(
             node,
             resolver.resolveActorRef(
-                "pekko://%s@%s/user/%s".formatted(system.name(), endpoint.format(), name)));
-      }
-    });
-    return new Resolved<>(addresses, refs);
+                "pekko://%s@%s/user/%s".formatted(system.name(), endpoint.format(), name))));
+    return refs;
   }
 
   public Set<NodeId> nodes() {

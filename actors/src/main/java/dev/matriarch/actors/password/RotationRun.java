@@ -37,13 +37,19 @@ public final class RotationRun {
 
   private final LocalPasswords local;
   private final Offers offers;
+  private final Set<NodeId> certified;
   private final RotationRequest request;
   private final List<Account> accounts;
   private final List<String> lines = new ArrayList<>();
   private Optional<String> lookupObstacle = Optional.empty();
   private final Set<NodeId> absent = new TreeSet<>();
 
-  public RotationRun(LocalPasswords local, Offers offers, RotationRequest request) {
+  /**
+   * @param certified see {@link NodeView#allMembers(Set)}
+   */
+  public RotationRun(
+      LocalPasswords local, Offers offers, Set<NodeId> certified, RotationRequest request) {
+    this.certified = certified;
     this.local = local;
     this.offers = offers;
     this.request = request;
@@ -168,7 +174,9 @@ public final class RotationRun {
       calls.keySet().retainAll(reachable);
       reachable.forEach(member -> calls.computeIfAbsent(member, it -> offers.send(it, planned)));
       if (calls.values().stream().allMatch(CompletableFuture::isDone)) {
-        view.allMembers().stream().filter(it -> !reachable.contains(it)).forEach(absent::add);
+        view.allMembers(certified).stream()
+            .filter(it -> !reachable.contains(it))
+            .forEach(absent::add);
         var receipts = new TreeMap<NodeId, Receipt>();
         calls.forEach((member, call) -> receipts.put(member, accept(member, call)));
         return receipts;
@@ -180,7 +188,7 @@ public final class RotationRun {
   private Receipt accept(NodeId member, CompletableFuture<Receipt> call) {
     if (call.isCompletedExceptionally()) {
       throw new StepFailure(
-          "the agent of %s does not respond. If it has an earlier version, upgrade it first."
+          "the agent of %s does not respond. Check `matriarch doctor`; if it has an earlier version, upgrade it first."
               .formatted(member));
     }
     var receipt = call.join();
@@ -204,7 +212,7 @@ public final class RotationRun {
       throw new StepFailure("the agent is stopping.");
     }
     var view = local.view().get().orElseThrow(() -> new StepFailure("the agent is starting."));
-    var obstacle = RotationPolicy.obstacle(view, accounts, HostClock.now());
+    var obstacle = RotationPolicy.obstacle(view, certified, accounts, HostClock.now());
     if (obstacle.isPresent()) {
       throw new StepFailure(obstacle.get());
     }

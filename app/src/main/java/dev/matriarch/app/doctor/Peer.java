@@ -59,6 +59,9 @@ record Peer(String name, Service service, Endpoint address, State state) {
             }
           }
         });
+    if (settings.store().isPresent() && settings.cluster().tls().isPresent()) {
+      others.forEach(it -> assumedAgent(settings, it).ifPresent(peers::add));
+    }
     settings.store().stream()
         .flatMap(it -> it.members().stream())
         .forEach(it ->
@@ -78,6 +81,18 @@ record Peer(String name, Service service, Endpoint address, State state) {
       peers.add(new Peer(member.name(), Service.POSTGRESQL, address, state(runs)));
     }
     return peers;
+  }
+
+  /** With etcd, the file does not name the other agents. Patroni reports no config_version. */
+  private static Optional<Peer> assumedAgent(AgentSettings settings, Member member) {
+    var own = settings.cluster().connectAddress();
+    return member
+        .configVersion()
+        .flatMap(_ -> member.knownApiUrl())
+        .map(it -> Connection.endpoint(Connection.address(it)).host())
+        .filter(it -> !it.equals(own.host()))
+        .map(it ->
+            new Peer(member.name(), Service.AGENT, new Endpoint(it, own.port()), State.ASSUMED));
   }
 
   /** Assumes that a member uses this member's ports, unless both are on the same host. */

@@ -54,11 +54,11 @@ public record RevocationChecks(AgentSettings settings, AgentTls tls, NodeView vi
     return findings;
   }
 
-  /** The findings about the cluster. Only an elected leader is sure to know the former members. */
+  /** The findings about the cluster. Only the leader is sure to know the former members. */
   public List<Finding> ofCluster() {
     var findings = new ArrayList<Finding>();
     virtualIps().ifPresent(findings::add);
-    if (!view.holdsLease() || settings.store().isPresent()) {
+    if (!view.holdsLease()) {
       return findings;
     }
     var known = new MemberCertificates(tls.store(), view);

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Signs the members' public keys again, and gives the certificates to the cluster. No private key
@@ -23,20 +24,24 @@ record OnlineRenewal(ClusterDirectory directory, CertificateClient cluster, int 
   void run(List<String> names) {
     var ca = directory.ca(days);
     var report = cluster.agents().cluster();
-    var all = report.members().stream().map(ClusterReport.Member::name).toList();
     var known = cluster.list();
+    // With etcd, the report omits the members that are down.
+    var all =
+        Stream.concat(
+                report.members().stream().map(ClusterReport.Member::name),
+                known.current().stream().map(it -> it.member().value()))
+            .distinct()
+            .sorted()
+            .toList();
     var renewed = new LinkedHashMap<Member, X509Certificate>();
     for (var name : names.isEmpty() ? all : names) {
-      var status =
-          report
-              .member(name)
-              .orElseThrow(() ->
-                  new CliFailure(
-                      "member \"%s\" does not exist. Members: %s."
-                          .formatted(name, String.join(", ", all))));
+      if (!all.contains(name)) {
+        throw new CliFailure(
+            "member \"%s\" does not exist. Members: %s.".formatted(name, String.join(", ", all)));
+      }
       var current = current(Member.validName("member", name), known);
       var hosts = new ArrayList<>(Certificates.hosts(current));
-      if (!status.isWitness()) {
+      if (report.member(name).filter(ClusterReport.Member::isWitness).isEmpty()) {
         hosts.addAll(known.virtualIps());
       }
       var member = new Member(name, hosts.getFirst(), false);

@@ -114,7 +114,7 @@ public record CertificateRequests(
   private CertificateLedger revokeMember(
       NodeId member, MemberCertificates known, List<String> warnings) throws Refusal {
     requireLeader(known);
-    return revoking(member, known.policy().revoke(member), warnings);
+    return revoking(member, known.policyToRevoke(member).revoke(member), warnings);
   }
 
   private CertificateLedger replaceHost(
@@ -122,7 +122,8 @@ public record CertificateRequests(
       throws Refusal {
     var admitted = held(given, false, known);
     var successor = admitted.heldBy(member).stream().map(HeldCertificate::facts).findFirst();
-    return admitted.merge(revoking(member, known.policy().replace(member, successor), warnings));
+    return admitted.merge(
+        revoking(member, known.policyToRevoke(member).replace(member, successor), warnings));
   }
 
   private static CertificateLedger revoking(
@@ -148,12 +149,6 @@ public record CertificateRequests(
 
   /** Only the leader is sure to know who the members are. */
   private void requireLeader(MemberCertificates known) throws Refusal {
-    if (settings.get().store().isPresent()) {
-      throw new Refusal(
-          412,
-          "the cluster uses etcd. Run `matriarch leave-etcd` first, or install the certificates on"
-              + " each host.");
-    }
     if (!known.view().holdsLease()) {
       throw new Refusal(
           412, "%s is not the leader. Check `matriarch list`.".formatted(settings.get().name()));
@@ -207,13 +202,7 @@ public record CertificateRequests(
       var known = known();
       known.store().settle();
       var lacking = known.lacking(change);
-      // With etcd the agents exchange no messages.
-      var awaited =
-          lacking.stream()
-              .filter(it ->
-                  it.equals(settings.get().name())
-                      || (settings.get().store().isEmpty()
-                          && known.view().statusIfReachable(it).isPresent()));
+      var awaited = lacking.stream().filter(it -> known.view().statusIfReachable(it).isPresent());
       if (awaited.findAny().isEmpty() || HostClock.now().compareTo(deadline) > 0) {
         return lacking;
       }

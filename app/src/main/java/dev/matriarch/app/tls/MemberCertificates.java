@@ -7,15 +7,22 @@ import dev.matriarch.protocol.certificate.RevocationPolicy;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
 import java.util.stream.Collectors;
 
 /** The members' certificates as one agent knows them. */
 public record MemberCertificates(CertificateStore store, NodeView view) {
+  private SortedSet<NodeId> members() {
+    return view.allMembers(store.holders());
+  }
+
   /** What the reachable members use. */
   public List<HeldCertificate> running() {
-    return view.allMembers().stream()
+    return members().stream()
         .filter(it -> view.statusIfReachable(it).isPresent())
         .flatMap(it -> reported(it).stream())
         .toList();
@@ -23,7 +30,7 @@ public record MemberCertificates(CertificateStore store, NodeView view) {
 
   /** See {@link ClusterCertificates#current}. */
   List<HeldCertificate> current() {
-    return view.allMembers().stream()
+    return members().stream()
         .flatMap(it -> reported(it).or(() -> store.get().heldBy(it).stream().findFirst()).stream())
         .toList();
   }
@@ -38,7 +45,7 @@ public record MemberCertificates(CertificateStore store, NodeView view) {
 
   /** The members that have not saved the change, or do not use the renewal that it has for them. */
   public List<NodeId> lacking(CertificateLedger change) {
-    return view.allMembers().stream()
+    return members().stream()
         .filter(member ->
             store
                 .reportOf(member)
@@ -52,9 +59,20 @@ public record MemberCertificates(CertificateStore store, NodeView view) {
   }
 
   public RevocationPolicy policy() {
+    return policy(members());
+  }
+
+  /** With etcd, the revocation itself removes a member that is down. */
+  RevocationPolicy policyToRevoke(NodeId member) {
+    var others = new HashSet<>(store.holders());
+    others.remove(member);
+    return policy(view.allMembers(others));
+  }
+
+  private RevocationPolicy policy(Set<NodeId> members) {
     return new RevocationPolicy(
         store.get(),
-        view.allMembers(),
+        members,
         running().stream()
             .collect(Collectors.toMap(HeldCertificate::member, HeldCertificate::facts)),
         Instant.now().getEpochSecond());

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -64,6 +65,18 @@ public record CertificateLedger(List<HeldCertificate> held, Set<Revocation> revo
 
   public boolean revokes(CertificateFacts certificate) {
     return revocations.stream().anyMatch(it -> it.covers(certificate));
+  }
+
+  /**
+   * The members with a certificate that is neither revoked nor expired.
+   *
+   * @param now in seconds since the epoch
+   */
+  public Set<NodeId> holders(long now) {
+    return held.stream()
+        .filter(it -> it.facts().expires() > now)
+        .map(HeldCertificate::member)
+        .collect(Collectors.toSet());
   }
 
   /** Newest first. */

@@ -104,9 +104,7 @@ public record RevocationPolicy(
     former.removeIf(member ->
         ledger.revocations().stream()
             .anyMatch(it -> !it.operator() && it.name().equals(member.value())));
-    ledger.held().stream()
-        .filter(it -> it.facts().expires() > now)
-        .forEach(it -> former.add(it.member()));
+    former.addAll(ledger.holders(now));
     former.removeAll(members);
     return former;
   }

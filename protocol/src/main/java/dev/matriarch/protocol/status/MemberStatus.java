@@ -120,6 +120,20 @@ public record MemberStatus(
     return new MemberStatusBuilder(node);
   }
 
+  /** The host and port in {@link #transport}; empty for a Patroni member. */
+  public Optional<Endpoint> agentAddress() {
+    var from = transport.indexOf('@') + 1;
+    var to = transport.indexOf('#');
+    if (from == 0 || to < from) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(Endpoint.parse(transport.substring(from, to)));
+    } catch (IllegalArgumentException _) {
+      return Optional.empty();
+    }
+  }
+
   /**
    * Whether this member's data directory is in {@code set}, and the set requires a standby. The set
    * includes the leader.

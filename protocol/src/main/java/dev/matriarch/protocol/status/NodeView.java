@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.status;
 
 import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -11,8 +12,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -135,6 +138,27 @@ public record NodeView(
     nodes.addAll(members.keySet());
     record.ifPresent(it -> nodes.addAll(it.voterNodes()));
     return nodes;
+  }
+
+  /**
+   * As {@link #allMembers()}, for decisions that must also count the members that are down. In etcd
+   * these have no key, so a member counts there for as long as it has a valid certificate.
+   *
+   * @param certified the holders of such certificates
+   */
+  public SortedSet<NodeId> allMembers(Set<NodeId> certified) {
+    var nodes = allMembers();
+    store.ifPresent(_ -> nodes.addAll(certified));
+    return nodes;
+  }
+
+  /** The addresses of the agents that have a key in etcd; none with the built-in election. */
+  public SortedMap<NodeId, Endpoint> registeredAgents() {
+    var agents = new TreeMap<NodeId, Endpoint>();
+    if (store.isPresent()) {
+      members.forEach((node, it) -> it.agentAddress().ifPresent(at -> agents.put(node, at)));
+    }
+    return agents;
   }
 
   /**

@@ -154,6 +154,14 @@ public final class Members {
     return this;
   }
 
+  /** Only the members that have a key are known. */
+  Members withEtcd() {
+    store = Optional.of(new EtcdReport(Optional.empty(), Optional.empty()));
+    voters = new VoterSet(new TreeMap<>());
+    all = List.of(A);
+    return this;
+  }
+
   public NodeView view() {
     var record =
         new ClusterRecord(
@@ -313,6 +321,7 @@ public final class Members {
           .serverVersion(Optional.of(150_012))
           .tags(tags)
           .ready(primary)
+          .transport("pekko://matriarch@%s.example.com:7400#1".formatted(node))
           .incarnation(Optional.of(incarnation))
           .ability(ability)
           .trouble(trouble)

@@ -96,26 +96,11 @@ final class InvitationRules {
   static Optional<LeavingKey> allMembers(EtcdKeys keys) {
     var members = new TreeMap<NodeId, Endpoint>();
     keys.members()
-        .forEach((node, key) ->
-            address(key.status().transport()).ifPresent(it -> members.put(node, it)));
+        .forEach((node, key) -> key.status().agentAddress().ifPresent(it -> members.put(node, it)));
     var isWhole =
         !members.isEmpty()
             && members.size() == keys.members().size()
             && new HashSet<>(members.values()).size() == members.size();
     return isWhole ? Optional.of(new LeavingKey(members)) : Optional.empty();
-  }
-
-  /** Extracts host and port from an address such as {@code pekko://matriarch@10.0.0.1:7400#123}. */
-  private static Optional<Endpoint> address(String transport) {
-    var from = transport.indexOf('@') + 1;
-    var to = transport.indexOf('#');
-    if (from == 0 || to < from) {
-      return Optional.empty();
-    }
-    try {
-      return Optional.of(Endpoint.parse(transport.substring(from, to)));
-    } catch (IllegalArgumentException e) {
-      return Optional.empty();
-    }
   }
 }

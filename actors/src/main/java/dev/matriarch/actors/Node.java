@@ -36,6 +36,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -239,6 +240,7 @@ public final class Node {
                     self,
                     Peers.of(system, book, OPERATOR),
                     book,
+                    () -> parts.certificates().map(CertificateStore::holders).orElse(Set.of()),
                     parts.view(),
                     supervisor,
                     election,

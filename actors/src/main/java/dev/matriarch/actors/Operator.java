@@ -46,9 +46,11 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -115,6 +117,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   /**
    * The rest of the agent.
    *
+   * @param certified the members that have a valid certificate
    * @param bootstrap the initial settings of a new cluster
    * @param scheduled is set to the scheduled restart of PostgreSQL
    * @param store present if the agent was started with etcd
@@ -123,6 +126,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       NodeId self,
       Peers<Command> peers,
       AddressBook book,
+      Supplier<Set<NodeId>> certified,
       Latest<Optional<NodeView>> view,
       ActorRef<Supervisor.Command> supervisor,
       LeadershipRef<?> election,
@@ -175,6 +179,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
         new RecordRequests(
             with.host(),
             with.book(),
+            with.certified(),
             with.election(),
             with.view()::get,
             context.getSystem().scheduler(),

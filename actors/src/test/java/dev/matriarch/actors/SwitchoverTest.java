@@ -84,6 +84,7 @@ class SwitchoverTest {
             A,
             Peers.of(Map.of()),
             new AddressBook(KnownMembers.atStart(A, new TreeMap<>(), MemberList.NONE), _ -> {}),
+            Set::of,
             a.view,
             a.supervisor,
             new LeadershipRef<>(a.election.ref(), it -> it),

@@ -4,14 +4,18 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.matriarch.actors.link.AddressBook;
 import dev.matriarch.config.dynamic.RoutingKeys;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.EtcdMemberPolicy;
 import dev.matriarch.protocol.operator.MemberPolicy;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.RemovalPolicy;
 import dev.matriarch.protocol.operator.request.MemberRequest;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.NodeView;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -19,22 +23,31 @@ import java.util.stream.Collectors;
 /**
  * Carries out changes of the membership on the leader.
  *
+ * @param certified see {@link NodeView#allMembers(Set)}
  * @param propose submits a change, and reports a verdict in any case
  */
 public record MemberRequests(
-    AddressBook book, NodeView view, BiConsumer<RecordChange, Consumer<Verdict>> propose) {
+    AddressBook book,
+    NodeView view,
+    Set<NodeId> certified,
+    BiConsumer<RecordChange, Consumer<Verdict>> propose) {
 
   /** On success the answer is a JSON object with the resulting members and their addresses. */
   public void change(MemberRequest request, Consumer<OperatorAnswer> reply) {
-    if (view.record().filter(it -> !it.isElected()).isPresent() || view.store().isPresent()) {
-      reply.accept(OperatorAnswer.notPossible(MemberPolicy.NOT_WITH_ETCD));
-      return;
-    }
     var record = view.record().filter(it -> view.holdsLease() && it.systemIdentifier().isPresent());
     if (record.isEmpty()) {
       reply.accept(
           OperatorAnswer.notPossible(
               "this member is not the leader of an initialized cluster. Check `matriarch list`."));
+      return;
+    }
+    if (!record.get().isElected()) {
+      var policy = new EtcdMemberPolicy(view, certified);
+      reply.accept(
+          policy
+              .obstacle(request)
+              .or(() -> routingClash(request))
+              .orElseGet(() -> done(policy.members(request))));
       return;
     }
     var running =
@@ -43,25 +56,29 @@ public record MemberRequests(
             .collect(Collectors.toSet());
     var policy = new MemberPolicy(record.get(), book.known(), running, book.announced());
     var change = policy.change(request);
-    var members = JsonNodeFactory.instance.objectNode();
-    change
-        .list()
-        .addresses()
-        .forEach((node, address) -> members.put(node.value(), address.format()));
-    var done = new OperatorAnswer(OperatorAnswer.Result.DONE, members.toString());
+    var done = done(change.list().addresses());
     policy
         .obstacle(request)
-        .or(() ->
-            request
-                .address()
-                .flatMap(it -> RoutingKeys.clash(view.settings().routing(), it.host()))
-                .map(OperatorAnswer::notPossible))
+        .or(() -> routingClash(request))
         .or(() -> Optional.of(done).filter(_ -> request.dryRun()))
         .ifPresentOrElse(
             reply,
             () ->
                 propose.accept(
                     change, it -> reply.accept(MemberPolicy.answer(request.member(), it, done))));
+  }
+
+  private Optional<OperatorAnswer> routingClash(MemberRequest request) {
+    return request
+        .address()
+        .flatMap(it -> RoutingKeys.clash(view.settings().routing(), it.host()))
+        .map(OperatorAnswer::notPossible);
+  }
+
+  private static OperatorAnswer done(Map<NodeId, Endpoint> addresses) {
+    var members = JsonNodeFactory.instance.objectNode();
+    addresses.forEach((node, address) -> members.put(node.value(), address.format()));
+    return new OperatorAnswer(OperatorAnswer.Result.DONE, members.toString());
   }
 
   /**

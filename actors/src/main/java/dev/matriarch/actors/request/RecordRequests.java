@@ -13,6 +13,7 @@ import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -22,6 +23,7 @@ import org.apache.pekko.actor.typed.Scheduler;
 public record RecordRequests(
     Optional<PostgresHost> host,
     AddressBook book,
+    Supplier<Set<NodeId>> certified,
     LeadershipRef<?> election,
     Supplier<Optional<NodeView>> view,
     Scheduler scheduler,
@@ -56,7 +58,7 @@ public record RecordRequests(
                   .thenAccept(then);
         };
     view.get()
-        .map(it -> new MemberRequests(book, it, propose))
+        .map(it -> new MemberRequests(book, it, certified.get(), propose))
         .ifPresentOrElse(request, () -> reply.accept(OperatorAnswer.agentIsStarting()));
   }
 }

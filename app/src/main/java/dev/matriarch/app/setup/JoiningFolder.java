@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,16 +82,23 @@ public final class JoiningFolder {
   }
 
   /**
-   * Passes on the keys of the backup repository, if they are installed beside this configuration
-   * file.
+   * Passes on the keys of the backup repository and the TLS files for etcd, if they are installed
+   * beside this configuration file.
+   *
+   * @return where {@code install} puts each, by its path on this host
    */
-  public void addBackupKeys(Path configuration) {
-    for (var name : List.of(S3Keys.FILE, BackupKey.FILE)) {
-      var keys = configuration.resolveSibling(name);
-      if (!member.isWitness() && Files.exists(keys)) {
-        files.put(folder.file(name), PrivateFiles.read(keys));
+  public Map<String, String> addSharedFiles(Path configuration) {
+    var paths = new HashMap<String, String>();
+    var names = new ArrayList<>(MemberFolder.ETCD_FILES);
+    names.addAll(List.of(S3Keys.FILE, BackupKey.FILE));
+    for (var name : names) {
+      var own = configuration.toAbsolutePath().resolveSibling(name);
+      if (!member.isWitness() && Files.exists(own)) {
+        files.put(folder.file(name), PrivateFiles.read(own));
+        paths.put(own.toString(), "/etc/matriarch/" + name);
       }
     }
+    return paths;
   }
 
   /**

@@ -213,6 +213,12 @@ class SetupCommandsTest {
     assertThat(dynamic(settings).ttl()).hasSeconds(5);
     assertThat(dynamic(settings).loopWait()).hasSeconds(1);
     assertThat(settings.bootstrap().dcs()).containsEntry("failsafe_mode", true);
+
+    var joining = new JoiningFolder(folder.resolve("c"), Member.parse("192.0.2.3", 3, false));
+    assertThat(joining.addSharedFiles(folder.resolve("node1/matriarch.yml")))
+        .containsEntry(etcd.caFile().orElseThrow().toString(), "/etc/matriarch/etcd-ca.crt");
+    joining.write();
+    assertThat(text("c/node3/etcd-client.key")).isEqualTo(text("etcd/client/member.key"));
   }
 
   @Test
@@ -379,7 +385,7 @@ class SetupCommandsTest {
     var joining =
         new JoiningFolder(
             folder.resolve("c"), Member.parseAll(List.of("new=192.0.2.4"), List.of()).getFirst());
-    joining.addBackupKeys(folder.resolve("etc/matriarch.yml"));
+    joining.addSharedFiles(folder.resolve("etc/matriarch.yml"));
     joining.write();
     succeeds("backup --create-key ./c/backup-key.conf");
     Files.writeString(folder.resolve("saved"), "\uFEFF" + key.strip().replace("\n", "\r\n"));

@@ -31,10 +31,6 @@ public record MemberPolicy(
     Set<NodeId> running,
     Map<NodeId, Endpoint> announced) {
 
-  public static final String NOT_WITH_ETCD =
-      "the cluster uses etcd, where members register themselves. Start or stop the member's agent"
-          + " instead.";
-
   /** The refusal, or empty if the change may be proposed. {@code BUSY} may pass within seconds. */
   public Optional<OperatorAnswer> obstacle(MemberRequest request) {
     return (request.kind() == Kind.ADD ? notAddable(request) : notSpare(request.member()))
@@ -104,11 +100,18 @@ public record MemberPolicy(
     if (request.kind() == Kind.REPLACE && change(request).removes()) {
       return Optional.of("the address of %s is not known. Specify it.".formatted(member));
     }
-    for (var other : known.members().keySet()) {
+    return clash(request, known.members().keySet(), known.members());
+  }
+
+  /** Whether another member has the address, or would have the same replication slot. */
+  static Optional<String> clash(
+      MemberRequest request, Set<NodeId> members, Map<NodeId, Endpoint> addresses) {
+    var member = request.member();
+    for (var other : members) {
       if (other.equals(member) || request.address().isEmpty()) {
         continue;
       }
-      if (addressOf(other).equals(request.address())) {
+      if (request.address().get().equals(addresses.get(other))) {
         return Optional.of(
             "%s is the address of %s. Each member needs its own."
                 .formatted(request.address().get(), other));
@@ -176,7 +179,7 @@ public record MemberPolicy(
     return Optional.ofNullable(known.members().get(member));
   }
 
-  private static String names(Collection<NodeId> nodes) {
+  static String names(Collection<NodeId> nodes) {
     return nodes.stream().map(NodeId::value).collect(Collectors.joining(", "));
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.app.cli.member;
 
 import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.setup.Member;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
@@ -20,6 +21,11 @@ final class AddMemberCommand extends JoinCommand {
 
   @Override
   void run(AgentClient agents, AgentSettings own) {
+    if (own.store().isPresent() && !written.contains("=")) {
+      throw new CliFailure(
+          "etcd does not list the members that are down, so a generated name could be in use."
+              + " Specify the member as NAME=HOST.");
+    }
     var members = own.cluster().members();
     var cluster = agents.cluster();
     var number = cluster.members().size() + 1;

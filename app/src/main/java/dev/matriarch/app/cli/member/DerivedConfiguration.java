@@ -55,7 +55,7 @@ final class DerivedConfiguration {
     set("postgresql.name", ABSENT);
     var entries = new LinkedHashMap<String, YamlValue>();
     members.forEach((name, address) -> entries.put(name, scalar(address.format())));
-    set("cluster.members", new Mapping(entries, 0));
+    set("cluster.members", own.store().isPresent() ? ABSENT : new Mapping(entries, 0));
     set("cluster.data_dir", scalar(own.cluster().dataDir().toString()));
     own.cluster()
         .tls()

@@ -18,7 +18,6 @@ import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.protocol.certificate.Revocation;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.operator.MemberPolicy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -64,14 +63,13 @@ abstract class HostCommand extends ChangeCommand {
                               .map(Problem::format)
                               .collect(Collectors.joining("\n"))));
         };
-    if (own.store().isPresent()) {
-      throw new CliFailure(
-          MemberPolicy.NOT_WITH_ETCD
-              + " After leave-etcd, first replace etcd3 with cluster.members in %s."
-                  .formatted(source()));
-    }
     try (var agents = agents()) {
       var _ = TargetCluster.cluster(agents, List.of(own.scope()));
+      if (own.store().isPresent() && !MemberChange.usesEtcd(agents)) {
+        throw new CliFailure(
+            "%s names etcd, but the leader runs Patroni or has left etcd. Switch over to a Matriarch member, or after leave-etcd replace etcd3 with cluster.members."
+                .formatted(source()));
+      }
       run(agents, own);
     }
     return 0;
@@ -139,8 +137,7 @@ abstract class HostCommand extends ChangeCommand {
       folder.write();
     } catch (CliFailure e) {
       throw new CliFailure(
-          e.getMessage()
-              + ". The member list was changed; correct the cause and repeat the command.");
+          e.getMessage() + ". The cluster was changed; correct the cause and repeat the command.");
     }
   }
 }

@@ -43,6 +43,9 @@ abstract class JoinCommand extends HostCommand {
    */
   final Written join(
       Kind kind, Member member, JsonNode last, AgentClient agents, AgentSettings own) {
+    if (member.isWitness() && own.store().isPresent()) {
+      throw new CliFailure("the cluster uses etcd, where members have no votes. Omit --witness.");
+    }
     if (!member.isWitness() && own.postgresql().isEmpty()) {
       throw new CliFailure(
           "%s is a witness, and has no PostgreSQL settings to pass on. Run this command on another member."
@@ -63,16 +66,19 @@ abstract class JoinCommand extends HostCommand {
     file.setRestApiTls(dynamic.security().restapiTls());
     file.requireValid();
     var installed = tls(own).map(JoiningFolder::installedPaths).orElse(Map.of());
+    var folder = folder(member, agents, own);
+    var shared = source().path().map(folder::addSharedFiles).orElse(Map.of());
     var needs =
         HostRequirements.of(
             agents,
             own,
             member,
-            file.namedFiles().stream().filter(it -> !installed.containsKey(it)).toList());
+            file.namedFiles().stream()
+                .filter(it -> !installed.containsKey(it) && !shared.containsKey(it))
+                .toList());
     file.replaceValues(installed);
-    var folder = folder(member, agents, own);
+    file.replaceValues(shared);
     folder.addConfiguration(file.text());
-    source().path().ifPresent(folder::addBackupKeys);
     var steps =
         source()
             .path()
@@ -96,12 +102,12 @@ abstract class JoinCommand extends HostCommand {
                     steps,
                     UPDATE_CLIENTS));
     out().flush();
-    if (own.cluster().written().size() == 1) {
+    if (own.store().isEmpty() && own.cluster().written().size() == 1) {
       err()
           .println(
               ("warning: cluster.members of %s names no other member. On an empty host that file"
-                   + " would start a second cluster; use `matriarch member replace` if this host is"
-                   + " lost.")
+                      + " would start a second cluster; use `matriarch member replace` if this host is"
+                      + " lost.")
                   .formatted(own.name()));
     }
     if (!member.isWitness()) {

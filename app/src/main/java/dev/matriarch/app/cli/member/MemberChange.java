@@ -7,6 +7,7 @@ import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -23,7 +24,24 @@ record MemberChange(AgentClient agents, Kind kind, String member, Optional<Endpo
   /** A stopped member has to leave the synchronous set first. */
   private static final Duration SETTLED = Duration.ofSeconds(30);
 
+  /** In etcd, a stopped agent stays registered for the ttl, by default 30 s. */
+  private static final Duration UNREGISTERED = Duration.ofSeconds(35);
+
   private static final Duration RETRY = Duration.ofMillis(500);
+
+  /** Whether the leader's lease is in etcd; only then does its status have this field. */
+  static boolean usesEtcd(AgentClient agents) {
+    return agents.status(leader(agents)).filter(it -> !it.matriarch().isEmpty()).isPresent();
+  }
+
+  private static ClusterReport.Member leader(AgentClient agents) {
+    return agents
+        .cluster()
+        .leader()
+        .orElseThrow(() ->
+            new CliFailure(
+                "could not change the members: the cluster has no leader. Check `matriarch list`."));
+  }
 
   /**
    * Returns the members as they would be, and changes nothing.
@@ -45,22 +63,22 @@ record MemberChange(AgentClient agents, Kind kind, String member, Optional<Endpo
     var _ = send(false, SETTLED);
   }
 
+  private boolean mayPass(Duration waited, Duration patience) {
+    return waited.compareTo(patience) < 0
+        || (waited.compareTo(UNREGISTERED) < 0
+            && agents.cluster().member(member).flatMap(agents::status).isEmpty());
+  }
+
   private String send(boolean dryRun, Duration patience) {
-    var leader =
-        agents
-            .cluster()
-            .leader()
-            .orElseThrow(() ->
-                new CliFailure(
-                    "could not change the members: the cluster has no leader. Check `matriarch"
-                        + " list`."));
+    var leader = leader(agents);
     var body =
         new HashMap<String, Object>(
             Map.of("action", kind.word(), "member", member, "dry_run", dryRun));
     address.ifPresent(it -> body.put("address", it.format()));
-    var deadline = System.nanoTime() + patience.toNanos();
+    var start = System.nanoTime();
     var reply = agents.post(leader, "/members", body);
-    while (reply.status() == 409 && System.nanoTime() < deadline) {
+    while (reply.status() == 409
+        && mayPass(Duration.ofNanos(System.nanoTime() - start), patience)) {
       LockSupport.parkNanos(RETRY.toNanos());
       reply = agents.post(leader, "/members", body);
     }

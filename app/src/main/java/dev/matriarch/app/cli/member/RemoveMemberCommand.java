@@ -29,7 +29,8 @@ final class RemoveMemberCommand extends ChangeCommand {
     try (var agents = agents()) {
       var change = new MemberChange(agents, Kind.REMOVE, name, Optional.empty());
       var remaining = change.check().keySet();
-      if (remaining.size() == 2) {
+      var usesEtcd = MemberChange.usesEtcd(agents);
+      if (remaining.size() == 2 && !usesEtcd) {
         err().println("warning: " + SettingsWarnings.TWO_MEMBERS);
       }
       consent.require(
@@ -42,6 +43,9 @@ final class RemoveMemberCommand extends ChangeCommand {
           .println(
               "Its host still has the data. Stop PostgreSQL and PgBouncer there, because open"
                   + " sessions outlast a password, and erase it.");
+      if (usesEtcd) {
+        out().println("It can still log in to etcd, and its agent would rejoin if it started.");
+      }
       out().println(HostCommand.UPDATE_CLIENTS);
       former.lockOutRemoved(name, new CertificateClient(agents, out(), err()), consent);
     }

@@ -68,8 +68,9 @@ final class ReplaceMemberCommand extends JoinCommand {
     if (!isKnown) {
       err()
           .println(
-              "warning: the last status of %s is not known. If it had tags, add them to its file; if it was a witness, use --witness."
-                  .formatted(name));
+              "warning: the last status of %s is not known. If it had tags, add them to its file%s."
+                  .formatted(
+                      name, own.store().isEmpty() ? "; if it was a witness, use --witness" : ""));
     }
     var lacksCertificate =
         own.cluster().tls().isPresent() && written.folder().certificate().isEmpty();

@@ -91,6 +91,16 @@ class DerivedConfigurationTest {
   }
 
   @Test
+  void aMemberOfAClusterWithEtcdGetsNoMemberListWhichWouldTurnEtcdOff() {
+    var file = FILE.replaceFirst("cluster:\n.*\n", "etcd3: {hosts: '10.0.1.1:2379'}\n");
+
+    var replica = derived(file, Member.parse("10.0.0.4", 4, false));
+
+    assertThat(replica.store()).isPresent().isEqualTo(settings(file).store());
+    assertThat(replica.cluster().connectAddress()).hasToString("10.0.0.4:7400");
+  }
+
+  @Test
   void aWitnessGetsNoDatabasePassword() {
     var witness = derived(FILE, Member.parse("w=10.0.0.5", 0, true));
     assertThat(witness.postgresql()).isEmpty();

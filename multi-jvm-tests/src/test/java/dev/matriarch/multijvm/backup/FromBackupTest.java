@@ -162,6 +162,24 @@ class FromBackupTest {
     assertThat(cluster.awaitHealthy().query("TABLE t")).containsExactly("1");
   }
 
+  @Test
+  void aClusterWithEtcdReplacesTheOriginalAndIsToldHowToReplaceItsData() throws IOException {
+    start("2.45", 15, false);
+    insert(1);
+    node.crash();
+
+    assertThat(init("main", GONE, "--etcd=" + cluster.useOwnEtcd())).doesNotContain("warning");
+    recover("1");
+
+    assertThat(node.operate("show-config")).contains("ttl: 5");
+    insert(2);
+    assertThat(node.operate("backup")).contains("Success");
+    assertThatThrownBy(() -> node.operate("restore", "--to", "latest", "--force"))
+        .hasMessageContaining("init --from-backup");
+    assertThatThrownBy(() -> node.operate("upgrade", "--to", "17", "--force"))
+        .hasMessageContaining("leave-etcd");
+  }
+
   private void start(String version, int major, boolean encrypts) {
     PostgresPrograms.of(15);
     cluster =

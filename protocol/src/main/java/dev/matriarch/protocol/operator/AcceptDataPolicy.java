@@ -119,7 +119,9 @@ public final class AcceptDataPolicy {
     if (record.isEmpty()) {
       return Optional.of("the cluster has not been initialized");
     }
-    return Optional.of(RecordChange.Replace.NOT_WITH_ETCD + ". Use Patroni's procedure.")
+    return Optional.of(
+            RecordChange.Replace.NOT_WITH_ETCD
+                + ". Run `matriarch leave-etcd` first, or remove the cluster with `patronictl remove` and bootstrap it from the new data.")
         .filter(_ -> !record.get().isElected());
   }
 

@@ -42,7 +42,8 @@ public final class RestoreRules {
   public static Optional<String> obstacle(NodeView view) {
     if (view.record().filter(it -> !it.isElected()).isPresent()) {
       return Optional.of(
-          RecordChange.Replace.NOT_WITH_ETCD + ". Bootstrap a new cluster from the backup.");
+          RecordChange.Replace.NOT_WITH_ETCD
+              + ". Run `matriarch leave-etcd` first, or create a new cluster with `matriarch init --from-backup`.");
     }
     // Members that are unreachable now may be back by the confirmation.
     return unconfigured(view).or(() -> AcceptDataPolicy.ofHolder(view).stream().findFirst());

@@ -51,6 +51,7 @@ final class Chaos extends ClusterProgram {
           "--rounds",
           "--print",
           "--steps",
+          "--etcd",
           "--megabytes",
           "--timelines");
 
@@ -133,6 +134,13 @@ final class Chaos extends ClusterProgram {
   private boolean life;
 
   @Option(
+      names = "--etcd",
+      description =
+          "with --life: keep the lease in etcd, and leave out the steps that need votes or replace"
+              + " the data")
+  private boolean etcd;
+
+  @Option(
       names = "--steps",
       split = ",",
       paramLabel = "NAME",
@@ -204,7 +212,7 @@ final class Chaos extends ClusterProgram {
     if (life) {
       return life();
     }
-    for (var option : List.of("--steps", "--megabytes", "--timelines")) {
+    for (var option : List.of("--steps", "--etcd", "--megabytes", "--timelines")) {
       if (isGiven(option)) {
         throw wrong(option + " requires --life");
       }
@@ -275,7 +283,7 @@ final class Chaos extends ClusterProgram {
       throw wrong("--timelines cannot be used with --steps, --minutes or --rounds");
     }
     var planned =
-        steps.isEmpty() ? LifeStep.schedule(seed, Math.min(rounds, 100_000)) : namedSteps();
+        steps.isEmpty() ? LifeStep.schedule(seed, Math.min(rounds, 100_000), etcd) : namedSteps();
     var mileage = mileageOptions.mileage(this);
     var schedule =
         mileage
@@ -287,7 +295,7 @@ final class Chaos extends ClusterProgram {
     }
     var time =
         steps.isEmpty() && timelines.isEmpty() ? Duration.ofMinutes(minutes) : Duration.ofDays(365);
-    var run = new LifeRun(seed, this::sayNow);
+    var run = new LifeRun(seed, this::sayNow).withEtcd(etcd);
     mileage.ifPresent(run::measureWith);
     var problem = run.run(schedule, time);
     mileage.ifPresent(it -> say(System.lineSeparator() + it.summary()));
@@ -301,6 +309,9 @@ final class Chaos extends ClusterProgram {
       var step = choose("--steps", name, List.of(LifeStep.values()));
       if (!step.canFollow(named)) {
         throw wrong("--steps: %s is no longer possible after the steps before it".formatted(name));
+      }
+      if (etcd && !step.worksWithEtcd()) {
+        throw wrong("--steps: %s cannot be chosen with --etcd".formatted(name));
       }
       named.add(step);
     }

@@ -11,6 +11,7 @@ import dev.matriarch.multijvm.fault.SmallDisk;
 import dev.matriarch.multijvm.fault.Wipes;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
+import dev.matriarch.multijvm.store.EtcdServers;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -32,6 +33,9 @@ final class Hosts {
   /** A restore requires 1 GB of free space. */
   private static final int VOLUME_MB = 2500;
 
+  /** Beyond the numbers of the hosts that a life adds. */
+  private static final int ETCD_HOST = 20;
+
   private static final String DYNAMIC =
       """
       backup: {stanza: main}
@@ -51,13 +55,19 @@ final class Hosts {
   private final Map<JvmNode, SmallDisk> disks = new HashMap<>();
   private final PgBouncers poolers;
 
-  /** Installs everything, and starts nothing. */
-  Hosts(TestCluster cluster) {
+  /** Installs everything, and starts nothing but etcd. */
+  Hosts(TestCluster cluster, boolean withEtcd) {
     this.cluster = cluster;
     installPostgres(OLD_MAJOR, OLD_MINOR);
     installPostgres(NEW_MAJOR, Integer.toString(NEW_MAJOR));
     cluster.nodes().forEach(this::provision);
-    Initialized.setUp(cluster, "--pgbouncer");
+    if (withEtcd) {
+      var etcd = EtcdServers.start(List.of(ETCD_HOST), cluster.network()::join, cluster.folder());
+      Initialized.setUp(cluster, "--pgbouncer", "--etcd", etcd.hosts());
+      cluster.expectEtcd();
+    } else {
+      Initialized.setUp(cluster, "--pgbouncer");
+    }
     poolers = PgBouncers.ofInit(cluster, Unpacked.path("pgbouncer", "newest").toString());
     for (var node : cluster.nodes()) {
       node.setPrograms(programs(OLD_MAJOR));

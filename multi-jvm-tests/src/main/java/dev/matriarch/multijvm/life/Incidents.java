@@ -85,7 +85,9 @@ record Incidents(Life life) {
     var others = life.cluster().others(absent);
     life.hosts().powerOff(absent);
     life.inspection().awaitForecast(leader, false);
-    life.inspection().awaitDoctorRed(leader, absent + " is unreachable");
+    if (!life.cluster().usesEtcd()) { // etcd does not list a member that is down
+      life.inspection().awaitDoctorRed(leader, absent + " is unreachable");
+    }
     others.forEach(it -> life.hosts().disk(it).leaveFree(FREE_SEGMENTS * SEGMENT_BYTES));
     for (var count = 0; count < FREE_SEGMENTS + RECYCLED_SEGMENTS; count++) {
       life.inspection().awaitArchived(leader);

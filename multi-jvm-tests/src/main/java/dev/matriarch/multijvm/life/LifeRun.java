@@ -23,6 +23,7 @@ public final class LifeRun {
   private final Consumer<String> say;
   private final List<LifeStep> begun = new ArrayList<>();
   private Optional<Mileage> mileage = Optional.empty();
+  private boolean withEtcd;
 
   public LifeRun(long seed, Consumer<String> say) {
     this.seed = seed;
@@ -32,6 +33,12 @@ public final class LifeRun {
   /** Call it before {@link #run}. */
   public void measureWith(Mileage measurement) {
     mileage = Optional.of(measurement);
+  }
+
+  /** Sets whether the cluster is created with {@code init --etcd}. */
+  public LifeRun withEtcd(boolean isWanted) {
+    withEtcd = isWanted;
+    return this;
   }
 
   /**
@@ -54,7 +61,7 @@ public final class LifeRun {
   }
 
   private void live(TestCluster cluster, List<LifeStep> steps, Duration time) {
-    var hosts = new Hosts(cluster);
+    var hosts = new Hosts(cluster, withEtcd);
     var terminal = new Terminal(cluster);
     cluster.startAll();
     var leader = cluster.awaitHealthy();
@@ -80,7 +87,7 @@ public final class LifeRun {
           mileage.ifPresent(it -> it.sampleAfter(step, life));
         }
       }
-      perform(LifeStep.LOSS_OF_ALL_DATA, life);
+      perform(LifeStep.last(withEtcd), life);
       life.inspection().awaitDoctorGreen(life.anyMember());
       say.accept(applications.summary());
     }
@@ -123,10 +130,11 @@ public final class LifeRun {
   }
 
   private String replayOptions() {
-    var options = mileage.map(it -> it.options() + " ").orElse("");
+    var options = (withEtcd ? "--etcd " : "") + mileage.map(it -> it.options() + " ").orElse("");
     return options.contains("--timelines")
         ? options
         : begun.stream()
+            .filter(it -> !withEtcd || it.worksWithEtcd())
             .map(LifeStep::option)
             .collect(Collectors.joining(",", options + "--steps ", ""));
   }

@@ -59,11 +59,41 @@ public enum LifeStep implements Choice {
   /** They start from the old major version, so they precede {@link #MAJOR_UPGRADE}. */
   private static final Set<LifeStep> ON_OLD_VERSION = EnumSet.range(MINOR_UPGRADE, MAJOR_UPGRADE);
 
+  /** They need votes, or use a command that replaces the data. */
+  private static final Set<LifeStep> NOT_WITH_ETCD =
+      EnumSet.of(
+          FOURTH_MEMBER,
+          DAMAGED_VOTER_FILE,
+          LOSS_OF_VOTER_STATE,
+          LOSS_OF_QUORUM,
+          MANUAL_UPGRADE,
+          REVERTED_UPGRADE,
+          MAJOR_UPGRADE,
+          ABORTED_RESTORE,
+          RESTORE,
+          LOSS_OF_ALL_DATA);
+
+  /** The step that ends a life with a recovery from the archive. */
+  static LifeStep last(boolean withEtcd) {
+    return withEtcd ? NEW_CLUSTER : LOSS_OF_ALL_DATA;
+  }
+
+  /** Whether this step can occur before the last one in a cluster that uses etcd. */
+  public boolean worksWithEtcd() {
+    return !NOT_WITH_ETCD.contains(this) && this != last(true);
+  }
+
   /** The first steps of a seed. Every step occurs once before any is repeated. */
   public static List<LifeStep> schedule(long seed, int length) {
+    return schedule(seed, length, false);
+  }
+
+  /** As {@link #schedule(long, int)}, for the built-in election or for etcd. */
+  public static List<LifeStep> schedule(long seed, int length, boolean withEtcd) {
     var random = new SplittableRandom(seed);
     var steps = new ArrayList<LifeStep>();
     var deck = new ArrayList<>(EnumSet.complementOf(EnumSet.range(POWER_CUT, LOSS_OF_ALL_DATA)));
+    deck.removeIf(it -> withEtcd && !it.worksWithEtcd());
     while (steps.size() < length) {
       Collections.shuffle(deck, random);
       if (deck.contains(MAJOR_UPGRADE)) {

@@ -51,9 +51,13 @@ record Restores(Life life) {
   /** Removes the cluster, and bootstraps it from the backup. */
   void newCluster() {
     life.saveConfiguration();
+    var leader = life.leader();
     var archived = loseAllData();
     for (var node : life.cluster().nodes()) {
-      life.terminal().patronictl(node, "remove trial", "trial\nYes I am aware\n");
+      life.cluster().network().plug(life.cluster().number(node));
+      // In etcd the leader key may outlast its host, and the command then asks for its name.
+      life.terminal()
+          .patronictl(node, "remove trial", "trial\nYes I am aware\n%s\n".formatted(leader));
       node.edit("\nbootstrap:\n", BOOTSTRAP);
     }
     life.cluster().nodes().forEach(life.hosts()::powerOn);

@@ -2,6 +2,8 @@ package dev.matriarch.multijvm.life;
 
 import dev.matriarch.multijvm.cluster.Initialized;
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.os.UncheckedFiles;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -101,15 +103,26 @@ record Routine(Life life) {
     var absent = life.anyStandby();
     var show = "password show superuser";
     var before = life.matriarch(show);
+    var logins = loginSettings(absent);
     life.hosts().stopAgent(absent);
     life.matriarch("password rotate all --force");
     absent.start();
     life.inspection().awaitWhole();
+    life.await("the reload of its PgBouncer", () -> !loginSettings(absent).equals(logins));
     life.require("a new password", !life.terminal().matriarch(absent, show).equals(before));
+  }
+
+  /** This entry has a checksum of what PgBouncer has loaded. */
+  private List<String> loginSettings(JvmNode node) {
+    var databases = life.hosts().poolers().console(node, "SHOW DATABASES");
+    return databases.lines().filter(it -> it.startsWith("matriarch_end|")).toList();
   }
 
   void certificates() {
     var directory = Initialized.directory(life.cluster());
+    if (life.cluster().usesEtcd()) {
+      renewOnline(directory);
+    }
     life.matriarch("certificate renew " + directory);
     for (var node : life.cluster().nodes()) {
       life.terminal()
@@ -119,6 +132,22 @@ record Routine(Life life) {
                   .formatted(Hosts.etc(node), directory.resolve(node.name())));
     }
     life.matriarch("reload");
+  }
+
+  /** One member has lost its key in etcd meanwhile, and must not be forgotten. */
+  private void renewOnline(Path directory) {
+    var absent = life.anyStandby();
+    var served = absent.stateDir().resolve("member.pem");
+    var before = UncheckedFiles.read(served);
+    life.hosts().stopAgent(absent);
+    life.await(
+        "the key of %s to expire".formatted(absent),
+        () -> life.cluster().awaitView(life.leader()).member(absent.name()).isEmpty());
+    var output = life.matriarch("certificate renew %s --online".formatted(directory));
+    life.require("a note on " + absent, output.contains(absent + " is unreachable"));
+    absent.start();
+    life.await("the renewed certificate", () -> !UncheckedFiles.read(served).equals(before));
+    life.inspection().awaitWhole();
   }
 
   void scheduledRestart() {

@@ -6,6 +6,8 @@ import dev.matriarch.multijvm.life.LifeRun;
 import dev.matriarch.multijvm.life.LifeStep;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -18,6 +20,27 @@ class LifeTest {
   void aShortLifeHasNoProblem() {
     var steps = LifeStep.schedule(SEED, STEPS);
     assertThat(new LifeRun(SEED, System.out::println).run(steps, Duration.ofDays(1))).isEmpty();
+  }
+
+  @Test
+  @Tag("life")
+  void aShortLifeWithEtcdHasNoProblem() {
+    var steps =
+        List.of(
+            LifeStep.ROTATION, LifeStep.POWER_CUT, LifeStep.CERTIFICATES, LifeStep.MEMBER_COMMANDS);
+    var run = new LifeRun(SEED, System.out::println).withEtcd(true);
+
+    assertThat(run.run(steps, Duration.ofDays(1))).isEmpty();
+  }
+
+  @Test
+  void aScheduleWithEtcdHasExactlyTheStepsThatWorkThere() {
+    assertThat(LifeStep.schedule(SEED, 150, true))
+        .hasSameElementsAs(
+            Stream.of(LifeStep.values())
+                .filter(it -> it.worksWithEtcd() && it != LifeStep.PARTITION)
+                .toList())
+        .doesNotContain(LifeStep.RESTORE, LifeStep.MAJOR_UPGRADE);
   }
 
   @Test

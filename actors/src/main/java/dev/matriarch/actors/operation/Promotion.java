@@ -16,7 +16,9 @@ import dev.matriarch.postgres.sync.SyncSettingRollout;
 import dev.matriarch.protocol.lifecycle.PromotionRules;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -123,6 +125,7 @@ record Promotion(PostgresHost host) {
     if (archiver.isOn()) {
       takeOverArchiving(
           backlog,
+          node.postgres().standby().map(InstanceStatus.Standby::position),
           order.from(),
           archiver.segmentBytes(),
           ArchiveBacklog.isBeingArchived(node.members().all().values()));
@@ -144,9 +147,17 @@ record Promotion(PostgresHost host) {
 
   /** Before the promotion, whose checkpoint removes the segments that count as archived. */
   private void takeOverArchiving(
-      Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes, boolean defers) {
+      Optional<ArchiveBacklog> backlog,
+      Optional<Position> end,
+      int timeline,
+      long segmentBytes,
+      boolean defers) {
+    var queue = new ArchiveQueue(host.dataDir());
     try {
-      new ArchiveQueue(host.dataDir())
+      if (end.isPresent()) {
+        queue.markLastSegment(end.get(), segmentBytes);
+      }
+      queue
           .takeOver(backlog, timeline, segmentBytes, defers)
           .map(
               "the previous primary had not archived %s, and this member had already removed it"

@@ -39,11 +39,7 @@ public record ArchiveQueue(Path dataDir) {
    * @param flushed the end of its WAL at some time before this call
    */
   public ArchiveBacklog backlog(Position flushed, long segmentBytes) throws IOException {
-    var number = flushed.lsn().bytes() / segmentBytes;
-    var perId = (1L << 32) / segmentBytes;
-    var current =
-        String.format(
-            Locale.ROOT, "%08X%08X%08X", flushed.timeline(), number / perId, number % perId);
+    var current = segment(flushed.timeline(), flushed.lsn().bytes() / segmentBytes, segmentBytes);
     var deferred = deferred();
     var first =
         Stream.concat(deferred.stream(), names(status(), SEGMENT, READY).stream())
@@ -52,6 +48,20 @@ public record ArchiveQueue(Path dataDir) {
             .orElse(current);
     return new ArchiveBacklog(
         first, names(wal(), HISTORY, "").stream().filter(it -> !has(it, DONE)).toList());
+  }
+
+  /**
+   * Before {@link #takeOver}: gives the last complete segment the status of received WAL. It has
+   * none if the server was killed just as it completed the segment. PostgreSQL would queue it only
+   * when it is about to be removed, and no recovery could pass it until then.
+   *
+   * @param end of this standby's WAL
+   */
+  public void markLastSegment(Position end, long segmentBytes) throws IOException {
+    var name = segment(end.timeline(), end.lsn().bytes() / segmentBytes - 1, segmentBytes);
+    if (hasNoStatus(name) && !has(name, DEFERRED)) {
+      AtomicWriter.at(status().resolve(name + DONE)).ownedBy(FileOwner.like(wal())).createEmpty();
+    }
   }
 
   /** The inherited segments that are not queued yet. */
@@ -205,6 +215,11 @@ public record ArchiveQueue(Path dataDir) {
 
   private static String history(int timeline) {
     return String.format(Locale.ROOT, "%08X.history", timeline);
+  }
+
+  private static String segment(int timeline, long number, long segmentBytes) {
+    var perId = (1L << 32) / segmentBytes;
+    return String.format(Locale.ROOT, "%08X%08X%08X", timeline, number / perId, number % perId);
   }
 
   private static String number(String segment) {

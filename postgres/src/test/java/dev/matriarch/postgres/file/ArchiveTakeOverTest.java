@@ -2,6 +2,8 @@ package dev.matriarch.postgres.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,6 +45,24 @@ class ArchiveTakeOverTest {
     assertThat(missing).isEmpty();
     try (var files = Files.list(status)) {
       assertThat(files.filter(it -> it.toString().endsWith(".ready")).count()).isEqualTo(queued);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0xA000000", "0xA0000D8"})
+  void aSegmentThatAKilledPrimaryHadJustCompletedIsQueued(long end, @TempDir Path data)
+      throws IOException {
+    var status = Files.createDirectories(data.resolve("pg_wal/archive_status"));
+    for (var number = 9; number <= 11; number++) {
+      Files.createFile(status.resolveSibling("00000002%016X".formatted(number)));
+    }
+    var queue = new ArchiveQueue(data);
+
+    queue.markLastSegment(new Position(2, new Lsn(end)), 16 << 20);
+    var _ = queue.takeOver(Optional.empty(), 2, 16 << 20, false);
+
+    try (var files = Files.list(status)) {
+      assertThat(files).containsExactly(status.resolve("000000020000000000000009.ready"));
     }
   }
 

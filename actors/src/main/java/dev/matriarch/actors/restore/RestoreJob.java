@@ -58,8 +58,8 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
   void discard() throws IOException, InterruptedException {
     if (!runner.abort(ABORTED)) {
       throw new StepFailure(
-          "the data is already being replaced. Complete that with `matriarch restore --replace-data`;"
-              + " `matriarch accept-data` can then return to the former data.");
+          "the data is already being replaced. Complete that with `matriarch restore"
+              + " --replace-data`; `matriarch accept-data` can then return to the former data.");
     }
     // If this is interrupted, the next agent must not recover what is left.
     runner.endAt(RestoreSteps.of(state().halted(RestoreState.Step.FAILED, ABORTED)));

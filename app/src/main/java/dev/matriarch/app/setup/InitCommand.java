@@ -229,7 +229,8 @@ public final class InitCommand implements Callable<Integer> {
     var notes = new StringBuilder();
     if (options.etcd().isGiven()) {
       notes.append(
-          "Members must also reach etcd. Without it, the primary runs only while all members respond.\n");
+          "Members must also reach etcd. Without it, the primary runs only while all members"
+              + " respond.\n");
     }
     if (options.withPgBouncer()) {
       notes.append(

@@ -121,7 +121,8 @@ public final class AcceptDataPolicy {
     }
     return Optional.of(
             RecordChange.Replace.NOT_WITH_ETCD
-                + ". Run `matriarch leave-etcd` first, or remove the cluster with `patronictl remove` and bootstrap it from the new data.")
+                + ". Run `matriarch leave-etcd` first, or remove the cluster with `patronictl"
+                + " remove` and bootstrap it from the new data.")
         .filter(_ -> !record.get().isElected());
   }
 

@@ -43,7 +43,8 @@ public final class RestoreRules {
     if (view.record().filter(it -> !it.isElected()).isPresent()) {
       return Optional.of(
           RecordChange.Replace.NOT_WITH_ETCD
-              + ". Run `matriarch leave-etcd` first, or create a new cluster with `matriarch init --from-backup`.");
+              + ". Run `matriarch leave-etcd` first, or create a new cluster with `matriarch init"
+              + " --from-backup`.");
     }
     // Members that are unreachable now may be back by the confirmation.
     return unconfigured(view).or(() -> AcceptDataPolicy.ofHolder(view).stream().findFirst());

@@ -146,8 +146,8 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, ResultOption resul
         }
         out()
             .printf(
-                "Success: the cluster runs PostgreSQL %s. `matriarch list` shows the progress of any"
-                    + " clones.%n",
+                "Success: the cluster runs PostgreSQL %s. `matriarch list` shows the progress of"
+                    + " any clones.%n",
                 status.to());
         out().println("When you no longer need the old data, run `matriarch upgrade --finish`.");
       }
@@ -162,8 +162,8 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, ResultOption resul
         }
         out()
             .printf(
-                "Success: the cluster runs PostgreSQL %s again. `matriarch list` shows the progress of"
-                    + " the clones.%n",
+                "Success: the cluster runs PostgreSQL %s again. `matriarch list` shows the progress"
+                    + " of the clones.%n",
                 status.from());
       }
       default ->

@@ -106,8 +106,8 @@ abstract class JoinCommand extends HostCommand {
       err()
           .println(
               ("warning: cluster.members of %s names no other member. On an empty host that file"
-                      + " would start a second cluster; use `matriarch member replace` if this host is"
-                      + " lost.")
+                   + " would start a second cluster; use `matriarch member replace` if this host is"
+                   + " lost.")
                   .formatted(own.name()));
     }
     if (!member.isWitness()) {

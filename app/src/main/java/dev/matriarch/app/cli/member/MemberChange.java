@@ -40,7 +40,8 @@ record MemberChange(AgentClient agents, Kind kind, String member, Optional<Endpo
         .leader()
         .orElseThrow(() ->
             new CliFailure(
-                "could not change the members: the cluster has no leader. Check `matriarch list`."));
+                "could not change the members: the cluster has no leader. Check `matriarch"
+                    + " list`."));
   }
 
   /**

@@ -19,6 +19,7 @@ import dev.matriarch.protocol.pooler.CatalogAccess;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.status.PoolerReport;
 import dev.matriarch.protocol.status.StatusBuilder;
+import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -351,9 +352,11 @@ class PooledLoginsTest {
   private static Socket beginConsoleLogin(PooledServer server) throws IOException {
     var socket = new Socket(InetAddress.getLoopbackAddress(), server.port);
     var startup = "\0\3\0\0user\0nobody\0database\0pgbouncer\0\0";
-    var out = new DataOutputStream(socket.getOutputStream());
+    // That version disconnects a client whose startup packet arrives in parts.
+    var out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
     out.writeInt(Integer.BYTES + startup.length());
     out.writeBytes(startup);
+    out.flush();
     return socket;
   }
 

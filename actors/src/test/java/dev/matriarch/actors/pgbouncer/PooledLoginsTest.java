@@ -36,6 +36,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -309,10 +311,7 @@ class PooledLoginsTest {
       try (var _ = beginConsoleLogin(server)) {
         rotate(server, local, "th\"ird");
       }
-      assertThat(
-              new LocalPoolers(host.postgres, host.dynamic())
-                  .ask(it -> it.ask("RECONNECT").error()))
-          .isEmpty();
+      load.reconnect();
       load.awaitMore();
       assertThat(server.log()).doesNotContain("authentication failed");
       for (var role : List.of("look'up", "look'up_spare")) {
@@ -408,6 +407,7 @@ class PooledLoginsTest {
     private final PooledServer server;
     private final ExecutorService clients = Executors.newCachedThreadPool();
     private final AtomicInteger attempts = new AtomicInteger();
+    private final ReadWriteLock pause = new ReentrantReadWriteLock(true);
     private final List<String> failures = new CopyOnWriteArrayList<>();
 
     Load(PooledServer server) {
@@ -421,12 +421,36 @@ class PooledLoginsTest {
 
     private void run() {
       while (!clients.isShutdown()) {
+        pause.readLock().lock();
         try {
           logIn(server, "app", "postgres");
         } catch (SQLException e) {
           failures.add(e.toString());
+        } finally {
+          pause.readLock().unlock();
         }
         attempts.incrementAndGet();
+      }
+    }
+
+    /** RECONNECT fails the logins to the server that it interrupts, so none may be in progress. */
+    void reconnect() {
+      pause.writeLock().lock();
+      try {
+        var error =
+            new LocalPoolers(server.host.postgres, server.host.dynamic())
+                .ask(console -> {
+                  Console.Condition isQuiet =
+                      () ->
+                          console
+                              .run("SHOW POOLS", it -> !"0".equals(it.get("sv_login")))
+                              .isEmpty();
+                  assertThat(Console.await(Duration.ofMinutes(1), isQuiet)).isTrue();
+                  return console.ask("RECONNECT").error();
+                });
+        assertThat(error).isEmpty();
+      } finally {
+        pause.writeLock().unlock();
       }
     }
 

@@ -28,7 +28,7 @@ final class CandidateRules {
       case ElectionRole.PreVoting preVoting -> PreVoteRules.whenPreVoting(turn, preVoting);
       case ElectionRole.Waiting(var until, var reason) -> {
         if (turn.hasLeader() || !canCampaign(turn)) {
-          turn.becomeFollower(turn.now, "the leader is reachable");
+          turn.role = new ElectionRole.Idle(turn.now);
         } else if (turn.reached(until)) {
           prepare(turn, ElectionRole.Purpose.Lead.because(reason), Optional.empty());
         }
@@ -180,11 +180,11 @@ final class CandidateRules {
   }
 
   static void onPromise(Transition turn, ElectionMessage.Promise promise) {
-    if (turn.role instanceof ElectionRole.Preparing preparing
-        && preparing.ballot().equals(promise.ballot())) {
+    if (RoundRules.open(turn, promise.ballot()).orElse(null)
+        instanceof ElectionRole.Preparing preparing) {
       var promises = new HashMap<>(preparing.promises());
       promises.put(promise.from(), promise);
-      turn.role =
+      var more =
           new ElectionRole.Preparing(
               preparing.ballot(),
               preparing.purpose(),
@@ -193,7 +193,8 @@ final class CandidateRules {
               preparing.askAgainAt(),
               preparing.fence(),
               preparing.previousLease());
-      WinRules.tryWin(turn);
+      RoundRules.update(turn, promise.ballot(), more);
+      WinRules.tryWin(turn, more);
     }
   }
 
@@ -226,7 +227,7 @@ final class CandidateRules {
             : turn.timing().roundTimeout();
     var wait = round.multipliedBy(WinRules.fetch(turn).isPresent() ? 10 : 1);
     if (LatencyRules.isOver(turn, preparing.startedAt().plus(wait))) {
-      LateAnswerRules.timeOut(
+      RoundRules.timeOut(
           turn,
           preparing.purpose(),
           preparing.previousLease(),

@@ -85,7 +85,8 @@ public record ElectionMachine(
         0,
         new ElectionRole.Idle(now),
         AddressLease.since(now),
-        Latency.NONE);
+        Latency.NONE,
+        Optional.empty());
   }
 
   /**
@@ -177,9 +178,7 @@ public record ElectionMachine(
         ReplacementRules.onPrepare(turn, prepare);
         VoterRules.onPrepare(turn, prepare);
       }
-      case ElectionMessage.Promise promise ->
-          LateAnswerRules.onAnswer(
-              turn, promise.ballot(), () -> CandidateRules.onPromise(turn, promise));
+      case ElectionMessage.Promise promise -> CandidateRules.onPromise(turn, promise);
       case ElectionMessage.Refused refused -> {
         turn.observeTerm(refused.highestTerm());
         LeaderRules.onRefused(turn, refused);
@@ -194,8 +193,7 @@ public record ElectionMachine(
         VoterRules.onInherit(turn, value);
       }
       case ElectionMessage.Accepted accepted -> {
-        LateAnswerRules.onAnswer(
-            turn, accepted.version().ballot(), () -> WinRules.onAccepted(turn, accepted));
+        WinRules.onAccepted(turn, accepted);
         ProposalRules.onAccepted(turn, accepted);
       }
       case ElectionMessage.Release release -> VoterRules.onRelease(turn, release);

@@ -119,11 +119,14 @@ final class FenceRules {
   }
 
   /**
-   * Keeps this node from promising the ballot of its own abandoned campaign, which would force the
-   * winner into a re-election. The fence of an earlier promise stays.
+   * After each step, keeps this node from promising the ballot of its abandoned campaign, which
+   * would force the winner into a re-election. The fence of an earlier promise stays.
    */
-  static void withdrawOwnRequest(Transition turn) {
-    if (turn.fencing.filter(it -> it.ballot().candidate().equals(turn.self())).isPresent()) {
+  static void withdrawAbandonedRequest(Transition turn) {
+    if (turn.fencing
+        .map(ElectionState.Fencing::ballot)
+        .filter(it -> it.candidate().equals(turn.self()) && RoundRules.hasEnded(turn, it))
+        .isPresent()) {
       withdrawRequest(turn);
     }
   }

@@ -7,7 +7,6 @@ import dev.matriarch.protocol.election.state.Latency;
 import dev.matriarch.protocol.record.Ballot;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Extends the timeouts of an election until it can finish on slow disks and links. No safety
@@ -108,8 +107,7 @@ final class LatencyRules {
             .orElse(0L);
     if (took > Math.max(allowed, turn.timing().rankStep().toNanos())) {
       var grown = Duration.ofNanos(Math.min(took + took / 2, 2 * allowed + rounds(turn, 2)));
-      turn.latency =
-          new Latency(latency.rounds(), grown, turn.now, latency.saveTime(), latency.timedOut());
+      turn.latency = new Latency(latency.rounds(), grown, turn.now, latency.saveTime());
     }
   }
 
@@ -122,8 +120,7 @@ final class LatencyRules {
             List.of(),
             isOld ? Duration.ZERO : latency.allowance(),
             latency.grownAt(),
-            latency.saveTime(),
-            Optional.empty());
+            latency.saveTime());
   }
 
   private static long rounds(Transition turn, int count) {

@@ -75,10 +75,9 @@ final class PreVoteRules {
             ? preVoting.startedAt().plus(turn.timing().roundTimeout())
             : repliesDueAt;
     if (turn.hasLeader() || !CandidateRules.canCampaign(turn)) {
-      turn.becomeFollower(turn.now, "the leader is reachable");
+      turn.role = new ElectionRole.Idle(turn.now);
     } else if (BootstrapRules.wouldExcludeData(turn, replies.values())) {
-      // A late promise must not complete an earlier attempt to bootstrap.
-      turn.latency = turn.latency.withTimedOut(Optional.empty());
+      // This also ends an earlier attempt to bootstrap, which a late promise could complete.
       var rest = turn.timing().roundTimeout().plus(turn.jitter);
       turn.becomeFollower(turn.now.plus(rest), "another member has the data of the new cluster");
     } else if (!awaited.isEmpty() && !turn.reached(repliesDueAt)) {
@@ -89,7 +88,7 @@ final class PreVoteRules {
     } else if (majorityHasLost(turn, replies.values())) {
       rank(turn, replies);
     } else if (unanswered.isEmpty() || LatencyRules.isOver(turn, roundEndsAt)) {
-      turn.becomeFollower(turn.now.plus(turn.timing().rankStep()).plus(turn.jitter), "no quorum");
+      turn.role = new ElectionRole.Idle(turn.now.plus(turn.timing().rankStep()).plus(turn.jitter));
     } else {
       askAgain(turn, preVoting, withFollowers(unanswered, replies));
     }

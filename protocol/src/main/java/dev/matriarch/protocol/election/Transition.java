@@ -47,6 +47,7 @@ final class Transition {
   ElectionRole role;
   AddressLease address;
   Latency latency;
+  Optional<ElectionRole> lateRound;
 
   private final ElectionState before;
   private final List<ElectionEffect> effects = new ArrayList<>();
@@ -69,6 +70,7 @@ final class Transition {
     role = before.role();
     address = before.address();
     latency = before.latency();
+    lateRound = before.lateRound();
   }
 
   NodeId self() {
@@ -178,11 +180,12 @@ final class Transition {
   }
 
   /**
-   * Becomes a follower that does not campaign before {@code tryAfter}. Pending requests are
+   * Ends any campaign or leadership, and does not campaign before {@code tryAfter}. Requests are
    * refused, except one that was already proposed: a later winner may adopt it, so its outcome is
    * unknown.
    */
   void becomeFollower(Duration tryAfter, String reason) {
+    lateRound = Optional.empty();
     switch (role) {
       case ElectionRole.Leading(_, _, _, _, _, _, var proposal, var queue) -> {
         proposal
@@ -225,6 +228,7 @@ final class Transition {
     for (var message = toSelf.pollFirst(); message != null; message = toSelf.pollFirst()) {
       machine.deliver(this, message);
     }
+    FenceRules.withdrawAbandonedRequest(this);
     var after =
         new ElectionState(
             voter,
@@ -239,7 +243,8 @@ final class Transition {
             rounds,
             role,
             address,
-            latency);
+            latency,
+            lateRound);
     var save = voter.equals(before.voter()) ? Optional.<VoterState>empty() : Optional.of(voter);
     var step = new ElectionStep(after, save, effects);
     ElectionInvariants.check(before, step);

@@ -207,7 +207,6 @@ final class VoterRules {
     }
     if (!candidate.equals(turn.self())) {
       stepAside(turn);
-      FenceRules.withdrawOwnRequest(turn);
       turn.leaderContact =
           isNewBallot
               ? turn.leaderContact.withNewLeader(turn.now)
@@ -240,6 +239,7 @@ final class VoterRules {
     if (hasRecord && heartbeat.ttlMs() != ElectionMessage.Beat.NO_LEASE) {
       grant(turn, heartbeat.from(), heartbeat.ttlMs());
       LatencyRules.onHeartbeat(turn);
+      turn.lateRound = Optional.empty();
       if (!heartbeat.from().equals(turn.self())) {
         // This node backed off so that another could win. One has, so the back-off ends.
         turn.becomeFollower(turn.now, "another member is the leader");
@@ -334,6 +334,7 @@ final class VoterRules {
 
   /** Ends this node's campaign or leadership in favor of another node's ballot, and backs off. */
   private static void stepAside(Transition turn, Duration atLeast) {
+    turn.lateRound = Optional.empty();
     switch (turn.role) {
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
           backOff(turn, atLeast);

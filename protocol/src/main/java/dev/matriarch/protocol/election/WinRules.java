@@ -70,8 +70,7 @@ final class WinRules {
     return promises.keySet().containsAll(turn.machine.members());
   }
 
-  static void tryWin(Transition turn) {
-    var preparing = (ElectionRole.Preparing) turn.role;
+  static void tryWin(Transition turn, ElectionRole.Preparing preparing) {
     var found = adopted(turn, preparing);
     if (found.isEmpty()) {
       return;
@@ -94,12 +93,13 @@ final class WinRules {
                   () ->
                       propose(
                           turn,
+                          preparing,
                           request
                               .change()
                               .apply(adopted.withoutLeader(preparing.ballot().term()))));
       case ElectionRole.Purpose.Lead lead -> {
         switch (FirstRecord.of(turn, adopted, promises.values(), preparing.ballot(), lead)) {
-          case WinCheck.Wins(var record) -> propose(turn, record);
+          case WinCheck.Wins(var record) -> propose(turn, preparing, record);
           case WinCheck.Waits() -> {}
           case WinCheck.Behind(var better) when shouldYieldTo(turn, better) ->
               yieldTo(turn, preparing, better);
@@ -233,8 +233,8 @@ final class WinRules {
         : Optional.empty();
   }
 
-  private static void propose(Transition turn, ClusterRecord record) {
-    var preparing = (ElectionRole.Preparing) turn.role;
+  private static void propose(
+      Transition turn, ElectionRole.Preparing preparing, ClusterRecord record) {
     var value =
         propose(turn, preparing.ballot(), record, preparing.purpose(), preparing.previousLease());
     turn.sendToAll(new ElectionMessage.Accept(value));
@@ -261,6 +261,7 @@ final class WinRules {
         new ElectionRole.Proposal(
             Optional.empty(), value, Set.of(), turn.now, turn.now.plus(turn.timing().resend()));
     turn.role = new ElectionRole.Accepting(proposal, purpose, previousLease);
+    turn.lateRound = Optional.empty();
     return value;
   }
 
@@ -271,7 +272,7 @@ final class WinRules {
       // Too many voters are unreachable or have promised the term. Fall back to a full election.
       CandidateRules.prepare(turn, ElectionRole.Purpose.Lead.because(reason), Optional.empty());
     } else if (isOver) {
-      LateAnswerRules.timeOut(
+      RoundRules.timeOut(
           turn,
           accepting.purpose(),
           accepting.previousLease(),
@@ -291,18 +292,20 @@ final class WinRules {
   }
 
   static void onAccepted(Transition turn, ElectionMessage.Accepted accepted) {
-    if (!(turn.role instanceof ElectionRole.Accepting(var proposal, var purpose, var previousLease))
+    var ballot = accepted.version().ballot();
+    if (!(RoundRules.open(turn, ballot).orElse(null)
+            instanceof ElectionRole.Accepting(var proposal, var purpose, var previousLease))
         || !proposal.value().version().equals(accepted.version())) {
       return;
     }
     var storedBy = new HashSet<>(proposal.storedBy());
     storedBy.add(new Voter(accepted.from(), accepted.store()));
     var more = ProposalRules.storedBy(proposal, storedBy);
-    turn.role = new ElectionRole.Accepting(more, purpose, previousLease);
+    RoundRules.update(turn, ballot, new ElectionRole.Accepting(more, purpose, previousLease));
     if (!more.value().record().isQuorum(storedBy)) {
       return;
     }
-    if (!turn.voter.promised().equals(accepted.version().ballot())) {
+    if (!turn.voter.promised().equals(ballot)) {
       // The record is chosen, but this node has since promised a higher ballot, whose candidate
       // relies on that promise.
       turn.becomeFollower(turn.now, "this member has voted in a newer election");
@@ -323,6 +326,7 @@ final class WinRules {
       ElectionRole.Proposal chosen,
       Optional<ElectionRole.PreviousLease> previousLease) {
     FenceRules.unfence(turn);
+    turn.lateRound = Optional.empty();
     var value = chosen.value();
     var until = chosen.sentAt().plus(turn.lease(value.record().ttlMs()));
     var latest =

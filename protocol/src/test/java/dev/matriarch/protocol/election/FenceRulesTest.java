@@ -169,6 +169,17 @@ class FenceRulesTest {
   }
 
   @Test
+  void aRefusedCandidateDoesNotPromiseItsOwnBallot() {
+    voter.hears(prepare(ballot(6, C))).reports(held(100, Optional.of(ballot(6, C))));
+    voter.hears(new ElectionMessage.Yield(ballot(6, C)));
+
+    voter.hears(new ElectionMessage.Refused(B, ballot(7, A), 7, 0));
+    voter.reports(held(100, Optional.of(ballot(7, A))));
+
+    assertThat(voter.state.voter().promised()).isEqualTo(ballot(6, C));
+  }
+
+  @Test
   void aVoterThatDidNotPromiseWaitsForTheSameHeartbeat() {
     var record = Bench.record(6, C, 4).withSync(Optional.of(set(2, A, B, C)));
     voter.hears(new ElectionMessage.Accept(Bench.value(ballot(6, C), 1, record)));

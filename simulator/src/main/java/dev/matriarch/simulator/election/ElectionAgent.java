@@ -285,7 +285,7 @@ final class ElectionAgent extends Program implements Leadership {
    */
   private ElectionState origin(ElectionStep step) {
     var after = step.state();
-    var timedOut = state.latency().timedOut();
+    var timedOut = state.lateRound();
     if (timedOut.isEmpty()
         || isElectedOrProposing(state)
         || state.role() instanceof ElectionRole.Preparing

@@ -33,7 +33,8 @@ public final class MutantState {
         state.rounds(),
         state.role(),
         state.address(),
-        state.latency());
+        state.latency(),
+        state.lateRound());
   }
 
   public static ElectionState with(ElectionState state, VoterState voter, ElectionRole role) {
@@ -50,7 +51,8 @@ public final class MutantState {
         state.rounds(),
         role,
         state.address(),
-        state.latency());
+        state.latency(),
+        state.lateRound());
   }
 
   static ElectionState with(ElectionState state, LocalPostgres local, long unfencedTerm) {
@@ -67,7 +69,8 @@ public final class MutantState {
         state.rounds(),
         state.role(),
         state.address(),
-        state.latency());
+        state.latency(),
+        state.lateRound());
   }
 
   static ElectionState with(ElectionState state, Suspicion suspicion) {
@@ -84,7 +87,8 @@ public final class MutantState {
         state.rounds(),
         state.role(),
         state.address(),
-        state.latency());
+        state.latency(),
+        state.lateRound());
   }
 
   static ElectionState promised(ElectionState state, Ballot ballot) {

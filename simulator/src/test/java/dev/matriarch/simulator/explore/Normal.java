@@ -51,7 +51,8 @@ final class Normal {
         0,
         of(state.role()),
         AddressLease.since(LONG_AGO),
-        Latency.NONE);
+        Latency.NONE,
+        Optional.empty());
   }
 
   static ElectionState with(ElectionState state, VoterState voter, ElectionRole role) {
@@ -68,7 +69,8 @@ final class Normal {
         state.rounds(),
         role,
         AddressLease.since(LONG_AGO),
-        Latency.NONE);
+        Latency.NONE,
+        Optional.empty());
   }
 
   private static ElectionRole of(ElectionRole role) {

@@ -15,6 +15,7 @@ import java.util.Optional;
  *     promised, because a late report of that fence would no longer be true
  * @param highestTerm the highest term seen in any message
  * @param rounds how many pre-votes this node has begun
+ * @param lateRound the prepare or accept round that has timed out, while an answer may complete it
  */
 public record ElectionState(
     VoterState voter,
@@ -29,16 +30,15 @@ public record ElectionState(
     long rounds,
     ElectionRole role,
     AddressLease address,
-    Latency latency) {
+    Latency latency,
+    Optional<ElectionRole> lateRound) {
 
   /** A ballot that is waiting for the fence. */
   public record Fencing(Ballot ballot) {}
 
   /** See {@link Latency#saveTime}. */
   public ElectionState withSaveTime(Duration time) {
-    var timed =
-        new Latency(
-            latency.rounds(), latency.allowance(), latency.grownAt(), time, latency.timedOut());
+    var timed = new Latency(latency.rounds(), latency.allowance(), latency.grownAt(), time);
     return new ElectionState(
         voter,
         grant,
@@ -52,6 +52,7 @@ public record ElectionState(
         rounds,
         role,
         address,
-        timed);
+        timed,
+        lateRound);
   }
 }

@@ -13,16 +13,10 @@ import java.util.Optional;
  * @param grownAt when {@code allowance} last grew
  * @param saveTime the duration of the last save of the voter state, or of the current one if that
  *     has already taken longer
- * @param timedOut the candidacy whose round timed out last; a late answer may still complete it
  */
-public record Latency(
-    List<Round> rounds,
-    Duration allowance,
-    Duration grownAt,
-    Duration saveTime,
-    Optional<ElectionRole> timedOut) {
+public record Latency(List<Round> rounds, Duration allowance, Duration grownAt, Duration saveTime) {
   public static final Latency NONE =
-      new Latency(List.of(), Duration.ZERO, Duration.ZERO, Duration.ZERO, Optional.empty());
+      new Latency(List.of(), Duration.ZERO, Duration.ZERO, Duration.ZERO);
 
   private static final int ROUNDS_MAX = 32;
 
@@ -41,11 +35,7 @@ public record Latency(
     if (more.size() > ROUNDS_MAX) {
       more.removeFirst();
     }
-    return new Latency(List.copyOf(more), allowance, grownAt, saveTime, timedOut);
-  }
-
-  public Latency withTimedOut(Optional<ElectionRole> candidacy) {
-    return new Latency(rounds, allowance, grownAt, saveTime, candidacy);
+    return new Latency(List.copyOf(more), allowance, grownAt, saveTime);
   }
 
   public Optional<Duration> beganAt(Kind kind, long number) {

@@ -32,6 +32,7 @@ public record LeftoverCleanup(Path agentDir, Path controlDir, PostgresSettings s
   public Outcome remove() {
     try {
       var left = new ArrayList<>(files(agentDir, SecretFile.NAMES));
+      left.removeIf(SecretFile::isOpen);
       if (!left.isEmpty()) {
         endPrograms(List.copyOf(left));
       }

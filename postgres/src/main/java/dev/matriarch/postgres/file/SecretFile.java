@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * A temporary file with a password for one run of a PostgreSQL program. It has a unique name and
@@ -19,6 +21,13 @@ public record SecretFile(Path path) implements AutoCloseable {
   /** A glob for these files. It is exact, because leftover programs that use a match are killed. */
   public static final String NAMES = PREFIX + "????????-????-????-????-????????????";
 
+  private static final Set<Path> OPEN = ConcurrentHashMap.newKeySet();
+
+  /** Whether the file is from this process and still needed. */
+  public static boolean isOpen(Path file) {
+    return OPEN.contains(file);
+  }
+
   /**
    * Creates the file.
    *
@@ -27,6 +36,7 @@ public record SecretFile(Path path) implements AutoCloseable {
   public static SecretFile of(Path agentDir, String text, Optional<String> osUser)
       throws IOException {
     var secret = new SecretFile(agentDir.resolve(PREFIX + UUID.randomUUID()));
+    OPEN.add(secret.path);
     try {
       AtomicWriter.at(secret.path).ownedBy(osUser).writeInPlace(text);
       return secret;
@@ -58,6 +68,7 @@ public record SecretFile(Path path) implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    OPEN.remove(path);
     Files.deleteIfExists(path);
   }
 }

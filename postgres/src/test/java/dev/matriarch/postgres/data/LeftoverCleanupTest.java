@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -58,9 +59,10 @@ class LeftoverCleanupTest {
 
   @Test
   void childrenOfItsProgramsEndTooAndOthersProgramsDoNot() throws Exception {
-    var left = SecretFile.of(node.home(), "secret", OS_USER);
+    var left = new SecretFile(node.home().resolve(SecretFile.PREFIX + UUID.randomUUID()));
+    Files.writeString(left.path(), "secret");
     var program = program(left);
-    try (var another = SecretFile.of(fixture.node("b").home(), "secret", OS_USER)) {
+    try (var another = SecretFile.of(node.home(), "in use by this agent", OS_USER)) {
       var bystander = program(another);
       try {
         var child = child(program);

@@ -32,17 +32,22 @@ public final class FailoverWatch {
         leaderSeenAt = state.memory().map(EtcdMemory::leaderSeenAt).orElse(now);
       }
       case LeaseView.Vacant _, LeaseView.Loading _, LeaseView.Mute _ -> {
-        vacantAt = leads ? now : vacantAt;
+        if (leads) {
+          vacantAt = now;
+          leaderSeenAt = now;
+        }
         leads = false;
       }
       case LeaseView.Mine(var ballot, _, var record) -> {
+        var previous = last;
+        last = Optional.of(ballot.candidate());
         if (!leads) {
           leads = true;
           return record.history().stream()
               .filter(_ -> record.systemIdentifier().isPresent()) // a bootstrap is no failover
               .filter(it -> it.timeline() == record.timeline() && it.at().isEmpty())
               .findFirst()
-              .map(it -> won(ballot.term(), it, isReleased(state), now));
+              .map(it -> won(ballot.term(), previous, it, isReleased(state), now));
         }
       }
     }
@@ -53,14 +58,15 @@ public final class FailoverWatch {
     return state.memory().filter(EtcdMemory::released).isPresent();
   }
 
-  private Failover won(long term, HistoryEntry entry, boolean released, Duration now) {
+  private Failover won(
+      long term, Optional<NodeId> previous, HistoryEntry entry, boolean released, Duration now) {
     var phases = new TreeMap<FailoverPhase, Duration>();
     phases.put(FailoverPhase.SUSPECTED, vacantAt.minus(leaderSeenAt));
     phases.put(FailoverPhase.CHOSEN, now.minus(vacantAt));
     return new Failover(
         term,
         entry.timeline(),
-        last,
+        previous,
         entry.leader(),
         released,
         entry.reason(),

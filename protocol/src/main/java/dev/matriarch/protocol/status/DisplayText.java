@@ -45,7 +45,8 @@ public final class DisplayText {
           entry("no leader is known here", "no leader was known"),
           entry("its PostgreSQL runs as primary", "its PostgreSQL was already running as primary"),
           entry("a voter had promised another", "a member had voted for another candidate"),
-          entry("its agent has begun anew", "its agent was restarted"),
+          entry(
+              "its agent has begun anew", "its agent was restarted, or could not renew its lease"),
           entry("the lease of the leader has ended", "the leader's lease expired"),
           entry("there are no data here", "its data directory was empty"),
           entry("it could not be promoted", "its promotion failed"),

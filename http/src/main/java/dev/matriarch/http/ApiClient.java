@@ -4,25 +4,22 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.config.settings.RestApiSettings.Login;
+import dev.matriarch.http.client.RequestFailure;
+import dev.matriarch.http.client.RestClient;
 import dev.matriarch.http.exchange.TlsOffer;
 import dev.matriarch.postgres.os.BackgroundTask;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -54,15 +51,12 @@ public final class ApiClient implements AutoCloseable {
     InetAddress address(String host) throws UnknownHostException;
   }
 
-  private record Client(HttpClient http, Optional<SSLContext> tls) {}
+  private static final String TLS_ADVICE =
+      "Check ctl.cacert (or restapi.cafile), ctl.certfile and ctl.keyfile.";
 
-  static final String TLS_FAILED = "the TLS connection failed";
-
-  private final Supplier<Optional<SSLContext>> tls;
+  private final RestClient client;
   private final Resolver resolver;
   private final Supplier<TlsOffer> own;
-
-  private Client client;
 
   /** With Java's default trust store, and without a client certificate. */
   public ApiClient() {
@@ -85,28 +79,8 @@ public final class ApiClient implements AutoCloseable {
 
   ApiClient(Supplier<Optional<SSLContext>> tls, Supplier<TlsOffer> own, Resolver resolver) {
     this.own = own;
-    this.tls = tls;
     this.resolver = resolver;
-    client = newClient(tls.get());
-  }
-
-  private static Client newClient(Optional<SSLContext> tls) {
-    var builder =
-        HttpClient.newBuilder()
-            .executor(BackgroundTask.executor("rest-client"))
-            .version(HttpClient.Version.HTTP_1_1)
-            .followRedirects(HttpClient.Redirect.NEVER);
-    tls.ifPresent(builder::sslContext);
-    return new Client(builder.build(), tls);
-  }
-
-  private synchronized HttpClient http() {
-    var wanted = tls.get();
-    if (!wanted.equals(client.tls())) {
-      client.http().shutdown();
-      client = newClient(wanted);
-    }
-    return client.http();
+    client = new RestClient(tls);
   }
 
   /**
@@ -134,8 +108,8 @@ public final class ApiClient implements AutoCloseable {
   }
 
   @Override
-  public synchronized void close() {
-    client.http().shutdownNow();
+  public void close() {
+    client.close();
   }
 
   private CompletableFuture<Reply> send(URI uri, HttpRequest.Builder request, Duration timeout) {
@@ -149,7 +123,9 @@ public final class ApiClient implements AutoCloseable {
         .thenApply(ApiClient::reply)
         // The HTTP client's own timeout covers only the response headers.
         .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
-        .exceptionally(failure -> new Reply.Unreachable(reason(uri, failure)));
+        .exceptionally(failure ->
+            new Reply.Unreachable(
+                uri + ": " + RequestFailure.reason(failure, timeout, TLS_ADVICE)));
   }
 
   private CompletableFuture<HttpResponse<String>> route(HttpRequest request) {
@@ -177,10 +153,9 @@ public final class ApiClient implements AutoCloseable {
   }
 
   private CompletableFuture<HttpResponse<String>> exchange(HttpRequest request) {
-    return http()
-        .sendAsync(
-            request,
-            BodyHandlers.limiting(BodyHandlers.ofString(StandardCharsets.UTF_8), BODY_BYTES_MAX));
+    return client.sendAsync(
+        request,
+        BodyHandlers.limiting(BodyHandlers.ofString(StandardCharsets.UTF_8), BODY_BYTES_MAX));
   }
 
   /** Java's HTTP client rejects a host name with an underscore, which containers often have. */
@@ -210,20 +185,5 @@ public final class ApiClient implements AutoCloseable {
     } catch (JsonProcessingException _) {
       return new Reply.NotJson(response.statusCode(), response.body());
     }
-  }
-
-  private static String reason(URI uri, Throwable failure) {
-    var cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    var known = Optional.ofNullable(cause).orElse(failure);
-    var detail = Objects.requireNonNullElse(known.getMessage(), "no details");
-    var what =
-        switch (known) {
-          case ConnectException _ -> "could not connect";
-          case TimeoutException _, HttpTimeoutException _ -> "no response in time";
-          case UnknownHostException _ -> "could not resolve the host name: " + detail;
-          case SSLException _ -> TLS_FAILED + ": " + detail;
-          default -> detail;
-        };
-    return uri + ": " + what;
   }
 }

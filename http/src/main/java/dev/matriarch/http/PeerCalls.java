@@ -60,6 +60,18 @@ public final class PeerCalls implements MemberCalls {
 
   @Override
   public Map<NodeId, PeerAnswer> ask(Map<NodeId, String> apis) {
+    var answers = askOnce(apis);
+    if (answers.size() < apis.size()) {
+      // The others may have been fenced during the wait for a dead host. Another whole round would
+      // wait for it again.
+      var responsive = new HashMap<>(apis);
+      responsive.keySet().retainAll(answers.keySet());
+      answers.putAll(askOnce(responsive));
+    }
+    return answers;
+  }
+
+  private Map<NodeId, PeerAnswer> askOnce(Map<NodeId, String> apis) {
     var replies = new HashMap<NodeId, CompletableFuture<ApiClient.Reply>>();
     apis.forEach(
         (node, api) -> replies.put(node, call(node, api, "GET /patroni", it -> query(node, it))));
@@ -166,11 +178,7 @@ public final class PeerCalls implements MemberCalls {
       case ApiClient.Reply.NotJson(var code, var text) ->
           Optional.of("HTTP status %d, %.200s".formatted(code, text.lines().findFirst().orElse("")))
               .filter(_ -> code != 200);
-      case ApiClient.Reply.Unreachable(var reason) ->
-          Optional.of(
-              reason.contains(ApiClient.TLS_FAILED)
-                  ? reason + ". Check ctl.cacert (or restapi.cafile), ctl.certfile and ctl.keyfile."
-                  : reason);
+      case ApiClient.Reply.Unreachable(var reason) -> Optional.of(reason);
     };
   }
 

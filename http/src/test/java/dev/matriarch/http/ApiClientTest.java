@@ -37,7 +37,7 @@ class ApiClientTest {
       assertThat(client.patroni(url).join())
           .isInstanceOfSatisfying(
               Reply.Unreachable.class,
-              reply -> assertThat(reply.reason()).contains(url.toString(), "could not connect"));
+              reply -> assertThat(reply.reason()).contains(url.toString(), "connection refused"));
     }
   }
 

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -169,12 +170,14 @@ class PeerCallsTest {
 
   @Test
   @Tag("timing")
-  void onlyThoseThatAnswerAreTold() throws IOException {
+  void membersThatAnsweredAreAskedAgainAfterTheWaitForOneThatDidNot() throws IOException {
+    var requests = new AtomicInteger();
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/patroni",
         exchange -> {
-          var body = LEADER.getBytes(StandardCharsets.UTF_8);
+          var body =
+              (requests.incrementAndGet() == 1 ? STANDBY : LEADER).getBytes(StandardCharsets.UTF_8);
           exchange.sendResponseHeaders(200, body.length);
           exchange.getResponseBody().write(body);
           exchange.close();
@@ -192,6 +195,7 @@ class PeerCallsTest {
                       "not an address"));
 
       assertThat(answers).containsOnlyKeys(new NodeId("there"));
+      assertThat(answers.values()).allMatch(PeerAnswer::primary);
     } finally {
       server.stop(0);
     }

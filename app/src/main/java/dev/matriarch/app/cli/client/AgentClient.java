@@ -6,21 +6,20 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.config.yaml.Problem;
+import dev.matriarch.http.client.RequestFailure;
+import dev.matriarch.http.client.RestClient;
 import dev.matriarch.protocol.operator.RefusalCode;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ExplainReport;
 import dev.matriarch.protocol.response.SlotRow;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpTimeoutException;
-import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,8 +43,8 @@ public final class AgentClient implements AutoCloseable {
   /** The timeout after which the next agent is tried. */
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
-  /** For a second attempt: on a busy host the first TLS handshake of a new JVM takes seconds. */
-  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(20);
+  /** For a second attempt. */
+  private static final Duration RETRY_TIMEOUT = RestClient.CONNECT_TIMEOUT;
 
   /** The timeout for a change request; longer than the timeouts between agents. */
   private static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(2);
@@ -81,7 +80,7 @@ public final class AgentClient implements AutoCloseable {
     this.registered = registered;
     this.access = access;
     this.known = new LinkedHashSet<>(addresses);
-    http = new HttpClients(access.tls(), access.authorization(), RETRY_TIMEOUT);
+    http = new HttpClients(access.tls(), access.authorization());
   }
 
   /**
@@ -479,27 +478,8 @@ public final class AgentClient implements AutoCloseable {
   }
 
   private static String reason(IOException failure, Duration patience) {
-    if (failure instanceof HttpConnectTimeoutException) {
-      return "connection timed out after %d s"
-          .formatted(Math.min(RETRY_TIMEOUT.toSeconds(), patience.toSeconds()));
-    }
-    if (failure instanceof HttpTimeoutException) {
-      return "no response within " + patience.toSeconds() + " s";
-    }
-    if (failure.getCause() instanceof UnresolvedAddressException
-        || (failure.getCause() != null
-            && failure.getCause().getCause() instanceof UnresolvedAddressException)) {
-      return "unknown host";
-    }
-
-    if (String.valueOf(failure.getMessage()).contains("received no bytes")) {
-      return "the connection was closed without a response";
-    }
-    if (failure instanceof SSLHandshakeException) {
-      return "TLS handshake failed: %s. Set ctl.cacert to the CA certificate, or use --insecure"
-          .formatted(failure.getMessage());
-    }
-    return failure instanceof ConnectException ? "connection refused" : failure.toString();
+    return RequestFailure.reason(
+        failure, patience, "Set ctl.cacert to the CA certificate, or use --insecure");
   }
 
   @Override

@@ -1,38 +1,29 @@
 package dev.matriarch.app.cli.client;
 
+import dev.matriarch.http.client.RestClient;
 import dev.matriarch.http.exchange.TlsOffer;
 import java.io.IOException;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
-import javax.net.ssl.SSLParameters;
 
-/**
- * Chooses between TLS and plain HTTP for each request. It sets up TLS only when a request needs it,
- * because that takes a sixth of a short command.
- */
+/** Chooses between TLS and plain HTTP for each request of a command, and adds the login. */
 final class HttpClients implements AutoCloseable {
   private final Encryption tls;
   private final Optional<String> authorization;
-  private final Duration connectTimeout;
-  private final Map<Boolean, HttpClient> byHttps = new ConcurrentHashMap<>();
+  private final RestClient client;
 
   private final AtomicBoolean hasWarned = new AtomicBoolean();
 
   /** Whether an agent has said that TLS is required. No response can reset it. */
   private volatile boolean isRequired;
 
-  HttpClients(Encryption tls, Optional<String> authorization, Duration connectTimeout) {
+  HttpClients(Encryption tls, Optional<String> authorization) {
     this.tls = tls;
     this.authorization = authorization;
-    this.connectTimeout = connectTimeout;
+    client = new RestClient(tls::context);
   }
 
   /**
@@ -102,31 +93,15 @@ final class HttpClients implements AutoCloseable {
       throws IOException, InterruptedException {
     var whole = HttpRequest.newBuilder(request, (_, _) -> true).setHeader(TlsOffer.HEADER, "?");
     authorization.filter(_ -> withLogin).ifPresent(it -> whole.header("Authorization", it));
-    var response =
-        byHttps
-            .computeIfAbsent(TlsOffer.isHttps(request.uri()), this::create)
-            .send(whole.build(), body);
+    var response = client.send(whole.build(), body);
     if (TlsOffer.in(response) == TlsOffer.REQUIRED) {
       isRequired = true;
     }
     return response;
   }
 
-  private HttpClient create(boolean isHttps) {
-    var builder =
-        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
-    if (isHttps) {
-      tls.context().ifPresent(builder::sslContext);
-    } else {
-      // Never used: redirects are not followed. Without it the builder loads Java's CA
-      // certificates.
-      builder.sslContext(new SSLContext(null, null, "none") {}).sslParameters(new SSLParameters());
-    }
-    return builder.build();
-  }
-
   @Override
   public void close() {
-    byHttps.values().forEach(HttpClient::shutdownNow);
+    client.close();
   }
 }

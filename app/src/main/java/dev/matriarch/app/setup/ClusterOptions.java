@@ -27,6 +27,20 @@ final class ClusterOptions {
   private Optional<Path> dataDir = Optional.empty();
 
   @Option(
+      names = "--locale",
+      paramLabel = "LOCALE",
+      description =
+          "The locale of the new database, such as en_US.UTF-8 (default: the agent's). All members"
+              + " must have it.")
+  private Optional<String> locale = Optional.empty();
+
+  @Option(
+      names = "--site",
+      paramLabel = "SITE=MEMBER,...",
+      description = "A data center, and the names or hosts of its members; repeat it for each.")
+  private List<String> sites = new ArrayList<>();
+
+  @Option(
       names = "--strict",
       description =
           "Block commits while no standby is available, instead of acknowledging them on the"
@@ -200,6 +214,30 @@ final class ClusterOptions {
               .replace("backup.stanza", "--stanza")
               .replace("backup.s3_", "--s3-"));
     }
+    return config;
+  }
+
+  /**
+   * A merge patch for the member's configuration file.
+   *
+   * @throws CliFailure if an option cannot be used
+   */
+  Map<String, Object> local(Member member, List<Member> members, DataOrigin origin) {
+    var config = new LinkedHashMap<String, Object>();
+    if (!sites.isEmpty()) {
+      config.put("site", MemberSites.parse(sites, members).get(member));
+    }
+    if (locale.isPresent() && !(origin instanceof DataOrigin.Empty)) {
+      throw new CliFailure("--locale applies only to a new database. Existing data keeps its own.");
+    }
+    if (locale.filter(it -> !it.matches("[A-Za-z][\\w.@-]{0,63}")).isPresent()) {
+      throw new CliFailure(
+          "--locale: \"%s\" is not a locale. Specify one that \"locale -a\" lists on the members."
+              .formatted(locale.get()));
+    }
+    locale
+        .filter(_ -> !member.isWitness())
+        .ifPresent(it -> config.put("bootstrap", Map.of("initdb", List.of(Map.of("locale", it)))));
     return config;
   }
 

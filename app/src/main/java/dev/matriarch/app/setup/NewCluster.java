@@ -121,10 +121,11 @@ final class NewCluster {
             .takeWhile(it -> !own.isWitness() || !it.equals("postgresql:"))
             .flatMap(it -> adapted(it, own))
             .collect(Collectors.joining("\n"));
-    var local = origin.local(own);
-    if (!local.isEmpty()) {
-      Map<String, Object> keys = new Yaml().load(text);
-      text = block(MergePatch.apply(keys, local), 0).collect(Collectors.joining("\n"));
+    for (var local : List.of(origin.local(own), options.local(own, members, origin))) {
+      if (!local.isEmpty()) {
+        Map<String, Object> keys = new Yaml().load(text);
+        text = block(MergePatch.apply(keys, local), 0).collect(Collectors.joining("\n"));
+      }
     }
     return "# Written by \"matriarch init\". This file contains passwords.\n" + text + "\n";
   }

@@ -130,6 +130,22 @@ class SetupCommandsTest {
     return DynamicSettingsReader.read(settings.bootstrap().dcs()).settings();
   }
 
+  @Test
+  void sitesAndTheLocaleNeedNoEditOfTheFiles() throws IOException {
+    var init = "init main --dir ./c 192.0.2.1 192.0.2.2 --witness 192.0.2.3 ";
+    changesNothing(init + "--site east=node1,node2", "node3=192.0.2.3 has no site");
+    changesNothing(init + "--site east=node1 --site west=node1", "listed twice");
+    changesNothing(init + "--site east=db1", "\"db1\" is not one of the members");
+    changesNothing(init + "--site east", "Use the form east=node1,node2");
+    changesNothing(init + "--locale en;US", "is not a locale");
+
+    succeeds(init + "--site east=node1,192.0.2.2 --site 2=node3 --locale de_DE.UTF-8");
+
+    assertThat(written("node2").tags().site()).contains("east");
+    assertThat(written("node3").tags().site()).contains("2");
+    assertThat(written("node1").bootstrap().initdb().toString()).contains("locale", "de_DE.UTF-8");
+  }
+
   private String init() {
     return succeeds("init main --dir ./c 192.0.2.1 192.0.2.2 192.0.2.3");
   }

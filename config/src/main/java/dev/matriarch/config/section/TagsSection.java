@@ -25,7 +25,7 @@ public final class TagsSection {
   public static final SortedMap<String, String> PRIORITY_TAGS =
       new TreeMap<>(Map.of("nofailover", "failover_priority", "nosync", "sync_priority"));
 
-  private static final Pattern SITE = Pattern.compile("[\\p{L}\\p{N}._-]{1,63}");
+  public static final Pattern SITE = Pattern.compile("[\\p{L}\\p{N}._-]{1,63}");
 
   private TagsSection() {}
 

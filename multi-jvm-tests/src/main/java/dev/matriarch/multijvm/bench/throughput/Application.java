@@ -21,8 +21,10 @@ final class Application implements AutoCloseable {
   private static final int READERS = 4;
   private static final int ROWS_PER_QUERY = 30;
 
-  /** Ten times what the volume delivers. The limit leaves CPU time for the other members. */
-  private static final int READS_PER_SECOND = 30_000;
+  /**
+   * About seven times what the volume delivers. The limit leaves CPU time for the other members.
+   */
+  private static final int READS_PER_SECOND = 20_000;
 
   private static final long INTERVAL = Rates.SECOND * READERS * ROWS_PER_QUERY / READS_PER_SECOND;
   private static final Duration RETRY = Duration.ofMillis(50);

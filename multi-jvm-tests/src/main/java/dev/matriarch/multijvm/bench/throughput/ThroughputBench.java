@@ -14,6 +14,9 @@ import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.Processors;
 import dev.matriarch.testkit.AcknowledgedRow;
 import dev.matriarch.testkit.WriteLog;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -36,12 +39,13 @@ public final class ThroughputBench {
    * The size of a run.
    *
    * @param warming the least time from the eviction on the standbys to the event
-   * @param window how long the throughput is measured with and without warming
+   * @param window how long the CPU time is measured with and without warming; the leader lists its
+   *     hot blocks every 20 s
    */
   public record Plan(int hotMegabytes, String sharedBuffers, Duration warming, Duration window) {
     /** Two warmings outlast the doubled timeouts after a failover. */
     public static final Plan FULL =
-        new Plan(750, "128MB", Duration.ofSeconds(30), Duration.ofSeconds(10));
+        new Plan(750, "128MB", Duration.ofSeconds(30), Duration.ofSeconds(20));
 
     public static final Plan SMALL =
         new Plan(100, "16MB", Duration.ofSeconds(5), Duration.ofSeconds(2));
@@ -213,15 +217,18 @@ public final class ThroughputBench {
         .toList();
   }
 
-  /** The order alternates, so that a drift of the machine's speed favors neither setting. */
+  /**
+   * A CPU-bound primary loses as much throughput as warming takes of its CPU time. The throughput
+   * itself varies by ten times that on a virtual machine.
+   */
   private void measureCost(Application application, int runs) {
     var primary = awaitHealthyOnVolumes();
     application.setPaced(false);
     awaitWarmPrimary();
     for (var number = 0; number < runs; number++) {
       var warmsFirst = number % 2 == 0;
-      var ratio = throughput(primary, warmsFirst) / throughput(primary, !warmsFirst);
-      results.add("cost of warming, %", product, 100 * (1 - (warmsFirst ? ratio : 1 / ratio)));
+      var difference = overhead(primary, warmsFirst) - overhead(primary, !warmsFirst);
+      results.add("cost of warming, %", product, 100 * (warmsFirst ? difference : -difference));
     }
     application.setPaced(true);
   }
@@ -230,12 +237,39 @@ public final class ThroughputBench {
     require(primary.rest().patch("/config", "{\"prewarm\": %s}".formatted(warms), TIMEOUT));
   }
 
-  private double throughput(JvmNode primary, boolean warms) {
+  /** The share of the host's CPU time that the readers' sessions do not get. */
+  private double overhead(JvmNode primary, boolean warms) {
+    // Each window then begins the same time before a listing.
+    setWarming(primary, false);
+    hosts.await("the end of the warming", TIMEOUT, () -> progress(primary).isEmpty());
     setWarming(primary, warms);
-    Await.pause(Duration.ofSeconds(1));
-    var from = System.nanoTime();
+    var readers =
+        primary
+            .query(
+                "SELECT pid FROM pg_stat_activity WHERE query LIKE '%FROM items%' AND pid <>"
+                    + " pg_backend_pid()")
+            .stream()
+            .mapToLong(Long::parseLong)
+            .toArray();
+    var all = ticks(hosts.processes(primary));
+    var reading = ticks(readers);
     Await.pause(plan.window());
-    return rates.perSecond(from, plan.window().toNanos());
+    return 1 - (double) (ticks(readers) - reading) / (ticks(hosts.processes(primary)) - all);
+  }
+
+  /** Includes children that have exited, such as the session that lists the hot blocks. */
+  private static long ticks(long[] pids) {
+    var sum = 0L;
+    for (var pid : pids) {
+      try {
+        var stat = Files.readString(Path.of("/proc/%d/stat".formatted(pid)));
+        var fields = List.of(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1));
+        sum += fields.subList(11, 15).stream().mapToLong(Long::parseLong).sum();
+      } catch (IOException exited) {
+        // Its parent has the time now.
+      }
+    }
+    return sum;
   }
 
   private static void require(Rest.Answer answer) {

@@ -52,6 +52,7 @@ public enum LifeStep implements Choice {
   REBOOT_ALL,
   POWER_CUT,
   PARTITION,
+  SWITCHOVER_SERIES,
   LOSS_OF_ALL_DATA;
 
   private static final int STEPS_BETWEEN_POWER_CUTS = 4;
@@ -169,6 +170,7 @@ public enum LifeStep implements Choice {
       case REBOOT_ALL -> incidents.rebootAll();
       case POWER_CUT -> incidents.powerCut();
       case PARTITION -> incidents.partition();
+      case SWITCHOVER_SERIES -> routine.switchoverSeries();
       case LOSS_OF_ALL_DATA -> restores.lossOfAllData();
     }
   }

@@ -8,6 +8,7 @@ import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -19,7 +20,7 @@ import java.util.Optional;
  */
 public final class Mileage {
   /** They then lie more than a minute apart, after which the agents forget a failover. */
-  private static final int TIMELINES_PER_FAILOVER = 20;
+  private static final int TIMELINES_PER_FAILOVER = Routine.SERIES_LENGTH + 1;
 
   private static final int TIMELINES_PER_BACKUP = 100;
 
@@ -50,12 +51,13 @@ public final class Mileage {
   /** Steps that begin this many timelines. None restarts an agent, which would hide a leak. */
   public static List<LifeStep> throughTimelines(int count) {
     var steps = new ArrayList<LifeStep>();
-    for (var number = 1; number <= count; number++) {
-      steps.add(number % TIMELINES_PER_FAILOVER == 2 ? LifeStep.PARTITION : LifeStep.SWITCHOVER);
-      if (number % TIMELINES_PER_BACKUP == 0) {
+    for (var done = TIMELINES_PER_FAILOVER; done <= count; done += TIMELINES_PER_FAILOVER) {
+      steps.addAll(List.of(LifeStep.SWITCHOVER_SERIES, LifeStep.PARTITION));
+      if (done % TIMELINES_PER_BACKUP == 0) {
         steps.add(LifeStep.BACKUP);
       }
     }
+    steps.addAll(Collections.nCopies(count % TIMELINES_PER_FAILOVER, LifeStep.SWITCHOVER));
     return steps;
   }
 
@@ -109,7 +111,7 @@ public final class Mileage {
     add(life, when, CLUSTER, MemberGauges.ofRecord(leader));
     if (step == LifeStep.POWER_CUT || step == LifeStep.PARTITION) {
       add(life, when, CLUSTER, Map.of(Gauge.FAILOVER, outage));
-    } else if (step == LifeStep.SWITCHOVER) {
+    } else if (step == LifeStep.SWITCHOVER || step == LifeStep.SWITCHOVER_SERIES) {
       add(life, when, CLUSTER, Map.of(Gauge.SWITCHOVER, outage));
     }
     steps++;

@@ -12,6 +12,8 @@ import java.util.Optional;
 
 /** Switchovers, configuration, restarts and maintenance. */
 record Routine(Life life) {
+  static final int SERIES_LENGTH = 24;
+
   /** Time for the command to start. */
   private static final Duration SCHEDULED_IN = Duration.ofSeconds(12);
 
@@ -41,6 +43,29 @@ record Routine(Life life) {
     var candidate = life.anyStandby();
     life.matriarch("%s --candidate %s --force".formatted(command, candidate));
     life.await(candidate + " to be the primary", candidate.rest()::isPrimary);
+  }
+
+  /** Without the seconds that a command takes, and each as soon as the former leader has rejoined. */
+  void switchoverSeries() {
+    var password =
+        UncheckedFiles.read(life.leader().file())
+            .replaceFirst("(?s).*username: admin\\s+password: '?(\\w+).*", "$1");
+    for (var count = 0; count < SERIES_LENGTH; count++) {
+      var leader = life.leader();
+      life.terminal()
+          .asPostgres(
+              leader,
+              "curl",
+              "-sS",
+              "--fail-with-body",
+              "--user",
+              "admin:" + password,
+              "--json",
+              "{\"leader\": \"%s\"}".formatted(leader),
+              "http://%s/switchover".formatted(leader.place().rest()));
+      life.applications().awaitCommit();
+      life.inspection().awaitWhole();
+    }
   }
 
   void scheduledSwitchover() {

@@ -55,9 +55,10 @@ class MileageTest {
   }
 
   @Test
-  void aThousandTimelinesHaveFiftyFailovers() {
-    var steps = Mileage.throughTimelines(1000);
-    assertThat(steps).filteredOn(LifeStep.SWITCHOVER::equals).hasSize(950);
-    assertThat(steps).filteredOn(LifeStep.PARTITION::equals).hasSize(50);
+  void eachTimelineBeginsWithASwitchoverOrAFailover() {
+    var steps = Mileage.throughTimelines(1003);
+    assertThat(steps).filteredOn(LifeStep.SWITCHOVER_SERIES::equals).hasSize(40);
+    assertThat(steps).filteredOn(LifeStep.PARTITION::equals).hasSize(40);
+    assertThat(steps).filteredOn(LifeStep.SWITCHOVER::equals).hasSize(3);
   }
 }

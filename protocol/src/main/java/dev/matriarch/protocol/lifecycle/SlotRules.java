@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** What logical replication slots change about a node's settings and its candidacy. */
@@ -174,6 +175,16 @@ final class SlotRules {
       return 0;
     }
     return node.isSynchronous() ? Long.MAX_VALUE : node.dynamic().maximumLagOnFailoverBytes();
+  }
+
+  /** The logical slots of a primary that standbys should have a copy of. */
+  static Set<String> keptLogical(NodeState node) {
+    return node.postgres().status().map(InstanceStatus::slots).orElse(List.of()).stream()
+        .filter(_ -> node.dynamic().useSlots() && node.postgres().primary().isPresent())
+        .filter(it -> !it.isPhysical() && it.isUsable())
+        .filter(it -> it.hasFailover() || node.dynamic().slots().logical().containsKey(it.name()))
+        .map(ReplicationSlot::name)
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 
   static Optional<SlotReport> report(NodeState node) {

@@ -395,6 +395,7 @@ final class SwitchoverRules {
         node.dynamic().pause(),
         node.readings().storeFailure(),
         !node.followsSource(),
-        DutyRules.of(node));
+        DutyRules.of(node),
+        SlotRules.keptLogical(node));
   }
 }

@@ -158,13 +158,13 @@ public final class SwitchoverPolicy {
   }
 
   private static Optional<String> lostSlots(MemberStatus member, SwitchoverView view) {
-    return view.others().values().stream()
-        .filter(it -> it.couldKeepMoreSlots(member.readySlots()))
-        .flatMap(it -> it.readySlots().stream())
-        .filter(it -> !member.readySlots().contains(it))
+    var isPatroni = member.slots().isEmpty() && member.agentAddress().isEmpty();
+    return view.logicalSlots().stream()
+        .filter(it -> !isPatroni && !member.readySlots().contains(it))
         .findFirst()
         .map(it ->
-            "%s has no usable copy of the logical slot %s; see `matriarch slots`"
+            ("%1$s has no usable copy of the logical slot %2$s; see `matriarch slots`, or give up"
+                 + " the slot with `matriarch failover --candidate %1$s`")
                 .formatted(member.node(), it));
   }
 

@@ -8,6 +8,7 @@ import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 
 /**
@@ -25,6 +26,7 @@ import java.util.SortedMap;
  * @param storeFailure why the leader's calls to etcd fail, if they do
  * @param promotes false in a standby cluster, whose next leader remains a standby
  * @param duties the leader's own
+ * @param logicalSlots those of the leader that the cluster is to keep
  */
 public record SwitchoverView(
     NodeId self,
@@ -38,7 +40,8 @@ public record SwitchoverView(
     boolean paused,
     Optional<String> storeFailure,
     boolean promotes,
-    PrimaryDuties duties) {
+    PrimaryDuties duties,
+    Set<String> logicalSlots) {
 
   SwitchoverView withoutLagLimit() {
     return new SwitchoverView(
@@ -53,7 +56,8 @@ public record SwitchoverView(
         paused,
         storeFailure,
         promotes,
-        duties);
+        duties,
+        logicalSlots);
   }
 
   boolean isSynchronous(MemberStatus member) {

@@ -99,7 +99,8 @@ class EarlyFollowingTest {
             false,
             Optional.empty(),
             true,
-            PrimaryDuties.NONE);
+            PrimaryDuties.NONE,
+            Set.of());
     return EarlyFollowing.isClose(B, gone, view);
   }
 

@@ -15,6 +15,7 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PrimaryDuties;
+import dev.matriarch.protocol.status.SlotReport;
 import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
@@ -43,6 +44,7 @@ class SwitchoverPolicyTest {
   private boolean paused;
   private boolean promotes = true;
   private Optional<String> storeFailure = Optional.empty();
+  private Set<String> logicalSlots = Set.of();
   private SyncMode mode = SyncMode.OFF;
   private Optional<SyncSet> sync = Optional.empty();
 
@@ -50,6 +52,25 @@ class SwitchoverPolicyTest {
   void theNamedStandbyIsTakenWhoeverIsAhead() {
     streaming(B, 9_500).streaming(C, WRITTEN);
     assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
+  }
+
+  @Test
+  void aSwitchoverIsRefusedIfItWouldLoseALogicalSlotThatOnlyTheLeaderHas() {
+    logicalSlots = Set.of("cdc");
+    streaming(B, WRITTEN);
+    assertThat(judge(Kind.SWITCHOVER, B)).as("Patroni").isEqualTo(new Verdict.HandOver(B));
+
+    var agent =
+        StatusBuilder.standby(B, WRITTEN)
+            .postgres(ADDRESS)
+            .replication(Optional.of("streaming"))
+            .transport("pekko://matriarch@10.0.0.2:7400#1");
+    others.put(B, agent.build());
+    assertThat(judge(Kind.SWITCHOVER)).satisfies(refusedWith("no usable copy of the logical slot"));
+    assertThat(judge(Kind.FAILOVER, B)).isEqualTo(new Verdict.HandOver(B));
+
+    others.put(B, agent.slots(Optional.of(new SlotReport(List.of(), logicalSlots))).build());
+    assertThat(judge(Kind.SWITCHOVER)).isEqualTo(new Verdict.HandOver(B));
   }
 
   @Test
@@ -269,7 +290,8 @@ class SwitchoverPolicyTest {
         paused,
         storeFailure,
         promotes,
-        PrimaryDuties.NONE);
+        PrimaryDuties.NONE,
+        logicalSlots);
   }
 
   private static Consumer<Verdict> refused(String text) {

@@ -28,6 +28,16 @@ final class Rates {
     return (double) count(from, nanos) * SECOND / nanos;
   }
 
+  /** The median rate of half seconds. A mean would let a short stall lower the target. */
+  double median(long from, long nanos) {
+    var rates =
+        LongStream.iterate(from, it -> it < from + nanos, it -> it + SECOND / 2)
+            .mapToDouble(it -> perSecond(it, SECOND / 2))
+            .sorted()
+            .toArray();
+    return rates[rates.length / 2];
+  }
+
   /** The first moment at which a rate is reached, and then kept over one and over three seconds. */
   OptionalLong reached(double rate, long from, long until) {
     return LongStream.iterate(from, it -> it + 3 * SECOND <= until, it -> it + TICK)

@@ -90,7 +90,8 @@ public final class ThroughputBench {
         Mode.QUORUM
             .in(ClusterSettings.defaults())
             .with("postgresql.parameters.shared_buffers", plan.sharedBuffers());
-    var own = shared.with("prewarm", "true").with(set);
+    // The rate only shortens the wait before each event.
+    var own = shared.with("prewarm", "true").with("prewarm_rate", "64MB").with(set);
     System.err.printf("throughput, %s: creating the cluster and its table%n", product.option());
     try (var cluster = new BusyCluster("throughput", product, own)) {
       switch (product) {
@@ -127,7 +128,7 @@ public final class ThroughputBench {
     results.add("work_ms", product, Processors.workMs());
     Await.pause(Duration.ofNanos(BASELINE));
     var begun = System.nanoTime();
-    var usual = rates.perSecond(begun - BASELINE, BASELINE);
+    var usual = rates.median(begun - BASELINE, BASELINE);
     if (usual == 0 || !old.rest().isPrimary()) {
       throw new IllegalStateException("%s stopped serving before the %s".formatted(old, event));
     }

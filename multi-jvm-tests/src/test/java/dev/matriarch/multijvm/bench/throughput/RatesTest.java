@@ -8,6 +8,15 @@ class RatesTest {
   private static final long TENTH = Rates.SECOND / 10;
 
   @Test
+  void aShortStallDoesNotLowerTheUsualRate() {
+    var rates = new Rates();
+    for (var tenth = 10; tenth < 50; tenth++) {
+      rates.add(tenth * TENTH, 100);
+    }
+    assertThat(rates.median(0, 50 * TENTH)).isEqualTo(1000);
+  }
+
+  @Test
   void aBurstIsNoRecovery() {
     var rates = new Rates();
     for (var tenth = 0; tenth < 100; tenth++) {

@@ -45,27 +45,35 @@ record Routine(Life life) {
     life.await(candidate + " to be the primary", candidate.rest()::isPrimary);
   }
 
-  /** Without the seconds that a command takes, and each as soon as the former leader has rejoined. */
+  /** Each as soon as the leader accepts it, and without the seconds that a command takes. */
   void switchoverSeries() {
     var password =
         UncheckedFiles.read(life.leader().file())
             .replaceFirst("(?s).*username: admin\\s+password: '?(\\w+).*", "$1");
     for (var count = 0; count < SERIES_LENGTH; count++) {
       var leader = life.leader();
-      life.terminal()
-          .asPostgres(
-              leader,
-              "curl",
-              "-sS",
-              "--fail-with-body",
-              "--user",
-              "admin:" + password,
-              "--json",
-              "{\"leader\": \"%s\"}".formatted(leader),
-              "http://%s/switchover".formatted(leader.place().rest()));
+      life.await("a candidate for a switchover", () -> switchesOver(leader, password));
       life.applications().awaitCommit();
-      life.inspection().awaitWhole();
     }
+  }
+
+  private boolean switchesOver(JvmNode leader, String password) {
+    var output =
+        life.terminal()
+            .asPostgres(
+                leader,
+                "curl",
+                "-sSw",
+                " %{http_code}",
+                "--user",
+                "admin:" + password,
+                "--json",
+                "{\"leader\": \"%s\"}".formatted(leader),
+                "http://%s/switchover".formatted(leader.place().rest()))
+            .strip();
+    life.require(
+        "a switchover or a refusal, but got: " + output, output.matches("(?s).* (200|412)"));
+    return output.endsWith(" 200");
   }
 
   void scheduledSwitchover() {

@@ -164,7 +164,7 @@ public final class SwitchoverPolicy {
         .findFirst()
         .map(it ->
             ("%1$s has no usable copy of the logical slot %2$s; see `matriarch slots`, or give up"
-                 + " the slot with `matriarch failover --candidate %1$s`")
+                    + " the slot with `matriarch failover --candidate %1$s`")
                 .formatted(member.node(), it));
   }
 

@@ -38,7 +38,7 @@ class LifeTest {
     assertThat(LifeStep.schedule(SEED, 150, true))
         .hasSameElementsAs(
             Stream.of(LifeStep.values())
-                .filter(it -> it.worksWithEtcd() && it != LifeStep.PARTITION)
+                .filter(it -> it.worksWithEtcd() && it.compareTo(LifeStep.PARTITION) < 0)
                 .toList())
         .doesNotContain(LifeStep.RESTORE, LifeStep.MAJOR_UPGRADE);
   }
@@ -49,7 +49,7 @@ class LifeTest {
       var steps = LifeStep.schedule(seed, 150);
       assertThat(steps)
           .containsAll(
-              EnumSet.complementOf(EnumSet.of(LifeStep.PARTITION, LifeStep.LOSS_OF_ALL_DATA)))
+              EnumSet.complementOf(EnumSet.range(LifeStep.PARTITION, LifeStep.LOSS_OF_ALL_DATA)))
           .isNotEqualTo(LifeStep.schedule(seed + 1L, 150));
       assertThat(steps.subList(0, 10)).isEqualTo(LifeStep.schedule(seed, 10));
       for (var index = 0; index < steps.size(); index++) {

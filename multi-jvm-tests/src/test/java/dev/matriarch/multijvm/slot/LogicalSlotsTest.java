@@ -221,7 +221,10 @@ class LogicalSlotsTest {
         subscriber.assertEquals(holder);
       }
       SlotCluster.whole(cluster);
-      assertThat(SlotCluster.ask("/failover", holder, without).ok()).isTrue();
+      assertThat(SlotCluster.ask("/switchover", holder, without).body())
+          .contains("give up the slot with `matriarch failover --candidate " + without);
+      assertThat(holder.operate("failover", "--candidate", without.name(), "--force"))
+          .contains("Successfully");
       SlotCluster.whole(cluster);
       assertThat(SlotCluster.slot(without, SLOT).path("state").asText()).isEqualTo("lost");
       assertThat(without.rest().get("/metrics").body()).contains("slot=\"cdc\",state=\"lost\"");

@@ -40,7 +40,7 @@ public record ProfileQuery(PostgresHost host) {
       Pattern.compile("(log_)?timezone|datestyle|search_path|(lc|default)_\\w+|\\w+_libraries");
 
   /**
-   * Where this session overrides a value, the server's is taken from the files. So are those of
+   * Where this backend overrides a value, the server's is taken from the files. So are those of
    * extensions, which are listed only once their library is loaded.
    */
   private static final String PARAMETERS =

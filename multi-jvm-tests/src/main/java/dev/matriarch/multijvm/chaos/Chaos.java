@@ -4,6 +4,7 @@ import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.life.LifeRun;
 import dev.matriarch.multijvm.life.LifeStep;
+import dev.matriarch.multijvm.life.Mileage;
 import dev.matriarch.multijvm.os.Choice;
 import dev.matriarch.multijvm.sweep.RepositoryState;
 import dev.matriarch.multijvm.sweep.Sweep;
@@ -277,24 +278,22 @@ final class Chaos extends ClusterProgram {
 
   private int life() {
     allowOnly(LIFE_OPTIONS, "--life");
-    var timelines = mileageOptions.steps(this);
-    if (timelines.isPresent()
-        && Stream.of("--steps", "--minutes", "--rounds").anyMatch(this::isGiven)) {
-      throw wrong("--timelines cannot be used with --steps, --minutes or --rounds");
-    }
-    var planned =
-        steps.isEmpty() ? LifeStep.schedule(seed, Math.min(rounds, 100_000), etcd) : namedSteps();
     var mileage = mileageOptions.mileage(this);
-    var schedule =
-        mileage
-            .map(it -> MileageOptions.fitting(timelines.orElse(planned), it, this))
-            .orElse(planned);
+    var timelines = mileage.map(Mileage::timelineSteps).orElse(List.of());
+    var hasOtherSteps =
+        timelines.isEmpty()
+            || Stream.of("--steps", "--minutes", "--rounds").anyMatch(this::isGiven);
+    var length = hasOtherSteps ? Math.min(rounds, 100_000) : 0;
+    var planned = steps.isEmpty() ? LifeStep.schedule(seed, length, etcd) : namedSteps();
+    var schedule = mileage.map(it -> MileageOptions.fitting(planned, it, this)).orElse(planned);
     if (print > 0) {
-      schedule.stream().limit(print).map(LifeStep::option).forEach(this::say);
+      Stream.concat(timelines.stream(), schedule.stream())
+          .limit(print)
+          .map(LifeStep::option)
+          .forEach(this::say);
       return 0;
     }
-    var time =
-        steps.isEmpty() && timelines.isEmpty() ? Duration.ofMinutes(minutes) : Duration.ofDays(365);
+    var time = steps.isEmpty() ? Duration.ofMinutes(minutes) : Duration.ofDays(365);
     var run = new LifeRun(seed, this::sayNow).withEtcd(etcd);
     mileage.ifPresent(run::measureWith);
     var problem = run.run(schedule, time);

@@ -24,8 +24,9 @@ final class MileageOptions {
       names = "--timelines",
       paramLabel = "N",
       description =
-          "with --life: instead of the other steps, begin this many timelines by switchovers and"
-              + " partitions, however long it takes; implies --megabytes "
+          "with --life: first begin this many timelines by switchovers and partitions, however long"
+              + " it takes. Other steps follow only with --steps, or for the rest of --minutes."
+              + " Implies --megabytes "
               + DEFAULT_MEGABYTES)
   private Optional<Integer> timelines = Optional.empty();
 
@@ -36,9 +37,8 @@ final class MileageOptions {
     }
     var size = megabytes.orElse(DEFAULT_MEGABYTES);
     program.require("--megabytes", size, 1, 1_000_000);
-    var mileage =
-        new Mileage(
-            size, "--megabytes " + size + timelines.map(" --timelines %d"::formatted).orElse(""));
+    timelines.ifPresent(it -> program.require("--timelines", it, 1, 100_000));
+    var mileage = new Mileage(size, timelines.orElse(0));
     var needed = mileage.megabytesFor(LifeStep.LOSS_OF_ALL_DATA);
     if (needed > freeMegabytes()) {
       throw program.wrong(
@@ -46,12 +46,6 @@ final class MileageOptions {
               .formatted(size, needed, directory(), freeMegabytes()));
     }
     return Optional.of(mileage);
-  }
-
-  /** The steps of {@code --timelines}. */
-  Optional<List<LifeStep>> steps(Program program) {
-    timelines.ifPresent(it -> program.require("--timelines", it, 1, 100_000));
-    return timelines.map(Mileage::throughTimelines);
   }
 
   /** Leaves out the steps that would fill the disk, and names them. */

@@ -81,16 +81,25 @@ public final class LifeRun {
       life.inspection().awaitWhole();
       mileage.ifPresent(it -> it.start(life));
       var end = System.nanoTime() + time.toNanos();
+      timelineSteps().forEach(it -> performAndSample(it, life));
       for (var step : steps) {
         if (System.nanoTime() < end) {
-          perform(step, life);
-          mileage.ifPresent(it -> it.sampleAfter(step, life));
+          performAndSample(step, life);
         }
       }
       perform(LifeStep.last(withEtcd), life);
       life.inspection().awaitDoctorGreen(life.anyMember());
       say.accept(applications.summary());
     }
+  }
+
+  private List<LifeStep> timelineSteps() {
+    return mileage.map(Mileage::timelineSteps).orElse(List.of());
+  }
+
+  private void performAndSample(LifeStep step, Life life) {
+    perform(step, life);
+    mileage.ifPresent(it -> it.sampleAfter(step, life));
   }
 
   private void perform(LifeStep step, Life life) {
@@ -131,9 +140,10 @@ public final class LifeRun {
 
   private String replayOptions() {
     var options = (withEtcd ? "--etcd " : "") + mileage.map(it -> it.options() + " ").orElse("");
-    return options.contains("--timelines")
+    return begun.size() <= timelineSteps().size()
         ? options
         : begun.stream()
+            .skip(timelineSteps().size())
             .filter(it -> !withEtcd || it.worksWithEtcd())
             .map(LifeStep::option)
             .collect(Collectors.joining(",", options + "--steps ", ""));

@@ -30,10 +30,14 @@ public final class Mileage {
   private static final String CLUSTER = "cluster";
 
   private final LargeTable table;
-  private final String options;
-  private final Samples samples = new Samples();
+  private final int timelines;
+
+  /** The timelines and the other steps are judged apart, because only the latter restart agents. */
+  private final List<Samples> parts = new ArrayList<>();
+
   private Optional<SteadyLoad> load = Optional.empty();
   private String machine = "";
+  private String earlierSummaries = "";
   private String summary = "";
   private long begun;
   private int steps;
@@ -41,23 +45,23 @@ public final class Mileage {
   /**
    * Creates nothing yet.
    *
-   * @param options the options of {@code chaos --life} that request it
+   * @param timelines how many to begin before the other steps
    */
-  public Mileage(int megabytes, String options) {
+  public Mileage(int megabytes, int timelines) {
     table = new LargeTable(megabytes, Math.max(1, megabytes / 10));
-    this.options = options;
+    this.timelines = timelines;
   }
 
-  /** Steps that begin this many timelines. None restarts an agent, which would hide a leak. */
-  public static List<LifeStep> throughTimelines(int count) {
+  /** The steps that begin the timelines. None restarts an agent, which would hide a leak. */
+  public List<LifeStep> timelineSteps() {
     var steps = new ArrayList<LifeStep>();
-    for (var done = TIMELINES_PER_FAILOVER; done <= count; done += TIMELINES_PER_FAILOVER) {
+    for (var done = TIMELINES_PER_FAILOVER; done <= timelines; done += TIMELINES_PER_FAILOVER) {
       steps.addAll(List.of(LifeStep.SWITCHOVER_SERIES, LifeStep.PARTITION));
       if (done % TIMELINES_PER_BACKUP == 0) {
         steps.add(LifeStep.BACKUP);
       }
     }
-    steps.addAll(Collections.nCopies(count % TIMELINES_PER_FAILOVER, LifeStep.SWITCHOVER));
+    steps.addAll(Collections.nCopies(timelines % TIMELINES_PER_FAILOVER, LifeStep.SWITCHOVER));
     return steps;
   }
 
@@ -68,7 +72,7 @@ public final class Mileage {
   }
 
   String options() {
-    return options;
+    return "--megabytes " + megabytes() + (timelines > 0 ? " --timelines " + timelines : "");
   }
 
   int megabytes() {
@@ -100,6 +104,10 @@ public final class Mileage {
 
   /** Call it when the cluster is whole again. */
   void sampleAfter(LifeStep step, Life life) {
+    if (steps == 0 || steps == timelineSteps().size()) {
+      parts.add(new Samples());
+      earlierSummaries = summary;
+    }
     var outage = (double) load.orElseThrow().takeLongestOutage().toMillis();
     var leader = life.leader();
     var timeline = life.cluster().awaitTimeline(leader);
@@ -115,7 +123,7 @@ public final class Mileage {
       add(life, when, CLUSTER, Map.of(Gauge.SWITCHOVER, outage));
     }
     steps++;
-    summary = summarize(age, timeline);
+    summary = earlierSummaries + summarize(age, timeline);
     UncheckedFiles.write(file(life, "md"), summary);
     life.hosts().releaseSpace();
     // An outage that the release causes is not the next step's.
@@ -125,7 +133,7 @@ public final class Mileage {
   private void add(Life life, String when, String owner, Map<Gauge, Double> values) {
     var lines = new StringBuilder();
     values.forEach((gauge, value) -> {
-      samples.add(gauge, owner, value);
+      parts.getLast().add(gauge, owner, value);
       lines.append(
           String.format(Locale.ROOT, "%s\t%s\t%s\t%.1f\n", when, gauge.text, owner, value));
     });
@@ -147,7 +155,7 @@ public final class Mileage {
 
         %s
         """,
-        options,
+        options(),
         steps,
         age.toMinutes(),
         timeline,
@@ -155,7 +163,7 @@ public final class Mileage {
         SteadyLoad.TRANSACTIONS_PER_SECOND,
         load.orElseThrow().commitsPerSecond(),
         machine,
-        samples.table());
+        parts.getLast().table());
   }
 
   /** As Markdown; empty before the first step. */
@@ -165,7 +173,7 @@ public final class Mileage {
 
   /** What has not leveled off. */
   Optional<String> problem() {
-    return Optional.of(samples.problems())
+    return Optional.of(parts.stream().flatMap(it -> it.problems().stream()).toList())
         .filter(it -> !it.isEmpty())
         .map(it -> "in the samples: " + String.join("; ", it));
   }

@@ -56,7 +56,7 @@ class MileageTest {
 
   @Test
   void eachTimelineBeginsWithASwitchoverOrAFailover() {
-    var steps = Mileage.throughTimelines(1003);
+    var steps = new Mileage(10, 1003).timelineSteps();
     assertThat(steps).filteredOn(LifeStep.SWITCHOVER_SERIES::equals).hasSize(40);
     assertThat(steps).filteredOn(LifeStep.PARTITION::equals).hasSize(40);
     assertThat(steps).filteredOn(LifeStep.SWITCHOVER::equals).hasSize(3);

@@ -23,6 +23,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -50,6 +51,7 @@ public final class ArchiveWatch {
   private final RepeatedCheck checks;
   private Duration deferUntil = Duration.ZERO;
   private volatile Optional<Archiver.Stuck> lastStuck = Optional.empty();
+  private volatile Duration stuckSince = Duration.ZERO;
   private Optional<ArchiveBacklog> backlog = Optional.empty();
   private Optional<Long> generation = Optional.empty();
 
@@ -102,7 +104,9 @@ public final class ArchiveWatch {
       var defers =
           now.compareTo(deferUntil) < 0
               && ArchiveBacklog.isBeingArchived(node.members().all().values());
-      checks.run(now, () -> check(primary, backup, defers));
+      // A successor inherits the backlog, so a switchover reads it once more.
+      var occasion = List.of(defers, node.handover().isPresent());
+      checks.run(occasion, now, () -> check(primary, backup, defers, now));
     }
   }
 
@@ -125,18 +129,22 @@ public final class ArchiveWatch {
   }
 
   private void check(
-      Optional<Primary> primary, Optional<BackupReport.Backup> lastGood, boolean defers)
+      Optional<Primary> primary,
+      Optional<BackupReport.Backup> lastGood,
+      boolean defers,
+      Duration now)
       throws SQLException, IOException {
     if (lastGood.isPresent()) {
       host.archiveGap().clearIfBefore(Instant.ofEpochSecond(lastGood.get().startedAt()));
     }
     problems.report(ConditionCode.ARCHIVE_GAP, "archive", host.archiveGap().problem());
     if (primary.isPresent()) {
-      check(primary.get(), defers);
+      check(primary.get(), defers, now);
     }
   }
 
-  private void check(Primary primary, boolean defers) throws SQLException, IOException {
+  private void check(Primary primary, boolean defers, Duration now)
+      throws SQLException, IOException {
     if (server.get().filter(it -> it.startedAt().equals(primary.startedAt())).isEmpty()) {
       try (var connection = connect()) {
         server.set(Optional.of(new Server(primary.startedAt(), Archiver.settings(connection))));
@@ -153,18 +161,22 @@ public final class ArchiveWatch {
     var queued = !defers && queue.queueDeferred();
     if (queue.queueHistoryFiles(timeline, foreign.numbers())
         || queued
-        || (queue.hasInheritedFiles(timeline, current) && skipDuplicate(queue, timeline))) {
+        || (queue.hasInheritedFiles(timeline, current) && skipDuplicate(queue, timeline, now))) {
       RunningPostmaster.find(host.dataDir())
           .ifPresent(it -> ArchiveCommands.wakeArchiver(it.process()));
     }
   }
 
-  private boolean skipDuplicate(ArchiveQueue queue, int timeline) throws SQLException, IOException {
+  private boolean skipDuplicate(ArchiveQueue queue, int timeline, Duration now)
+      throws SQLException, IOException {
     try (var connection = connect()) {
       var stuck = Archiver.stuck(connection);
+      if (!stuck.equals(lastStuck)) {
+        lastStuck = stuck;
+        stuckSince = now;
+      }
       // The first attempt at a deferred segment comes long after the last success.
-      var isRepeated = stuck.equals(lastStuck);
-      lastStuck = stuck;
+      var isRepeated = now.minus(stuckSince).compareTo(EVERY) >= 0;
       var skipped =
           stuck.isPresent()
               && isRepeated

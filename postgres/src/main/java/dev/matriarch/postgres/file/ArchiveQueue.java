@@ -104,12 +104,13 @@ public record ArchiveQueue(Path dataDir) {
     var first = backlog.map(ArchiveBacklog::firstSegment);
     var segments = names(wal(), SEGMENT, "");
     var changed = false;
+    // Left from an earlier time as the primary. The backlog says whether they are still missing.
+    for (var name : deferred()) {
+      changeStatus(name, DEFERRED, DONE);
+    }
     for (var name : ArchiveBacklog.inherited(backlog, segments)) {
       if (has(name, DONE) && !ArchiveBacklog.isAbandoned(name, history, segmentBytes)) {
-        Files.move(
-            status().resolve(name + DONE),
-            status().resolve(name + (defers ? DEFERRED : READY)),
-            StandardCopyOption.ATOMIC_MOVE);
+        changeStatus(name, DONE, defers ? DEFERRED : READY);
         changed = true;
       }
     }
@@ -204,9 +205,14 @@ public record ArchiveQueue(Path dataDir) {
             && (HISTORY.matcher(failed).matches()
                 || (SEGMENT.matcher(failed).matches() && !followsInherited));
     if (isDuplicate) {
-      Files.move(status().resolve(failed + READY), status().resolve(failed + DONE));
+      changeStatus(failed, READY, DONE);
     }
     return isDuplicate;
+  }
+
+  private void changeStatus(String name, String from, String to) throws IOException {
+    Files.move(
+        status().resolve(name + from), status().resolve(name + to), StandardCopyOption.ATOMIC_MOVE);
   }
 
   private static boolean isInherited(String name, int timeline) {

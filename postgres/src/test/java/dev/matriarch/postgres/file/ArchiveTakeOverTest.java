@@ -49,6 +49,25 @@ class ArchiveTakeOverTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"000000020000000000000001", "000000020000000000000003"})
+  void segmentsThatAnEarlierPromotionDeferredCountOnlyIfTheyAreStillInTheBacklog(
+      String first, @TempDir Path data) throws IOException {
+    var status = Files.createDirectories(data.resolve("pg_wal/archive_status"));
+    for (var number = 1; number <= 3; number++) {
+      var segment = "00000002%016X".formatted(number);
+      Files.createFile(status.resolveSibling(segment));
+      Files.createFile(status.resolve(segment + ".done"));
+    }
+    var queue = new ArchiveQueue(data);
+    var _ = queue.takeOver(Optional.empty(), 2, 16 << 20, true);
+
+    var _ = queue.takeOver(Optional.of(new ArchiveBacklog(first, List.of())), 2, 16 << 20, true);
+
+    assertThat(queue.backlog(new Position(3, new Lsn(0x4000000)), 16 << 20).firstSegment())
+        .isEqualTo(first);
+  }
+
+  @ParameterizedTest
   @CsvSource({"0xA000000", "0xA0000D8"})
   void aSegmentThatAKilledPrimaryHadJustCompletedIsQueued(long end, @TempDir Path data)
       throws IOException {

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
@@ -35,6 +36,27 @@ class ObservationRulesTest {
 
     node.see(stopped);
     assertThat(node.state.work().busy()).contains(Operation.START_PRIMARY);
+  }
+
+  @Test
+  void inAPauseAnOperatorCanStopAStandbyThatHasNeverAcceptedConnections() {
+    var node = DrivenNode.undecided();
+    var record = Samples.record(Samples.TIMELINE);
+    node.lease(
+        new LeaseView.Vacant(
+            Optional.of(record.withConfig(Map.of("pause", true), record.ttlMs()))));
+    node.see(Samples.standby());
+    node.begin(new Decision.Stop(true, "an election"));
+    node.end();
+    node.see(Samples.down(Instance.Shutdown.STANDBY));
+    node.begins(Operation.START_STANDBY);
+    node.end();
+    node.see(new Observation.Seen.Starting(Optional.of(Samples.ID), false, true));
+
+    node.see(Samples.down(Instance.Shutdown.STANDBY));
+    node.decide();
+
+    assertThat(node.state.work().busy()).isEmpty();
   }
 
   @Test

@@ -129,7 +129,7 @@ final class FirstRecord {
   /**
    * Asynchronous mode: the most advanced promotable voter with any WAL that this node is missing.
    */
-  static Optional<ElectionMessage.Promise> betterCandidate(
+  private static Optional<ElectionMessage.Promise> betterCandidate(
       Transition turn, ClusterRecord adopted, Collection<ElectionMessage.Promise> promises) {
     return lags(turn, adopted, promises).stream()
         .filter(it -> it.bytes() > 0)
@@ -159,15 +159,17 @@ final class FirstRecord {
   /** The promises of the other voters whose WAL may contain acknowledged commits. */
   private static Stream<ElectionMessage.Promise> others(
       Transition turn, ClusterRecord adopted, Collection<ElectionMessage.Promise> promises) {
-    var isBootstrapped = adopted.systemIdentifier().isPresent();
     return promises.stream()
-        .filter(it -> !it.from().equals(turn.self()))
+        .filter(it -> !it.from().equals(turn.self()) && position(it, adopted).isPresent());
+  }
+
+  /** Empty if the voter's WAL is not part of the cluster's current data. */
+  static Optional<Position> position(ElectionMessage.Promise promise, ClusterRecord adopted) {
+    return promise
+        .position()
         .filter(it ->
-            it.position()
-                .filter(at ->
-                    !isBootstrapped
-                        || (isOfCluster(at, adopted) && adopted.isInGeneration(at.timeline())))
-                .isPresent());
+            adopted.systemIdentifier().isEmpty()
+                || (isOfCluster(it, adopted) && adopted.isInGeneration(it.timeline())));
   }
 
   private static ClusterRecord onNewTimeline(

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.Ballot;
@@ -16,6 +17,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -105,13 +107,7 @@ final class WinRules {
               yieldTo(turn, preparing, better);
           case WinCheck.Behind _ -> {} // the voter cannot win or did not: see fetch
           case WinCheck.Ineligible _ -> {
-            // Voters wait for a candidate's record, so ineligible members that take turns could
-            // keep the eligible one from campaigning.
-            FirstRecord.betterCandidate(turn, adopted, promises.values())
-                .filter(it ->
-                    !lead.acceptsLoss() && !turn.leaderContact.released() && isAhead(turn, it))
-                .or(() -> holderOfUnknownData(turn, adopted, promises.values()))
-                .or(() -> substituteForRemoved(turn, adopted, promises.values()))
+            substitute(turn, adopted, promises)
                 .ifPresent(
                     it -> turn.send(it.from(), new ElectionMessage.Yield(preparing.ballot())));
             withdraw(turn);
@@ -124,42 +120,25 @@ final class WinRules {
   }
 
   /**
-   * A member with the new data of a restore or upgrade that this node has missed. It may rank last
-   * by its WAL, and no leader exists that would send the record to this node.
+   * The voter that an ineligible candidate asks to campaign: the best one by the adopted record.
+   * The candidate may not know that record, and so keeps its rank in every pre-vote. The order is
+   * strict, so that no two members keep yielding to each other.
    */
-  private static Optional<ElectionMessage.Promise> holderOfUnknownData(
-      Transition turn, ClusterRecord adopted, Collection<ElectionMessage.Promise> promises) {
-    var generation = adopted.generation();
-    if (!adopted.awaitsFirstLeader()
-        || turn.voter.record().flatMap(ClusterRecord::generation).equals(generation)) {
-      return Optional.empty();
-    }
-    return promises.stream()
-        .filter(it ->
-            it.able()
-                && it.accepted().flatMap(known -> known.record().generation()).equals(generation))
-        .findFirst();
-  }
-
-  /**
-   * The best remaining member, if this node learns of its own removal only from a promise. It does
-   * not store that record, and so would keep its rank in every pre-vote.
-   */
-  private static Optional<ElectionMessage.Promise> substituteForRemoved(
-      Transition turn, ClusterRecord adopted, Collection<ElectionMessage.Promise> promises) {
-    var members = adopted.memberList();
-    return promises.stream()
-        .filter(it -> it.able() && it.position().isPresent() && !members.hasRemoved(it.from()))
-        .max(SynchronousWinRules.BY_POSITION)
-        .filter(_ -> members.hasRemoved(turn.self()));
-  }
-
-  /** A strict order, so that two members with diverged WAL do not keep yielding to each other. */
-  private static boolean isAhead(Transition turn, ElectionMessage.Promise other) {
-    return turn.local
-        .position()
-        .map(it -> other.position().orElseThrow().compareTo(it) > 0)
-        .orElse(true);
+  private static Optional<ElectionMessage.Promise> substitute(
+      Transition turn, ClusterRecord adopted, Map<NodeId, ElectionMessage.Promise> promises) {
+    var order =
+        Comparator.comparing(
+                (ElectionMessage.Promise it) -> !adopted.memberList().hasRemoved(it.from()))
+            .thenComparing(it ->
+                it.accepted()
+                    .flatMap(known -> known.record().generation())
+                    .equals(adopted.generation()))
+            .thenComparing(
+                it -> FirstRecord.position(it, adopted).orElse(new Position(0, Lsn.ZERO)));
+    var own = Objects.requireNonNull(promises.get(turn.self()));
+    return promises.values().stream()
+        .filter(it -> it.able() && order.compare(it, own) > 0)
+        .max(order.thenComparing(ElectionMessage.Promise::from));
   }
 
   /** Withdraws an ineligible candidate for long enough that the others can campaign. */
@@ -209,7 +188,7 @@ final class WinRules {
     turn.becomeFollower(turn.now.plus(delay), "a better candidate is available");
   }
 
-  static boolean isAhead(Optional<Position> other, Optional<Position> mine) {
+  private static boolean isAhead(Optional<Position> other, Optional<Position> mine) {
     return other.isPresent() && mine.filter(it -> it.compareTo(other.get()) >= 0).isEmpty();
   }
 

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.MajorityRecovery;
 import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterSet;
+import dev.matriarch.protocol.timeline.ExistingData;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -66,15 +67,17 @@ final class BootstrapRules {
             .filter(it -> !it.from().equals(turn.self()))
             .map(ElectionMessage.Opinion::standing)
             .toList();
-    return turn.local.position().isEmpty()
-        ? others.stream().anyMatch(it -> it.hasData().orElse(false))
-        : turn.local.replication().streamsFrom().isPresent()
-            || others.stream().anyMatch(it -> it.able() && it.primary())
-            || (replies.stream().noneMatch(it -> it.standing().knowsCluster())
-                && others.stream()
-                    .anyMatch(it ->
-                        mayDiscardWal(
-                            turn, isUnmeasured(it.hasData(), it.position()), it.position())));
+    if (turn.local.position().isEmpty()) {
+      // A member that has not inspected its data is awaited only for ttl.
+      return others.stream().anyMatch(it -> it.hasData().orElse(false));
+    }
+    var isNew = replies.stream().noneMatch(it -> it.standing().knowsCluster());
+    return turn.local.replication().streamsFrom().isPresent()
+        || others.stream().anyMatch(it -> it.able() && it.primary())
+        || (isNew
+            && others.stream()
+                .anyMatch(it ->
+                    mayDiscardWal(turn, isUnmeasured(it.hasData(), it.position()), it.position())));
   }
 
   /** The promises are checked too, because a member may have come up since the pre-vote. */
@@ -85,18 +88,17 @@ final class BootstrapRules {
   }
 
   /**
-   * Whether a bootstrap from this node's data could discard WAL of another member. No record says
-   * which commits were acknowledged, so no lag is tolerated. The position of a running primary, or
-   * of a standby that is receiving WAL, is only a sample. A majority recovery gives up the others'
-   * WAL.
+   * A majority recovery gives up the others' WAL. While this standby is receiving WAL, its position
+   * is only a sample, and is not compared.
    */
   private static boolean mayDiscardWal(
       Transition turn, boolean unmeasured, Optional<Position> theirs) {
     var local = turn.local;
+    var own = ExistingData.of(local.primaryOn().isPresent(), false, local.position());
+    var other =
+        ExistingData.of(false, unmeasured, theirs.filter(_ -> !local.replication().receives()));
     return local.position().isPresent()
-        && local.primaryOn().isEmpty()
         && MajorityRecovery.count(turn.voter.record().map(ClusterRecord::term).orElse(0L)) == 0
-        && (unmeasured
-            || (!local.replication().receives() && WinRules.isAhead(theirs, local.position())));
+        && own.mayDiscard(other);
   }
 }

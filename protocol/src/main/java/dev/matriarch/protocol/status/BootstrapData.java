@@ -3,15 +3,13 @@ package dev.matriarch.protocol.status;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.timeline.ExistingData;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/**
- * Compares the data that the members report before a bootstrap. Nothing says which commits were
- * acknowledged, so no lag is tolerated, and members that cannot become the leader count too.
- */
+/** Compares the {@link ExistingData} that the members report, and explains the result. */
 public final class BootstrapData {
   private BootstrapData() {}
 
@@ -21,9 +19,16 @@ public final class BootstrapData {
    * @param members includes {@code self}, so that all members compare the same positions
    */
   public static Optional<String> obstacle(NodeId self, Collection<MemberStatus> members) {
+    var own =
+        members.stream()
+            .filter(it -> it.node().equals(self))
+            .findAny()
+            .map(it -> data(it, false))
+            .orElseGet(ExistingData.Unmeasured::new);
     var others =
         members.stream()
-            .filter(it -> !it.node().equals(self) && mayHaveData(it))
+            .filter(it ->
+                !it.node().equals(self) && own.mayDiscard(data(it, it.role() == PgRole.PRIMARY)))
             .sorted(Comparator.comparing(MemberStatus::node))
             .toList();
     var primary = others.stream().filter(it -> it.role() == PgRole.PRIMARY).findFirst();
@@ -38,17 +43,20 @@ public final class BootstrapData {
     if (!unknown.isEmpty()) {
       return Optional.of("waiting for the WAL position of " + unknown);
     }
-    var own = members.stream().filter(it -> it.node().equals(self)).findAny();
-    if (own.filter(it -> !mayHaveData(it) || position(it).isPresent()).isEmpty()) {
+    if (own instanceof ExistingData.Unmeasured) {
       return others.stream().findAny().map(_ -> "waiting for the WAL position of " + self);
     }
-    var mine = own.flatMap(BootstrapData::position);
     return others.stream()
         .max(
             Comparator.comparing((MemberStatus it) -> position(it).orElseThrow())
                 .thenComparing(it -> it.tags().mayLead()))
-        .filter(it -> mine.isEmpty() || position(it).orElseThrow().compareTo(mine.get()) > 0)
         .map(it -> describe(it, "has the most WAL"));
+  }
+
+  private static ExistingData data(MemberStatus member, boolean isPrimary) {
+    return mayHaveData(member)
+        ? ExistingData.of(isPrimary, true, position(member))
+        : new ExistingData.None();
   }
 
   /** An agent also reports no role until it has examined its data directory. */

@@ -11,6 +11,7 @@ import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.slot.SlotCopies;
+import dev.matriarch.protocol.slot.SlotOverview;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.SlotReport;
 import java.time.Duration;
@@ -180,9 +181,8 @@ final class SlotRules {
   /** The logical slots of a primary that standbys should have a copy of. */
   static Set<String> keptLogical(NodeState node) {
     return node.postgres().status().map(InstanceStatus::slots).orElse(List.of()).stream()
-        .filter(_ -> node.dynamic().useSlots() && node.postgres().primary().isPresent())
-        .filter(it -> !it.isPhysical() && it.isUsable())
-        .filter(it -> it.hasFailover() || node.dynamic().slots().logical().containsKey(it.name()))
+        .filter(it -> node.postgres().primary().isPresent() && !it.isPhysical() && it.isUsable())
+        .filter(it -> SlotOverview.whyNotKept(it, node.dynamic(), Set.of()).isEmpty())
         .map(ReplicationSlot::name)
         .collect(Collectors.toCollection(TreeSet::new));
   }

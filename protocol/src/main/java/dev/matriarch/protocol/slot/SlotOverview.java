@@ -107,7 +107,7 @@ public record SlotOverview(
       return new Verdict(
           State.NOT_KEPT, "its type, database or plugin differs from its definition in slots");
     }
-    return whyNotKept(slot)
+    return whyNotKept(slot, settings, all)
         .map(it -> new Verdict(State.NOT_KEPT, it))
         .orElseGet(() -> copies(name, slot.isPhysical(), readyOn, awaited(slot, report.get())));
   }
@@ -125,7 +125,13 @@ public record SlotOverview(
         : new Verdict(State.NOT_KEPT, "it does not exist on the primary");
   }
 
-  private Optional<String> whyNotKept(ReplicationSlot slot) {
+  /**
+   * Why the standbys have no copy of the primary's slot; empty if they are to have one.
+   *
+   * @param all the members, whose physical slots are kept
+   */
+  public static Optional<String> whyNotKept(
+      ReplicationSlot slot, DynamicSettings settings, Set<NodeId> all) {
     var name = slot.name();
     if (slot.temporary()) {
       return Optional.of("it is temporary");

@@ -30,7 +30,7 @@ record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file, 
     return EtcdElection.create(
         machine,
         new EtcdStore(etcd, BackgroundTask.executor("etcd")),
-        new PeerCalls(rest.client(), () -> file.get().restApi().authentication()),
+        new PeerCalls(rest.client().opened(), () -> file.get().restApi().authentication()),
         failsafe,
         with);
   }
@@ -49,8 +49,8 @@ record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file, 
           .filter(it -> !it.equals(settings.restApi().url()))
           .filter(it -> !new PeerCalls(client).ask(Map.of(name, it)).isEmpty())
           .map(it ->
-              ("an agent named '%s' is already running at %s. Give each member a unique name, or"
-                      + " stop that agent first.")
+              ("an agent named '%s' is already running at %s. Give each member a unique name,"
+                      + " or stop that agent first.")
                   .formatted(name, it));
     } catch (EtcdCallException _) {
       return Optional.empty();

@@ -83,6 +83,12 @@ public final class ApiClient implements AutoCloseable {
     client = new RestClient(tls);
   }
 
+  /** For an agent, whose first call may be that of an election. Does not block. */
+  public ApiClient opened() {
+    BackgroundTask.start("rest-client", client::open);
+    return this;
+  }
+
   /**
    * Fetches a member's status.
    *

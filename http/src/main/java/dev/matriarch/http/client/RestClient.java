@@ -36,6 +36,12 @@ public final class RestClient implements AutoCloseable {
     this.tls = tls;
   }
 
+  /** Starts the threads of the connection pools, which could fail later on an exhausted host. */
+  public void open() {
+    var _ = client(false);
+    var _ = client(true);
+  }
+
   public <T> HttpResponse<T> send(HttpRequest request, HttpResponse.BodyHandler<T> body)
       throws IOException, InterruptedException {
     return clientFor(request).send(request, body);
@@ -46,13 +52,17 @@ public final class RestClient implements AutoCloseable {
     return clientFor(request).sendAsync(request, body);
   }
 
-  private synchronized HttpClient clientFor(HttpRequest request) {
+  private HttpClient clientFor(HttpRequest request) {
+    return client(TlsOffer.isHttps(request.uri()));
+  }
+
+  private synchronized HttpClient client(boolean isHttps) {
     var wanted = tls.get();
     if (!wanted.equals(inUse)) {
       Optional.ofNullable(byHttps.remove(true)).ifPresent(HttpClient::shutdown);
       inUse = wanted;
     }
-    return byHttps.computeIfAbsent(TlsOffer.isHttps(request.uri()), this::create);
+    return byHttps.computeIfAbsent(isHttps, this::create);
   }
 
   private HttpClient create(boolean isHttps) {

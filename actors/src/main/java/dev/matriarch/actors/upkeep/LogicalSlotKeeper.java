@@ -213,7 +213,9 @@ final class LogicalSlotKeeper {
   private void take(LogicalPlan.Step step, List<String> failed) {
     if (new LogicalSlots(host.local(), stepTimeout).apply(step)
         instanceof Outcome.Failed(var reason)) {
-      failed.add(reason);
+      if (!(step instanceof LogicalPlan.Step.LogSnapshot)) { // it only saves time
+        failed.add(reason);
+      }
       return;
     }
     switch (step) {
@@ -221,7 +223,7 @@ final class LogicalSlotKeeper {
           LOG.info("created the logical replication slot {}", step.name());
       case LogicalPlan.Step.Drop _ ->
           LOG.info("dropped the obsolete logical replication slot {} on this standby", step.name());
-      case LogicalPlan.Step.Advance _ -> {}
+      case LogicalPlan.Step.Advance _, LogicalPlan.Step.LogSnapshot _ -> {}
     }
   }
 

@@ -69,6 +69,12 @@ public record LogicalSlots(PgConnection server, Latest<Duration> timeout) {
                 Sql.execute(
                     connection, traits.copiesSlots() ? CREATE_FOR_FAILOVER : CREATE, name, plugin);
               });
+      case LogicalPlan.Step.LogSnapshot(var name) ->
+          run(
+              "log a snapshot for",
+              name,
+              server,
+              connection -> Sql.execute(connection, "SELECT pg_log_standby_snapshot()"));
       case LogicalPlan.Step.Drop(var name) ->
           run("drop", name, server, connection -> Sql.execute(connection, DROP, name));
       case LogicalPlan.Step.Advance(var name, var database, var to) ->

@@ -2,9 +2,11 @@ package dev.matriarch.protocol.slot;
 
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.status.MemberStatus;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -32,6 +34,12 @@ public record LogicalPlan(
     /** On a primary, with the {@code failover} option if PostgreSQL has it. */
     record Create(String name, String database, String plugin) implements Step {}
 
+    /**
+     * On a primary: logs the running transactions. A new copy is usable only once the consumer has
+     * passed two such records, which PostgreSQL writes 15 s apart.
+     */
+    record LogSnapshot(String name) implements Step {}
+
     /** On a standby. */
     record Drop(String name) implements Step {}
 
@@ -49,6 +57,7 @@ public record LogicalPlan(
         new LogicalPlan(new ArrayList<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>());
     if (view.place() == SlotView.Place.PRIMARY) {
       plan.create(view);
+      awaitedByCopy(view).ifPresent(it -> plan.steps.add(new Step.LogSnapshot(it)));
       return plan;
     }
     var configured = view.settings().slots().logical();
@@ -82,6 +91,17 @@ public record LogicalPlan(
             steps.add(new Step.Create(name, slot.database(), slot.plugin()));
           }
         });
+  }
+
+  /** A slot with a consumer, whose copy on a standby is waiting for it to advance. */
+  private static Optional<String> awaitedByCopy(SlotView view) {
+    return view.peers().values().stream()
+        .flatMap(it -> it.status().flatMap(MemberStatus::slots).stream())
+        .flatMap(it -> it.slots().stream())
+        .filter(it -> it.isSynced() && it.temporary())
+        .map(ReplicationSlot::name)
+        .filter(it -> view.find(it).filter(ReplicationSlot::active).isPresent())
+        .findFirst();
   }
 
   private void follow(SlotView view, ReplicationSlot slot) {

@@ -45,6 +45,30 @@ class LogicalSlotsTest {
   }
 
   @Test
+  void thePrimaryLogsSnapshotsOnlyWhileANewCopyWaitsForAConsumer() {
+    var consumed =
+        new ReplicationSlot(
+            "cdc",
+            true,
+            false,
+            FAILOVER.restartLsn(),
+            false,
+            Optional.of(7),
+            true,
+            FAILOVER.catalogXmin(),
+            false,
+            FAILOVER.decoding());
+    var waiting =
+        status(B, PgRole.REPLICA, 1, Tags.NONE, report(Set.of(), with(SYNCED, true, false)));
+    var ready = status(B, PgRole.REPLICA, 1, Tags.NONE, report(Set.of("cdc"), SYNCED));
+
+    assertThat(plan(primary(consumed).hears(waiting)).steps())
+        .containsExactly(new Step.LogSnapshot("cdc"));
+    assertThat(plan(primary(consumed).hears(ready)).steps()).isEmpty();
+    assertThat(plan(primary(FAILOVER).hears(waiting)).steps()).isEmpty();
+  }
+
+  @Test
   void aSlotCountsAsCreatedOnceALeaderHadItOrMayHaveHadIt() {
     assertThat(CreatedSlots.seen(standby().defines(false).view(), Set.of())).isEmpty();
     assertThat(CreatedSlots.seen(standby(PLAIN).defines(false).view(), Set.of()))

@@ -259,6 +259,7 @@ final class ServerSlots {
               isPrimary() && logical == Logical.ABSENT ? Logical.ORIGINAL : logical;
           case LogicalPlan.Step.Drop _ ->
               !isPrimary() && logical == Logical.ORIGINAL ? Logical.ABSENT : logical;
+          case LogicalPlan.Step.LogSnapshot _ -> logical;
           case LogicalPlan.Step.Advance _ ->
               throw new IllegalStateException("not a file copy: " + step);
         };

@@ -23,7 +23,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -32,6 +31,10 @@ import java.util.Optional;
  */
 public final class ArchiveWatch {
   private static final Duration EVERY = Duration.ofSeconds(2);
+
+  /** Otherwise leaders in quick succession pass a backlog on until its WAL has been removed. */
+  private static final Duration WHILE_INHERITED = Duration.ofMillis(200);
+
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
 
   /** A previous primary that takes longer to stop is hanging. */
@@ -104,10 +107,14 @@ public final class ArchiveWatch {
       var defers =
           now.compareTo(deferUntil) < 0
               && ArchiveBacklog.isBeingArchived(node.members().all().values());
-      // A successor inherits the backlog, so a switchover reads it once more.
-      var occasion = List.of(defers, node.handover().isPresent());
-      checks.run(occasion, now, () -> check(primary, backup, defers, now));
+      var round =
+          primary.filter(this::hasInheritedSegments).map(_ -> now.dividedBy(WHILE_INHERITED));
+      checks.run(round, now, () -> check(primary, backup, defers, now));
     }
+  }
+
+  private boolean hasInheritedSegments(Primary primary) {
+    return backlog.filter(it -> it.beginsBefore(primary.flushed().timeline())).isPresent();
   }
 
   private static int timeline(NodeState node) {

@@ -20,6 +20,10 @@ public record ArchiveBacklog(String firstSegment, List<String> historyFiles) {
     historyFiles = List.copyOf(historyFiles);
   }
 
+  public boolean beginsBefore(int timeline) {
+    return timelineOf(firstSegment) < timeline;
+  }
+
   /** The backlog that a standby remembers: that of the most recent primary to report its status. */
   public static Optional<ArchiveBacklog> remembered(
       Optional<ArchiveBacklog> before, Optional<MemberStatus> leader) {

@@ -6,6 +6,7 @@ import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.section.AddressRules;
+import dev.matriarch.config.section.AuthenticationSection;
 import dev.matriarch.config.section.BootstrapSection;
 import dev.matriarch.config.section.ClusterSection;
 import dev.matriarch.config.section.EtcdSection;
@@ -19,6 +20,7 @@ import dev.matriarch.config.section.VirtualIpKey;
 import dev.matriarch.config.section.WatchdogSection;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.EtcdSettings;
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.source.KnownVariables;
 import dev.matriarch.config.yaml.Findings;
@@ -29,6 +31,7 @@ import dev.matriarch.config.yaml.YamlDocument;
 import dev.matriarch.config.yaml.YamlValue;
 import dev.matriarch.config.yaml.YamlValue.Mapping;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.password.Account;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.nio.file.Path;
@@ -68,6 +71,24 @@ public final class SettingsLoader {
   public static SettingsResult parse(String yaml) {
     var findings = new Findings();
     return result(YamlDocument.parse(yaml, findings), findings);
+  }
+
+  /**
+   * Reads the roles from the file of a member of another cluster. Nothing else in it has to be
+   * valid, but only then can rotated passwords be found.
+   *
+   * @param scope of the new cluster, which must differ
+   */
+  public static Map<Account, Credentials> rolesOfSource(
+      Path file, String scope, Findings findings) {
+    var source = new ConfigurationSource(Optional.of(file), Map.of());
+    var root = source.read(findings).map(it -> new Section("", it, findings));
+    root.filter(it -> it.textAt("scope").equals(Optional.of(scope)))
+        .ifPresent(it -> it.problem("scope", "Give the new cluster another name than its source."));
+    return load(source) instanceof Loaded(var settings, _) && settings.postgresql().isPresent()
+        ? RotatedSettings.roles(settings)
+        : root.map(it -> AuthenticationSection.read(it.sectionOrEmpty("postgresql")))
+            .orElse(Map.of());
   }
 
   private static SettingsResult result(Optional<Mapping> document, Findings findings) {

@@ -8,7 +8,10 @@ import java.util.Map;
  * are merge patches, in which {@code null} removes a key.
  */
 interface DataOrigin {
-  /** The first leader runs initdb. Only such a cluster is sized: other data keeps its settings. */
+  /**
+   * The first leader runs initdb. Unlike adopted or recovered data, it has no settings, so it is
+   * sized.
+   */
   record Empty(int membersPerHost) implements DataOrigin {
     @Override
     public Map<String, ?> dynamic(List<String> hba) {

@@ -61,6 +61,7 @@ public final class InitCommand implements Callable<Integer> {
   @Mixin private final AdoptOptions adoption = new AdoptOptions();
 
   @Mixin private final FromBackupOptions fromBackup = new FromBackupOptions();
+  @Mixin private final StandbyOptions standby = new StandbyOptions();
 
   @Option(
       names = "--dir",
@@ -85,13 +86,14 @@ public final class InitCommand implements Callable<Integer> {
     var project = compose.project(scope, members, spec.commandLine().getParseResult());
     options.etcd().check(scope, members, options.isSecure());
     var origin =
-        adoption
-            .origin(members, options, spec.commandLine().getParseResult())
+        standby
+            .origin(scope, members, spec.commandLine().getParseResult())
+            .or(() -> adoption.origin(members, options, spec.commandLine().getParseResult()))
             .or(() -> fromBackup.origin(scope, members, clients, options))
             .orElseGet(
                 () -> new DataOrigin.Empty(project.map(ComposeProject::membersPerHost).orElse(1)));
     var cluster = new NewCluster(scope, members, admitted(members), options, origin);
-    if (origin instanceof DataOrigin.Empty) {
+    if (origin instanceof DataOrigin.Empty || origin instanceof StandbyOrigin) {
       FromBackupOptions.requireNoBackups(cluster.settings());
     } else if (origin instanceof Adoption it) {
       it.requireUnusedStanza(cluster.settings());
@@ -199,14 +201,14 @@ public final class InitCommand implements Callable<Integer> {
     var hosts = cluster.withPostgres().map(Member::host).collect(Collectors.joining(","));
     var origin = cluster.origin();
     return origin.keepsSuperuserPassword()
-        ? "psql 'host=%s port=%d user=ROLE target_session_attrs=read-write'"
-            .formatted(hosts, origin.port())
+        ? "psql 'host=%s port=%d user=ROLE target_session_attrs=%s'"
+            .formatted(hosts, origin.port(), origin instanceof StandbyOrigin ? "any" : "read-write")
         : "PGPASSFILE=%s psql 'host=%s user=%s target_session_attrs=read-write'"
             .formatted(word(target.pgpass()), hosts, origin.superuser());
   }
 
   private String clientNetworks(DataOrigin origin) {
-    if (!(origin instanceof DataOrigin.Empty)) {
+    if (origin instanceof Adoption || origin instanceof BackupOrigin) {
       return Stream.concat(Stream.of("the same hosts as before"), clients.stream())
           .collect(Collectors.joining(", "));
     }

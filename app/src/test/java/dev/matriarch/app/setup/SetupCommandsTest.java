@@ -14,6 +14,7 @@ import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveRouting;
+import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -144,6 +145,56 @@ class SetupCommandsTest {
     assertThat(written("node2").tags().site()).contains("east");
     assertThat(written("node3").tags().site()).contains("2");
     assertThat(written("node1").bootstrap().initdb().toString()).contains("locale", "de_DE.UTF-8");
+  }
+
+  @Test
+  void aStandbyClusterGetsTheRolesOfItsSource() throws IOException {
+    succeeds("init east --dir ./east 192.0.2.1");
+    var init = "init west --dir ./c 192.0.2.5 192.0.2.6 --witness 192.0.2.7 ";
+    var file = " --source-config ./east/node1/matriarch.yml";
+    changesNothing(init + file.strip(), "requires --standby-of");
+    changesNothing(init + "--standby-of 192.0.2.1 --source-config ./none", "Run this as root");
+    changesNothing(init + "--standby-of 192.0.2.1 --adopt" + file, "cannot be combined");
+    changesNothing(init + "--standby-of 192.0.2.5" + file, "is a member of the new cluster");
+    changesNothing(init.replace("west", "east") + "--standby-of 192.0.2.1" + file, "another name");
+    for (var server : List.of("192.0.2.1,", "192.0.2.1:0", "localhost", "a;b")) {
+      changesNothing(init + "--standby-of " + server + file, "is not an address");
+    }
+
+    assertThat(succeeds(init + "--standby-of 192.0.2.1,[2001:db8::1]:5433,2001:db8::2" + file))
+        .contains("replicator 192.0.2.6/32")
+        .doesNotContain("192.0.2.7/32");
+
+    assertThat(RotatedSettings.roles(written("node2")).values())
+        .hasSize(4)
+        .allMatch(it -> text("east/node1/matriarch.yml").contains(it.password().orElseThrow()));
+    assertThat(written("node3").postgresql()).isEmpty();
+    assertThat(dynamic(written("node1")).standbyCluster().orElseThrow().hosts())
+        .hasToString("[192.0.2.1:5432, [2001:db8::1]:5433, [2001:db8::2]:5432]");
+  }
+
+  @Test
+  void aSourceWithoutAgentsNeedsOnlyItsRoles() throws IOException {
+    var init = "init west --dir ./c 192.0.2.5 --standby-of old.example.com --source-config ./roles";
+    var start =
+        "\uFEFFpostgresql:\r\n"
+            + "  authentication:\r\n"
+            + "    superuser: {username: dba, password: '007'}\r\n";
+    Files.writeString(folder.resolve("roles"), start);
+    changesNothing(init, "postgresql.authentication.replication");
+
+    Files.writeString(
+        folder.resolve("roles"), start + "    replication: {username: a b, password: 'x: #$1'}");
+    succeeds(init);
+
+    var local = written("node1").postgresql().orElseThrow();
+    assertThat(local.superuser().password()).contains("007");
+    assertThat(local.replication().password()).contains("x: #$1");
+    assertThat(local.rewind()).isEmpty();
+    assertThat(dynamic(written("node1")).pgHba())
+        .contains(
+            "host replication,postgres \"a b\" 192.0.2.5/32 scram-sha-256",
+            "host postgres dba 192.0.2.5/32 scram-sha-256");
   }
 
   private String init() {

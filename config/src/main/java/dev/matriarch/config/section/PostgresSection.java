@@ -7,18 +7,18 @@ import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.IgnoredKeys;
 import dev.matriarch.config.yaml.ListenAddress;
-import dev.matriarch.config.yaml.PasswordKeys;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.password.Account;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /** Reads {@code postgresql}. */
 public final class PostgresSection {
@@ -72,42 +72,12 @@ public final class PostgresSection {
     parameters = parameters(section, findings);
     basebackup = basebackup(section, findings);
 
-    var roles = section.sectionOrEmpty("authentication");
-    superuser =
-        roles
-            .section("superuser")
-            .flatMap(role -> RoleSection.read(role, Optional.of("postgres")))
-            .orElse(new Credentials("postgres", Optional.empty()));
-    var replicationRole = roles.section("replication");
-    if (replicationRole.isEmpty()) {
-      roles.missing(
-          "replication", "Add a section with the username and password of the replication role.");
-    }
-    replication = replicationRole.flatMap(role -> RoleSection.read(role, Optional.empty()));
-    rewind = roles.section("rewind").flatMap(role -> RoleSection.read(role, Optional.empty()));
-    lookup = roles.section("pgbouncer").flatMap(this::lookup);
-    roles.finish(Map.of());
+    var roles = AuthenticationSection.read(section);
+    superuser = Objects.requireNonNull(roles.get(Account.SUPERUSER));
+    replication = Optional.ofNullable(roles.get(Account.REPLICATION));
+    rewind = Optional.ofNullable(roles.get(Account.REWIND));
+    lookup = Optional.ofNullable(roles.get(Account.PGBOUNCER));
     finish(section, findings);
-  }
-
-  private Optional<Credentials> lookup(Section section) {
-    var role = RoleSection.read(section, Optional.empty());
-    var taken =
-        Stream.of(Optional.of(superuser), replication, rewind)
-            .flatMap(Optional::stream)
-            .map(Credentials::username)
-            .toList();
-    if (role.filter(it -> taken.contains(it.username()) || it.username().equals("pgbouncer"))
-        .isPresent()) {
-      section.problem(
-          "username", "Specify a role that has no other use, such as 'pgbouncer_lookup'.");
-    }
-    if (role.flatMap(Credentials::password).isEmpty()
-        && section.value(PasswordKeys.FILE).isEmpty()) {
-      section.missing(
-          "password", "Specify the password with which PgBouncer logs in as this role.");
-    }
-    return role;
   }
 
   /** The settings; empty if a required key is missing. */

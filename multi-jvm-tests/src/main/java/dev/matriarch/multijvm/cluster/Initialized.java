@@ -17,13 +17,18 @@ public final class Initialized {
 
   /** Runs {@code init} with these further options, and installs each member's folder. */
   public static void setUp(TestCluster cluster, String... options) {
-    var init = new ArrayList<>(List.of("init", "trial", "--dir", directory(cluster).toString()));
+    setUp(cluster.nodes(), "trial", directory(cluster), options);
+  }
+
+  /** Makes a cluster of only these nodes, and returns the output of {@code init}. */
+  public static String setUp(List<JvmNode> nodes, String scope, Path directory, String... options) {
+    var init = new ArrayList<>(List.of("init", scope, "--dir", directory.toString()));
     init.addAll(List.of(options));
-    cluster.nodes().forEach(it -> init.add(it.place().host()));
-    cluster.node(1).launch(init).require();
-    for (var node : cluster.nodes()) {
+    nodes.forEach(it -> init.add(it.name() + "=" + it.place().host()));
+    var output = nodes.getFirst().launch(init).require();
+    for (var node : nodes) {
       var etc = node.folder().resolve("etc");
-      var files = directory(cluster).resolve(node.name());
+      var files = directory.resolve(node.name());
       node.launch(List.of("install", "--to", "" + etc, "" + files)).require();
       node.edit(_ ->
           UncheckedFiles.read(etc.resolve("matriarch.yml"))
@@ -35,6 +40,7 @@ public final class Initialized {
                   "(?s)(\n  parameters:\n)(.*?\n)  parameters:\n((?:    [^\n]*\n)+)", "$1$3$2")
               .replaceFirst("(username: postgres\\s+password:) .*", "$1 " + NodeFile.PASSWORD));
     }
+    return output;
   }
 
   /**

@@ -191,7 +191,10 @@ final class Probe {
   }
 
   private InstanceStatus.WalSender sender(Replication standby) {
-    var flushed = Optional.of(new Lsn(postgres.replication.confirmedBy(standby.identity())));
+    var confirmed = postgres.replication.confirmedBy(standby.identity());
+    var flushed = Optional.of(new Lsn(confirmed));
+    // A standby that has skipped the fork's segment flushes later ones, but cannot replay them.
+    var replayed = Optional.of(new Lsn(Math.min(confirmed, standby.walEnd())));
     return new InstanceStatus.WalSender(
         "",
         standby.name(),
@@ -202,7 +205,7 @@ final class Probe {
         flushed,
         flushed,
         flushed,
-        flushed);
+        replayed);
   }
 
   void perform(NodeEffect.OnWrites check) {

@@ -286,6 +286,10 @@ public final class Replication {
     return confirmed.getOrDefault(standby, -1L);
   }
 
+  long walEnd() {
+    return postgres.wal.map(Wal::end).orElse(0L);
+  }
+
   long confirmedBy(Incarnation standby) {
     return confirmed.getOrDefault(standby, 0L);
   }

@@ -4,6 +4,7 @@ import dev.matriarch.multijvm.bench.result.Machine;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.LargeTable;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,7 +20,9 @@ import java.util.Optional;
  * {@code mileage.tsv} and {@code mileage.md} beside the logs, so that a failed run has them too.
  */
 public final class Mileage {
-  /** They then lie more than a minute apart, after which the agents forget a failover. */
+  /** A failover doubles the agents' timeouts for this long. */
+  private static final Duration BETWEEN_PARTITIONS = Duration.ofMinutes(1);
+
   private static final int TIMELINES_PER_FAILOVER = Routine.SERIES_LENGTH + 1;
 
   private static final int TIMELINES_PER_BACKUP = 100;
@@ -40,6 +43,7 @@ public final class Mileage {
   private String earlierSummaries = "";
   private String summary = "";
   private long begun;
+  private long nextPartitionAt = System.nanoTime();
   private int steps;
 
   /**
@@ -126,6 +130,11 @@ public final class Mileage {
     summary = earlierSummaries + summarize(age, timeline);
     UncheckedFiles.write(file(life, "md"), summary);
     life.hosts().releaseSpace();
+    if (step == LifeStep.PARTITION) {
+      nextPartitionAt = System.nanoTime() + BETWEEN_PARTITIONS.toNanos();
+    } else if (step == LifeStep.SWITCHOVER_SERIES) {
+      Await.pauseUntil(nextPartitionAt);
+    }
     // An outage that the release causes is not the next step's.
     var _ = load.orElseThrow().takeLongestOutage();
   }

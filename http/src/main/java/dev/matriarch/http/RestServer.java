@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The listener of the REST API. Its one thread answers each {@link PlainCheck}, because the stream
+ * The listener of the REST API. Its own threads answer each {@link PlainCheck}, because the stream
  * that {@link HttpStreams} builds for any other connection costs several times as much.
  */
 public final class RestServer implements AutoCloseable {
@@ -52,15 +52,23 @@ public final class RestServer implements AutoCloseable {
     idleTimeout = config.getDuration("idle-timeout");
     var listen = port.get().settings().listen();
     address = new InetSocketAddress(InetAddress.getByName(host(listen)), listen.port());
-    sockets =
-        AsynchronousChannelGroup.withFixedThreadPool(
-            1, Thread.ofPlatform().name("rest").daemon().factory());
+    sockets = socketThreads();
     try {
       listener = AsynchronousServerSocketChannel.open(sockets).bind(address, BACKLOG);
     } catch (IOException e) {
       sockets.shutdownNow();
       throw e;
     }
+  }
+
+  /**
+   * One is not enough. If the last event of a poll is that of a channel that has just been closed,
+   * Java polls again, and leaves the other events to another thread. The listener's may be among
+   * them.
+   */
+  static AsynchronousChannelGroup socketThreads() throws IOException {
+    return AsynchronousChannelGroup.withFixedThreadPool(
+        2, Thread.ofPlatform().name("rest").daemon().factory());
   }
 
   /**

@@ -21,6 +21,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -97,6 +98,33 @@ class ArchiveAfterFailoverTest {
     TestHost.eventually(
         "the copy is complete", () -> Files.mismatch(archive.resolve(missing), original) < 0);
     assertThat(awaitProblem()).contains("archive_command refused " + duplicate);
+  }
+
+  @Test
+  void aDuplicateThatDiffersOnlyInItsUnusedPagesDoesNotBlockTheArchiver() throws Exception {
+    // Like pgBackRest, this accepts an identical duplicate.
+    hostB.execute(
+        "ALTER SYSTEM SET archive_command = 'test -f %1$s/%%f || cp %%p %1$s/%%f; cmp %%p %1$s/%%f'"
+            .formatted(archive));
+    hostB.execute("SELECT pg_reload_conf()");
+    var duplicates = List.of(fillSegment(), fillSegment());
+    var missing = fillSegment();
+    awaitBacklog(duplicates.getFirst());
+    awaitReplay();
+    for (var name : duplicates) {
+      Files.copy(hostA.dataDir().resolve("pg_wal").resolve(name), archive.resolve(name));
+      Files.setOwner(archive.resolve(name), Files.getOwner(hostB.dataDir()));
+    }
+    var cascaded = hostB.dataDir().resolve("pg_wal").resolve(duplicates.getLast());
+    try (var file = new RandomAccessFile(cascaded.toFile(), "rw")) {
+      file.seek(1 << 20);
+      file.write(Files.readAllBytes(archive.resolve(duplicates.getFirst())), 0, 8192);
+    }
+
+    failOver(2);
+
+    awaitArchived(missing);
+    assertThat(problems()).isEmpty();
   }
 
   @Test

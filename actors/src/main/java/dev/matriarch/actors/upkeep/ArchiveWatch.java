@@ -10,6 +10,7 @@ import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.process.ArchiveCommands;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.sql.Archiver;
+import dev.matriarch.postgres.wal.SegmentPadding;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Position;
@@ -165,22 +166,33 @@ public final class ArchiveWatch {
     var timeline = primary.flushed().timeline();
     var current = queue.backlog(primary.flushed(), settings.segmentBytes());
     own.set(Optional.of(current));
-    var queued = !defers && queue.queueDeferred();
+    var queued = !defers && queueDeferred(queue);
     if (queue.queueHistoryFiles(timeline, foreign.numbers())
         || queued
-        || (queue.hasInheritedFiles(timeline, current) && skipDuplicate(queue, timeline, now))) {
+        || (queue.hasInheritedFiles(timeline, current) && unblock(queue, timeline, now))) {
       RunningPostmaster.find(host.dataDir())
           .ifPresent(it -> ArchiveCommands.wakeArchiver(it.process()));
     }
   }
 
-  private boolean skipDuplicate(ArchiveQueue queue, int timeline, Duration now)
+  private boolean queueDeferred(ArchiveQueue queue) throws IOException {
+    for (var segment : queue.deferred()) {
+      var _ = SegmentPadding.clear(host.dataDir(), segment);
+    }
+    return queue.queueDeferred();
+  }
+
+  /** Repairs or skips a duplicate on which the archiver is stuck, and returns whether it did. */
+  private boolean unblock(ArchiveQueue queue, int timeline, Duration now)
       throws SQLException, IOException {
     try (var connection = connect()) {
       var stuck = Archiver.stuck(connection);
       if (!stuck.equals(lastStuck)) {
         lastStuck = stuck;
         stuckSince = now;
+        return stuck.isPresent()
+            && queue.next().equals(Optional.of(stuck.get().failed()))
+            && SegmentPadding.clear(host.dataDir(), stuck.get().failed());
       }
       // The first attempt at a deferred segment comes long after the last success.
       var isRepeated = now.minus(stuckSince).compareTo(EVERY) >= 0;

@@ -22,6 +22,7 @@ record WalFormat(short magic, long systemIdentifier, int segmentBytes, int pageB
   static final int SEGMENT_HEADER = 40;
   static final int FLAGS_AT = 2;
   static final int TIMELINE_AT = 4;
+  static final int ADDRESS_AT = 8;
   static final int REMAINING_AT = 16;
 
   /** The page begins with the rest of a record. */
@@ -31,7 +32,6 @@ record WalFormat(short magic, long systemIdentifier, int segmentBytes, int pageB
   private static final int MAGIC_OF_18 = 0xD118;
 
   private static final int PAGE_HEADER = 24;
-  private static final int ADDRESS_AT = 8;
   private static final int SYSTEM_AT = 24;
   private static final int SEGMENT_BYTES_AT = 32;
   private static final int PAGE_BYTES_AT = 36;

@@ -1,0 +1,47 @@
+package dev.matriarch.postgres.wal;
+
+import dev.matriarch.postgres.process.ControlFile;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Path;
+import java.util.Arrays;
+
+/**
+ * The unused pages at the end of a WAL segment that was switched early. They are zero on the
+ * primary. A standby that has replayed the switch sends them on before it has received them, so a
+ * cascaded standby gets the content of a recycled file. Recovery never reads that, but an archive
+ * refuses a segment that differs from its own copy.
+ */
+public final class SegmentPadding {
+  private SegmentPadding() {}
+
+  /** Zeroes them in a complete segment, and returns whether that has changed it. */
+  public static boolean clear(Path dataDir, String segment) throws IOException {
+    var path = dataDir.resolve("pg_wal").resolve(segment);
+    var control = ControlFile.read(dataDir).filter(_ -> segment.matches("[0-9A-F]{24}"));
+    var format = control.isPresent() ? WalFormat.of(path, control.get()).orElse(null) : null;
+    if (format == null) {
+      return false;
+    }
+    var start =
+        (Long.parseLong(segment, 8, 16, 16) << Integer.SIZE)
+            + Long.parseLong(segment, 16, 24, 16) * format.segmentBytes();
+    var page = new byte[format.pageBytes()];
+    var zeros = new byte[page.length];
+    var isChanged = false;
+    try (var file = new RandomAccessFile(path.toFile(), "r")) {
+      for (var at = format.segmentBytes() - page.length; at > 0; at -= page.length) {
+        file.seek(at);
+        file.readFully(page);
+        if (WalFormat.view(page).getLong(WalFormat.ADDRESS_AT) == start + at) {
+          break;
+        }
+        if (!Arrays.equals(page, zeros)) {
+          SegmentFile.write(path, at, zeros);
+          isChanged = true;
+        }
+      }
+    }
+    return isChanged;
+  }
+}

@@ -86,6 +86,7 @@ public final class Problems {
 
   /** Also for a task that is no longer needed. */
   public void succeeded(String task) {
+    retriesByTask.remove(task);
     if (failuresByTask.remove(task) != null) {
       bySubject.remove("task " + task);
     }

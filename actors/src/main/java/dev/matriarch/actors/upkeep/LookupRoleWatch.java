@@ -27,6 +27,7 @@ final class LookupRoleWatch {
   private static final Duration EVERY = Duration.ofMillis(800);
 
   private static final Duration ROLE_EVERY = Duration.ofSeconds(10);
+  private static final String TASK = "maintain PgBouncer's lookup role";
   private static final String ROLE = "lookup role";
   private static final String FUNCTION = "lookup function";
 
@@ -106,9 +107,10 @@ final class LookupRoleWatch {
                 host.local(),
                 connection,
                 LookupFunction.of(round.role(), host.settings(), security)));
+        problems.succeeded(TASK);
       }
     } catch (SQLException | RuntimeException e) {
-      problems.retrying("maintain PgBouncer's lookup role", e.toString());
+      problems.retrying(TASK, e.toString());
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }

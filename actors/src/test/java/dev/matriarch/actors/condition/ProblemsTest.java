@@ -11,6 +11,16 @@ import org.junit.jupiter.api.Test;
 
 class ProblemsTest {
   @Test
+  void failuresWithSuccessesInBetweenAreNoCondition() {
+    var problems = new Problems();
+    for (var second = 0; second <= 20; second += 10) {
+      problems.succeeded("update the slots");
+      problems.retrying("update the slots", "the server has stopped", Duration.ofSeconds(second));
+    }
+    assertThat(problems.all(Duration.ofSeconds(20))).isEmpty();
+  }
+
+  @Test
   void retriedWorkIsAConditionOnlyWhileItKeepsFailing() {
     var problems = new Problems();
     problems.retrying("update the slots", "first", Duration.ofSeconds(0));

@@ -192,7 +192,7 @@ public final class InitCommand implements Callable<Integer> {
             psql(target, cluster),
             cluster.origin().port(),
             clientNetworks(cluster.origin()),
-            notes(target),
+            notes(target, cluster.origin()),
             target.caKey(),
             Openssl.MEMBER_DAYS);
   }
@@ -227,7 +227,7 @@ public final class InitCommand implements Callable<Integer> {
             : "\n   Hosts with PostgreSQL first need these packages:" + packages);
   }
 
-  private String notes(ClusterDirectory target) {
+  private String notes(ClusterDirectory target, DataOrigin origin) {
     var notes = new StringBuilder();
     if (options.etcd().isGiven()) {
       notes.append(
@@ -247,7 +247,7 @@ public final class InitCommand implements Callable<Integer> {
           "Clients verify the servers with %s and sslmode=verify-full (verify-ca through HAProxy).\n"
               .formatted(target.path().resolve(MemberFolder.CA)));
     }
-    if (options.archives()) {
+    if (options.archives() && !(origin instanceof StandbyOrigin)) {
       notes.append(
           "The leader takes the first backup by itself; \"matriarch backup\" waits for it.\n");
     }

@@ -8,6 +8,7 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.password.Account;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,9 +23,10 @@ final class StandbyOptions {
 
   @Option(
       names = "--standby-of",
-      paramLabel = "HOST[:PORT],...",
+      arity = "1..*",
+      paramLabel = "HOST[:PORT]",
       description = "Create a standby cluster, which replicates the cluster with these servers.")
-  private Optional<String> servers = Optional.empty();
+  private List<String> servers = new ArrayList<>();
 
   @Option(
       names = "--source-config",
@@ -50,7 +52,9 @@ final class StandbyOptions {
       }
     }
     var source =
-        Stream.of(servers.get().split(",", -1)).map(it -> server(it.strip(), members)).toList();
+        Stream.of(String.join(",", servers).split(",", -1))
+            .map(it -> server(it.strip(), members))
+            .toList();
     return Optional.of(new StandbyOrigin(source, roles(scope), members));
   }
 
@@ -75,6 +79,9 @@ final class StandbyOptions {
 
   private Map<Account, Credentials> roles(String scope) {
     var path = file.orElse(Path.of(USUAL_FILE));
+    if (file.filter(Files::notExists).isPresent()) {
+      throw new CliFailure("--source-config: %s does not exist.".formatted(path));
+    }
     if (!Files.isReadable(path)) {
       throw new CliFailure(
           "could not read the source's roles from %s. Run this as root on a member of the source, or specify --source-config."
@@ -87,6 +94,13 @@ final class StandbyOptions {
           findings.problems().stream()
               .map(it -> it.format())
               .collect(Collectors.joining("\n", "could not use %s:\n".formatted(path), "")));
+    }
+    if (Optional.ofNullable(roles.get(Account.REPLICATION))
+        .flatMap(Credentials::password)
+        .isEmpty()) {
+      throw new CliFailure(
+          "%s has no postgresql.authentication.replication.password. Specify a file with the roles and their passwords as --source-config."
+              .formatted(path));
     }
     return roles;
   }

@@ -96,18 +96,24 @@ record StandbyOrigin(List<Endpoint> servers, Map<Account, Credentials> roles, Li
   public String summary() {
     return """
     The cluster will replicate %s, with the roles and passwords of that source.
-    It accepts no writes until "matriarch promote-cluster".
+    Until "matriarch promote-cluster" it accepts no writes, takes no backups, and serves neither
+    PgBouncer nor a virtual IP.
 
-    First add these lines to the source's pg_hba ("matriarch edit-config"), as hostssl if it has TLS:
+    First add these lines to the source's pg_hba, as hostssl if it has TLS:
     %s
-    The source's parameters, client rules and the TLS options of its roles are not copied.
-    %s\
+    The source's dynamic configuration, pg_hba and the TLS options of its roles are not copied.
+    Settings in its data directory are: before a promotion, check archive_command.
+    %s%s\
     """
         .formatted(
             list(Endpoint::format),
             hbaLines(List.of(), members.stream().filter(it -> !it.isWitness()))
                 .map("  - %s\n"::formatted)
                 .collect(Collectors.joining()),
+            role(Account.REWIND).password().isPresent()
+                ? ""
+                : "The role %s has no password, so pg_rewind cannot log in, and a diverged member is cloned.\n"
+                    .formatted(role(Account.REWIND).username()),
             SIZED.summary());
   }
 }

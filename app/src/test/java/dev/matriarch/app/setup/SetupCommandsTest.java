@@ -153,7 +153,7 @@ class SetupCommandsTest {
     var init = "init west --dir ./c 192.0.2.5 192.0.2.6 --witness 192.0.2.7 ";
     var file = " --source-config ./east/node1/matriarch.yml";
     changesNothing(init + file.strip(), "requires --standby-of");
-    changesNothing(init + "--standby-of 192.0.2.1 --source-config ./none", "Run this as root");
+    changesNothing(init + "--standby-of 192.0.2.1 --source-config ./none", "does not exist");
     changesNothing(init + "--standby-of 192.0.2.1 --adopt" + file, "cannot be combined");
     changesNothing(init + "--standby-of 192.0.2.5" + file, "is a member of the new cluster");
     changesNothing(init.replace("west", "east") + "--standby-of 192.0.2.1" + file, "another name");
@@ -161,7 +161,7 @@ class SetupCommandsTest {
       changesNothing(init + "--standby-of " + server + file, "is not an address");
     }
 
-    assertThat(succeeds(init + "--standby-of 192.0.2.1,[2001:db8::1]:5433,2001:db8::2" + file))
+    assertThat(succeeds(init + "--standby-of 192.0.2.1,[2001:db8::1]:5433 2001:db8::2" + file))
         .contains("replicator 192.0.2.6/32")
         .doesNotContain("192.0.2.7/32");
 
@@ -182,6 +182,9 @@ class SetupCommandsTest {
             + "    superuser: {username: dba, password: '007'}\r\n";
     Files.writeString(folder.resolve("roles"), start);
     changesNothing(init, "postgresql.authentication.replication");
+    Files.writeString(
+        folder.resolve("roles"), start + "    replication: {username: r, pasword: x}");
+    changesNothing(init, "has no postgresql.authentication.replication.password");
 
     Files.writeString(
         folder.resolve("roles"), start + "    replication: {username: a b, password: 'x: #$1'}");

@@ -25,12 +25,15 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the WAL archive complete across failovers. A primary publishes its {@link ArchiveBacklog}
  * and archives what it has inherited; a standby remembers the leader's backlog for its promotion.
  */
 public final class ArchiveWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(ArchiveWatch.class);
   private static final Duration EVERY = Duration.ofSeconds(2);
 
   /** Otherwise leaders in quick succession pass a backlog on until its WAL has been removed. */
@@ -105,11 +108,12 @@ public final class ArchiveWatch {
               .flatMap(BackupReport::repository)
               .flatMap(BackupReport.Repository::last);
 
-      var defers =
-          now.compareTo(deferUntil) < 0
-              && ArchiveBacklog.isBeingArchived(node.members().all().values());
+      var isNew = now.compareTo(deferUntil) < 0;
+      var defers = isNew && ArchiveBacklog.isBeingArchived(node.members().all().values());
       var round =
-          primary.filter(this::hasInheritedSegments).map(_ -> now.dividedBy(WHILE_INHERITED));
+          primary
+              .filter(it -> isNew && hasInheritedSegments(it))
+              .map(_ -> now.dividedBy(WHILE_INHERITED));
       checks.run(round, now, () -> check(primary, backup, defers, now));
     }
   }
@@ -176,10 +180,18 @@ public final class ArchiveWatch {
   }
 
   private boolean queueDeferred(ArchiveQueue queue) throws IOException {
-    for (var segment : queue.deferred()) {
-      var _ = SegmentPadding.clear(host.dataDir(), segment);
-    }
+    queue.deferred().forEach(this::clearPadding);
     return queue.queueDeferred();
+  }
+
+  /** A failure must not keep the segment, or any other, from being archived. */
+  private boolean clearPadding(String segment) {
+    try {
+      return SegmentPadding.clear(host.dataDir(), segment);
+    } catch (IOException e) {
+      LOG.warn("could not clear the unused end of the WAL segment {}: {}", segment, e.toString());
+      return false;
+    }
   }
 
   /** Repairs or skips a duplicate on which the archiver is stuck, and returns whether it did. */
@@ -192,7 +204,7 @@ public final class ArchiveWatch {
         stuckSince = now;
         return stuck.isPresent()
             && queue.next().equals(Optional.of(stuck.get().failed()))
-            && SegmentPadding.clear(host.dataDir(), stuck.get().failed());
+            && clearPadding(stuck.get().failed());
       }
       // The first attempt at a deferred segment comes long after the last success.
       var isRepeated = now.minus(stuckSince).compareTo(EVERY) >= 0;

@@ -68,7 +68,7 @@ final class ObservationRules {
         foundDown(turn, false);
       }
       case Observation.Seen.Starting(_, var asPrimary, _) ->
-          turn.work = asPrimary ? turn.work : turn.work.settled(true);
+          turn.work = asPrimary ? turn.work : turn.work.settled(!observation.shuttingDown());
       case Observation.Seen.Promoting _, Observation.Seen.Unresponsive _ -> {}
     }
   }

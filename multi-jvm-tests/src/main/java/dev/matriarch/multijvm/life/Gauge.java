@@ -5,6 +5,9 @@ import java.util.OptionalDouble;
 /** A quantity that must not grow with the age of a cluster. */
 enum Gauge {
   MEMORY("resident memory, MiB", 4),
+
+  /** An agent grows after each start, so a trend would only show when that was. */
+  MEMORY_WITH_RESTARTS("resident memory, MiB", 4, 300),
   THREADS("threads", 2),
   OPEN_FILES("open files and sockets", 4),
 

@@ -19,7 +19,7 @@ final class MemberGauges {
 
   private MemberGauges() {}
 
-  static Map<Gauge, Double> of(JvmNode node) {
+  static Map<Gauge, Double> of(JvmNode node, boolean withRestarts) {
     var process = Path.of("/proc/" + node.agentPid().orElseThrow());
     var status = UncheckedFiles.read(process.resolve("status"));
     var files = files(node.stateDir().toFile()).toList();
@@ -29,7 +29,8 @@ final class MemberGauges {
             .mapToLong(File::length)
             .sum();
     var values = new EnumMap<Gauge, Double>(Gauge.class);
-    values.put(Gauge.MEMORY, field(status, "VmRSS") / KIB);
+    values.put(
+        withRestarts ? Gauge.MEMORY_WITH_RESTARTS : Gauge.MEMORY, field(status, "VmRSS") / KIB);
     values.put(Gauge.THREADS, field(status, "Threads"));
     values.put(Gauge.OPEN_FILES, (double) UncheckedFiles.list(process.resolve("fd")).size());
     values.put(Gauge.STATE_FILES, (double) files.size());

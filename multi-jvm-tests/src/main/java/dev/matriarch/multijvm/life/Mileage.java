@@ -118,7 +118,7 @@ public final class Mileage {
     var age = Duration.ofNanos(System.nanoTime() - begun);
     var when = "%d\t%s\t%d".formatted(age.toSeconds(), step.option(), timeline);
     for (var node : life.cluster().nodes()) {
-      add(life, when, node.name(), MemberGauges.of(node));
+      add(life, when, node.name(), MemberGauges.of(node, steps >= timelineSteps().size()));
     }
     add(life, when, CLUSTER, MemberGauges.ofRecord(leader));
     if (step == LifeStep.POWER_CUT || step == LifeStep.PARTITION) {

@@ -109,8 +109,11 @@ public final class RestServer implements AutoCloseable {
     var _ =
         accepted.whenComplete((channel, failure) -> {
           if (failure == null) {
-            accept(false);
-            serve(new ClientSocket(channel));
+            try {
+              serve(new ClientSocket(channel));
+            } finally {
+              accept(false); // afterward, so that connections are registered in their order
+            }
           } else if (listener.isOpen()) {
             if (!isRetry) {
               LOG.warn("could not accept a connection to the REST API: {}", failure.getMessage());

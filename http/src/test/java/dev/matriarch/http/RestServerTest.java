@@ -23,6 +23,8 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -383,8 +385,16 @@ class RestServerTest {
         slow.add(server.connect());
         slow.getLast().send("POST /reload HTTP/1.1\r\nHost: a\r\nContent-Length: 60000\r\n\r\n{");
       }
-      assertThat(slow.getLast().head()).startsWith("HTTP/1.1 503 ");
-      assertThat(server.exchange("OPTIONS /primary HTTP/1.0\r\n\r\n")).contains(" 200 ");
+      // The connections are served concurrently, so any of them may be the first beyond the limit.
+      try (var readers = Executors.newVirtualThreadPerTaskExecutor()) {
+        var first = new ExecutorCompletionService<String>(readers);
+        for (var connection : slow) {
+          var _ = first.submit(connection::head);
+        }
+        assertThat(first.take().get()).startsWith("HTTP/1.1 503 ");
+        assertThat(server.exchange("OPTIONS /primary HTTP/1.0\r\n\r\n")).contains(" 200 ");
+        readers.shutdownNow();
+      }
     } finally {
       for (var connection : slow) {
         connection.close();

@@ -199,12 +199,15 @@ public final class ArchiveWatch {
       throws SQLException, IOException {
     try (var connection = connect()) {
       var stuck = Archiver.stuck(connection);
+      var next = queue.next();
+      if (next.equals(stuck.map(Archiver.Stuck::failed))
+          && next.filter(this::clearPadding).isPresent()) {
+        lastStuck = Optional.empty();
+        return true;
+      }
       if (!stuck.equals(lastStuck)) {
         lastStuck = stuck;
         stuckSince = now;
-        return stuck.isPresent()
-            && queue.next().equals(Optional.of(stuck.get().failed()))
-            && clearPadding(stuck.get().failed());
       }
       // The first attempt at a deferred segment comes long after the last success.
       var isRepeated = now.minus(stuckSince).compareTo(EVERY) >= 0;

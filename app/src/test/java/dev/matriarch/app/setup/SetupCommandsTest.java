@@ -177,9 +177,11 @@ class SetupCommandsTest {
   void aSourceWithoutAgentsNeedsOnlyItsRoles() throws IOException {
     var init = "init west --dir ./c 192.0.2.5 --standby-of old.example.com --source-config ./roles";
     var start =
-        "\uFEFFpostgresql:\r\n"
-            + "  authentication:\r\n"
-            + "    superuser: {username: dba, password: '007'}\r\n";
+        """
+        \uFEFFpostgresql:\r
+          authentication:\r
+            superuser: {username: dba, password: '007'}\r
+        """;
     Files.writeString(folder.resolve("roles"), start);
     changesNothing(init, "postgresql.authentication.replication");
     Files.writeString(

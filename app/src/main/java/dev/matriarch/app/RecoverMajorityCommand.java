@@ -22,6 +22,7 @@ import dev.matriarch.protocol.record.VoterState;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
@@ -62,11 +63,14 @@ final class RecoverMajorityCommand extends ClusterCommand {
           "voter state file %s does not exist: this member has not joined a cluster"
               .formatted(path));
     }
-    // The owner of the directory could replace the file.
-    var owner =
-        Files.getOwner(settings.cluster().dataDir()).getName().equals(PostgresUser.NAME)
-            ? PostgresUser.NAME
-            : Files.getOwner(path).getName();
+    var directory = settings.cluster().dataDir();
+    var owner = Files.getOwner(path, LinkOption.NOFOLLOW_LINKS).getName();
+    if (!owner.equals(PostgresUser.NAME)
+        && Files.getOwner(directory).getName().equals(PostgresUser.NAME)) {
+      throw new CliFailure(
+          "%1$s is owned by %2$s, but %3$s could replace it. If the agent runs as %2$s, first run `chown %2$s %4$s`."
+              .formatted(path, owner, PostgresUser.NAME, directory));
+    }
     if (!owner.equals(System.getProperty("user.name"))) {
       throw new CliFailure(
           "%s is owned by %s. Run the command as that user, for example with `sudo -u %s`."

@@ -135,6 +135,13 @@ record Membership(Life life) {
     lost.forEach(life.hosts()::powerOff);
     life.inspection().awaitDoctorRed(survivor, "unreachable");
     life.hosts().stopAgent(survivor);
+    // These agents run as root, and the directory is postgres's unless one has created it again.
+    var advice = List.of("chown", "root", survivor.stateDir().toString());
+    if (life.terminal()
+        .attempt(survivor, "recover-majority --show")
+        .contains(String.join(" ", advice))) {
+      OsProcess.require(advice);
+    }
     life.terminal().matriarch(survivor, "recover-majority", "trial\n");
     survivor.start();
     life.applications().awaitCommit();

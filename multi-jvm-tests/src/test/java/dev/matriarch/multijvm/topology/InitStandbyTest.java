@@ -2,6 +2,7 @@ package dev.matriarch.multijvm.topology;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.multijvm.cluster.Initialized;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Network;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 @Tag("topology")
 class InitStandbyTest {
   @Test
-  void theStandbyClusterUsesTheRotatedPasswordsOfItsSourceAndCanTakeItsPlace() {
+  void theStandbyClusterUsesTheRotatedPasswordsOfItsSourceAndCanTakeItsPlace() throws Exception {
     try (var hosts = TestCluster.asShipped("init-standby", Network.Family.IPV4)) {
       var source = hosts.node(3);
       var west = hosts.others(source);
@@ -52,10 +53,8 @@ class InitStandbyTest {
               source.file().toString());
       var hba =
           Stream.concat(
-                  source
-                      .rest()
-                      .json("/config")
-                      .orElseThrow()
+                  new ObjectMapper()
+                      .readTree(source.operate("show-config", "-f", "json"))
                       .at("/postgresql/pg_hba")
                       .valueStream()
                       .map(it -> it.asText()),

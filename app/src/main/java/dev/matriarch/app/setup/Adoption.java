@@ -79,8 +79,14 @@ final class Adoption implements DataOrigin {
             .formatted(String.join(", ", plain)));
   }
 
+  @Override
+  public boolean keepsClients() {
+    return true;
+  }
+
   /** A repository that does not work would fill the live server's disk with WAL. */
-  void requireUnusedStanza(DynamicSettings settings) {
+  @Override
+  public void checkRepository(DynamicSettings settings) {
     settings
         .backup()
         .ifPresent(backup -> {

@@ -5,6 +5,7 @@ import dev.matriarch.actors.recovery.StoredConfiguration;
 import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
+import dev.matriarch.protocol.settings.DynamicSettings;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -70,6 +71,15 @@ record BackupOrigin(
   public String superuser() {
     return stored.superuser();
   }
+
+  @Override
+  public boolean keepsClients() {
+    return true;
+  }
+
+  /** The repository is expected to have backups: the data comes from them. */
+  @Override
+  public void checkRepository(DynamicSettings settings) {}
 
   @Override
   public String summary() {

@@ -44,12 +44,7 @@ record CarriedHba(StoredConfiguration stored, List<String> clients, boolean adds
 
   /** Merges them with the lines that an empty cluster would get. */
   List<String> lines(List<String> defaults) {
-    var fresh =
-        defaults.stream()
-            .map(it ->
-                it.replace(" replicator ", " " + replicationRole() + " ")
-                    .replace(" rewinder ", " " + rewindRole() + " "))
-            .toList();
+    var fresh = NewCluster.withRoles(defaults, replicationRole(), rewindRole());
     if (old().isEmpty()) {
       return fresh;
     }

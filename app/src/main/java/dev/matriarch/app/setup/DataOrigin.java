@@ -1,5 +1,6 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.protocol.settings.DynamicSettings;
 import java.util.List;
 import java.util.Map;
 
@@ -55,6 +56,20 @@ interface DataOrigin {
   /** Whether the generated password of the superuser is not used. */
   default boolean keepsSuperuserPassword() {
     return false;
+  }
+
+  /** Whether the clients' lines of {@code pg_hba} come with the data. */
+  default boolean keepsClients() {
+    return false;
+  }
+
+  default boolean acceptsWrites() {
+    return true;
+  }
+
+  /** Refuses a backup repository that the new cluster must not write to. */
+  default void checkRepository(DynamicSettings settings) {
+    FromBackupOptions.requireNoBackups(settings);
   }
 
   default int port() {

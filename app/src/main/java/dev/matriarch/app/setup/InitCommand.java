@@ -93,11 +93,7 @@ public final class InitCommand implements Callable<Integer> {
             .orElseGet(
                 () -> new DataOrigin.Empty(project.map(ComposeProject::membersPerHost).orElse(1)));
     var cluster = new NewCluster(scope, members, admitted(members), options, origin);
-    if (origin instanceof DataOrigin.Empty || origin instanceof StandbyOrigin) {
-      FromBackupOptions.requireNoBackups(cluster.settings());
-    } else if (origin instanceof Adoption it) {
-      it.requireUnusedStanza(cluster.settings());
-    }
+    origin.checkRepository(cluster.settings());
     options.etcd().requireUnusedName(scope).ifPresent(this::warn);
     var target = new ClusterDirectory(directory.orElse(Path.of(scope)));
     target.create(cluster, members, options);
@@ -202,13 +198,13 @@ public final class InitCommand implements Callable<Integer> {
     var origin = cluster.origin();
     return origin.keepsSuperuserPassword()
         ? "psql 'host=%s port=%d user=ROLE target_session_attrs=%s'"
-            .formatted(hosts, origin.port(), origin instanceof StandbyOrigin ? "any" : "read-write")
+            .formatted(hosts, origin.port(), origin.acceptsWrites() ? "read-write" : "any")
         : "PGPASSFILE=%s psql 'host=%s user=%s target_session_attrs=read-write'"
             .formatted(word(target.pgpass()), hosts, origin.superuser());
   }
 
   private String clientNetworks(DataOrigin origin) {
-    if (origin instanceof Adoption || origin instanceof BackupOrigin) {
+    if (origin.keepsClients()) {
       return Stream.concat(Stream.of("the same hosts as before"), clients.stream())
           .collect(Collectors.joining(", "));
     }
@@ -247,7 +243,7 @@ public final class InitCommand implements Callable<Integer> {
           "Clients verify the servers with %s and sslmode=verify-full (verify-ca through HAProxy).\n"
               .formatted(target.path().resolve(MemberFolder.CA)));
     }
-    if (options.archives() && !(origin instanceof StandbyOrigin)) {
+    if (options.archives() && origin.acceptsWrites()) {
       notes.append(
           "The leader takes the first backup by itself; \"matriarch backup\" waits for it.\n");
     }

@@ -99,6 +99,16 @@ final class NewCluster {
     return DynamicSettingsReader.read(dynamic).settings();
   }
 
+  /** The default lines of {@code pg_hba}, with other names for the agents' roles. */
+  static List<String> withRoles(List<String> hba, String replication, String rewind) {
+    return hba.stream()
+        .map(it ->
+            it.contains(" replicator ")
+                ? it.replace(" replicator ", " " + replication + " ")
+                : it.replace(" rewinder ", " " + rewind + " "))
+        .toList();
+  }
+
   private static String password() {
     var random = new byte[16];
     new SecureRandom().nextBytes(random);

@@ -26,12 +26,7 @@ record StandbyOrigin(List<Endpoint> servers, Map<Account, Credentials> roles, Li
 
   @Override
   public Map<String, ?> dynamic(List<String> hba) {
-    var own =
-        hba.stream()
-            .map(it ->
-                it.contains(" replicator ")
-                    ? it.replace(" replicator ", " %s ".formatted(hbaName(Account.REPLICATION)))
-                    : it.replace(" rewinder ", " %s ".formatted(hbaName(Account.REWIND))));
+    var own = NewCluster.withRoles(hba, hbaName(Account.REPLICATION), hbaName(Account.REWIND));
     // The source follows this cluster after a swap.
     var ofSource =
         hbaLines(hba, servers.stream().map(it -> new Member("source", it.host(), false)));
@@ -41,7 +36,7 @@ record StandbyOrigin(List<Endpoint> servers, Map<Account, Credentials> roles, Li
             StandbyCluster.KEY,
             new TreeMap<>(Map.of("host", list(Endpoint::host), "port", list(it -> "" + it.port()))),
             "postgresql",
-            Map.of("pg_hba", Stream.concat(own, ofSource).distinct().toList())));
+            Map.of("pg_hba", Stream.concat(own.stream(), ofSource).distinct().toList())));
   }
 
   private String list(Function<Endpoint, String> part) {
@@ -90,6 +85,11 @@ record StandbyOrigin(List<Endpoint> servers, Map<Account, Credentials> roles, Li
   @Override
   public boolean keepsSuperuserPassword() {
     return true;
+  }
+
+  @Override
+  public boolean acceptsWrites() {
+    return false;
   }
 
   @Override

@@ -89,9 +89,14 @@ final class StandbyOptions {
     }
     var findings = new Findings();
     var roles = SettingsLoader.rolesOfSource(path, scope, findings);
-    if (findings.hasProblems()) {
+    // The TLS options are not copied, so their files need not exist on this host.
+    var problems =
+        findings.problems().stream()
+            .filter(it -> !it.path().matches(".*\\.ssl(cert|key)"))
+            .toList();
+    if (!problems.isEmpty()) {
       throw new CliFailure(
-          findings.problems().stream()
+          problems.stream()
               .map(it -> it.format())
               .collect(Collectors.joining("\n", "could not use %s:\n".formatted(path), "")));
     }

@@ -180,7 +180,7 @@ class SetupCommandsTest {
         """
         \uFEFFpostgresql:\r
           authentication:\r
-            superuser: {username: dba, password: '007'}\r
+            superuser: {username: dba, password: '007', sslcert: /elsewhere/dba.crt}\r
         """;
     Files.writeString(folder.resolve("roles"), start);
     changesNothing(init, "postgresql.authentication.replication");

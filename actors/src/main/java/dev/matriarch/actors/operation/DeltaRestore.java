@@ -14,7 +14,6 @@ import dev.matriarch.postgres.file.MemberSlotsFile;
 import dev.matriarch.postgres.file.NewDataDir;
 import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.RebuildMark;
-import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.ControlData;
@@ -28,6 +27,7 @@ import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.ArchiveBacklog;
@@ -198,7 +198,7 @@ final class DeltaRestore {
     if (generation.isPresent() && generation.get().id() != host.generationFile().read()) {
       throw new StepFailure("the backup is from before the cluster's data was replaced");
     }
-    copyHistory(Integer.parseInt(backup.firstSegment(), 0, 8, 16));
+    copyHistory(WalName.timeline(backup.firstSegment()));
   }
 
   /** A backup lacks the history file of its own timeline. Later ones arrive by streaming. */
@@ -207,7 +207,7 @@ final class DeltaRestore {
     var text =
         new ReplicationProtocol(PgConnection.to(leader.postgres(), role)).historyFile(timeline);
     if (text.isPresent()) {
-      var file = host.dataDir().resolve("pg_wal").resolve(TimelineFiles.name(timeline));
+      var file = host.dataDir().resolve("pg_wal").resolve(WalName.history(timeline));
       var _ = OwnedFile.replace(file, text.get().getBytes(StandardCharsets.UTF_8), host.dataDir());
     }
   }

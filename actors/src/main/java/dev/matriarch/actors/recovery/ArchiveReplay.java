@@ -6,6 +6,7 @@ import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.data.TargetRecovery;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.backup.RecoveryRules;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -115,8 +116,7 @@ final class ArchiveReplay {
                 "log_min_messages", "warning",
                 "timezone", "UTC"));
     // The archive need not have the history file of the backup's own timeline.
-    var staysOnTimeline =
-        RecoveryRules.timelineOf(route.backup().firstSegment()) == route.timeline();
+    var staysOnTimeline = WalName.timeline(route.backup().firstSegment()) == route.timeline();
     parameters.put(
         "recovery_target_timeline",
         staysOnTimeline ? "current" : Integer.toString(route.timeline()));

@@ -8,10 +8,10 @@ import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.RestoredFiles;
-import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.status.BackupReport;
@@ -120,7 +120,7 @@ public final class ConfigurationBackup {
   }
 
   private Instant began(Subject subject) {
-    var history = host.dataDir().resolve("pg_wal").resolve(TimelineFiles.name(subject.timeline()));
+    var history = host.dataDir().resolve("pg_wal").resolve(WalName.history(subject.timeline()));
     return subject
         .began()
         .flatMap(ScheduledTime::instant)

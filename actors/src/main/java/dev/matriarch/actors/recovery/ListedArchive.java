@@ -1,10 +1,9 @@
 package dev.matriarch.actors.recovery;
 
-import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.protocol.backup.Lineage;
-import dev.matriarch.protocol.backup.RecoveryRules;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.backup.WalArchive;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -45,9 +44,9 @@ final class ListedArchive implements WalArchive {
     top = reader.list(path);
     for (var name : top.descendingKeySet()) {
       if (name.matches("[0-7][0-9A-F]{15}")
-          && !lastSegments.containsKey(RecoveryRules.timelineOf(name))
+          && !lastSegments.containsKey(WalName.timeline(name))
           && !segments(name).isEmpty()) {
-        lastSegments.put(RecoveryRules.timelineOf(name), segments(name).lastKey());
+        lastSegments.put(WalName.timeline(name), segments(name).lastKey());
       }
     }
   }
@@ -89,7 +88,7 @@ final class ListedArchive implements WalArchive {
   public Lineage lineage(int timeline) {
     var history =
         read(
-            TimelineFiles.name(timeline),
+            WalName.history(timeline),
             it -> TimelineHistory.parse(Files.readString(it, StandardCharsets.ISO_8859_1)));
     return new Lineage(
         database.systemIdentifier(),

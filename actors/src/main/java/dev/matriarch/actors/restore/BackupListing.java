@@ -10,6 +10,7 @@ import dev.matriarch.protocol.backup.ArchiveCoverage;
 import dev.matriarch.protocol.backup.ArchiveCoverage.Status;
 import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.Stanza;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.response.BackupCatalog;
 import dev.matriarch.protocol.restore.RestoreRules;
@@ -97,7 +98,7 @@ public record BackupListing(PostgresHost host, NodeView view) {
               Optional.of(backup.summary().type()),
               Optional.of(backup.database().repository()),
               Optional.of(Instant.ofEpochSecond(backup.summary().finishedAt()).toString()),
-              Optional.of(Integer.parseInt(backup.lastSegment(), 0, 8, 16)),
+              Optional.of(WalName.timeline(backup.lastSegment())),
               Optional.of(backup.bytes()),
               text(status.orElse(Status.OTHER_DATA))));
     }

@@ -16,6 +16,7 @@ import dev.matriarch.postgres.file.TimelineNumbers;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.process.PgStart;
 import dev.matriarch.postgres.process.PgStop;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.restore.RestorePlan;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -141,7 +142,7 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
    */
   void releaseTimelines(int used) throws IOException {
     for (var timeline = plan.timeline() + 1; timeline <= used; timeline++) {
-      DurableFiles.delete(path().resolve("pg_wal").resolve("%08X.history".formatted(timeline)));
+      DurableFiles.delete(path().resolve("pg_wal").resolve(WalName.history(timeline)));
     }
   }
 

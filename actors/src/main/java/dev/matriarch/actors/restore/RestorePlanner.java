@@ -11,6 +11,7 @@ import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.backup.StanzaMismatch;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.restore.RestorePlan;
@@ -21,7 +22,6 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -98,7 +98,7 @@ record RestorePlanner(PostgresHost host, NodeView view) {
       PgBackRest pgBackRest, Stanza.Database database, RestoreRules.Timelines timelines) {
     var archived = pgBackRest.archived(database, "");
     for (var timeline = timelines.last(); timeline >= timelines.first(); timeline--) {
-      var file = String.format(Locale.ROOT, "%08X.history", timeline);
+      var file = WalName.history(timeline);
       var history =
           archived.contains(file) ? pgBackRest.history(database, file) : TimelineHistory.EMPTY;
       if (!history.ancestors().isEmpty() || timeline == 1) {

@@ -9,10 +9,10 @@ import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.SettingLookup;
 import dev.matriarch.postgres.data.ArchivedHistory;
-import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -96,12 +96,12 @@ public final class ForeignTimelines implements AutoCloseable {
     if (contested == timeline) {
       return Optional.of(
           "shares its timeline with another server: %s in the WAL archive differs from its own. %s, switch over, and take a new backup"
-              .formatted(TimelineFiles.name(timeline), STOP_THE_WRITER));
+              .formatted(WalName.history(timeline), STOP_THE_WRITER));
     }
     return Optional.ofNullable(found.higher(timeline))
         .map(it ->
             "found another server's %s in the WAL archive, which a recovery to the latest timeline would follow. %s, and switch over to a later timeline"
-                .formatted(TimelineFiles.name(it), STOP_THE_WRITER));
+                .formatted(WalName.history(it), STOP_THE_WRITER));
   }
 
   private void check(Subject current) throws IOException {
@@ -113,8 +113,7 @@ public final class ForeignTimelines implements AutoCloseable {
       highest = Math.max(highest, last);
       if (found.add(last)) {
         LOG.info(
-            "the WAL archive has {}; a promotion will skip that timeline",
-            TimelineFiles.name(last));
+            "the WAL archive has {}; a promotion will skip that timeline", WalName.history(last));
       }
     }
     found.tailSet(last, false).clear();
@@ -127,7 +126,7 @@ public final class ForeignTimelines implements AutoCloseable {
   private void compare(int timeline) throws IOException {
     var archived = read(timeline);
     if (archived.isPresent()) {
-      var file = host.dataDir().resolve("pg_wal").resolve(TimelineFiles.name(timeline));
+      var file = host.dataDir().resolve("pg_wal").resolve(WalName.history(timeline));
       // The archiver may still be writing it.
       if (Files.readString(file, StandardCharsets.ISO_8859_1).startsWith(archived.get())) {
         verified = timeline;

@@ -1,8 +1,8 @@
 package dev.matriarch.postgres.conf;
 
 import dev.matriarch.postgres.file.OwnedFile;
-import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -61,7 +61,7 @@ public final class RestoreCommand {
   }
 
   private static String gapCheck(String command, RestoreLimit.Gap gap) {
-    var fetchChild = expanded(command, Map.of("%f", TimelineFiles.name(gap.child())));
+    var fetchChild = expanded(command, Map.of("%f", WalName.history(gap.child())));
     return "; [ %%f \\< %08X ] || [ %%f \\> %08X ] || { (eval '%s') && rm %%p; } || exit 1"
         .formatted(gap.parent() + 1, gap.child(), fetchChild.replace("'", "'\\''"));
   }
@@ -80,8 +80,7 @@ public final class RestoreCommand {
     return expanded(
         command,
         Map.of(
-            "%f",
-            TimelineFiles.name(timeline), "%p", target.toString(), "%r", NO_SEGMENT, "%%", "%"));
+            "%f", WalName.history(timeline), "%p", target.toString(), "%r", NO_SEGMENT, "%%", "%"));
   }
 
   private static String expanded(String command, Map<String, String> values) {
@@ -111,19 +110,7 @@ public final class RestoreCommand {
                 Locale.ROOT,
                 " %08X????????????????) [ %%f \\< %s ] || exit 1;;",
                 timeline,
-                fileName(timeline, end, segmentBytes))));
+                WalName.segment(timeline, end.bytes(), segmentBytes))));
     return text.toString();
-  }
-
-  /**
-   * The name of the segment that contains {@code lsn} (PostgreSQL documentation, "WAL Internals").
-   */
-  private static String fileName(int timeline, Lsn lsn, long segmentBytes) {
-    return String.format(
-        Locale.ROOT,
-        "%08X%08X%08X",
-        timeline,
-        lsn.bytes() >>> Integer.SIZE,
-        (lsn.bytes() & 0xFFFF_FFFFL) / segmentBytes);
   }
 }

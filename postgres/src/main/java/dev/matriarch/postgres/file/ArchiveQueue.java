@@ -1,6 +1,7 @@
 package dev.matriarch.postgres.file;
 
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
@@ -9,7 +10,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -39,7 +39,7 @@ public record ArchiveQueue(Path dataDir) {
    * @param flushed the end of its WAL at some time before this call
    */
   public ArchiveBacklog backlog(Position flushed, long segmentBytes) throws IOException {
-    var current = segment(flushed.timeline(), flushed.lsn().bytes() / segmentBytes, segmentBytes);
+    var current = WalName.segment(flushed.timeline(), flushed.lsn().bytes(), segmentBytes);
     var deferred = deferred();
     var first =
         Stream.concat(deferred.stream(), names(status(), SEGMENT, READY).stream())
@@ -58,7 +58,7 @@ public record ArchiveQueue(Path dataDir) {
    * @param end of this standby's WAL
    */
   public void markLastSegment(Position end, long segmentBytes) throws IOException {
-    var name = segment(end.timeline(), end.lsn().bytes() / segmentBytes - 1, segmentBytes);
+    var name = WalName.segment(end.timeline(), end.lsn().bytes() - segmentBytes, segmentBytes);
     if (hasNoStatus(name) && !has(name, DEFERRED)) {
       AtomicWriter.at(status().resolve(name + DONE)).ownedBy(FileOwner.like(wal())).createEmpty();
     }
@@ -137,13 +137,13 @@ public record ArchiveQueue(Path dataDir) {
    */
   public boolean queueHistoryFiles(int timeline, Set<Integer> foreign) throws IOException {
     for (var number : foreign) {
-      if (number < timeline && hasNoStatus(history(number))) {
-        AtomicWriter.at(status().resolve(history(number) + DONE))
+      if (number < timeline && hasNoStatus(WalName.history(number))) {
+        AtomicWriter.at(status().resolve(WalName.history(number) + DONE))
             .ownedBy(FileOwner.like(wal()))
             .createEmpty();
       }
     }
-    var current = history(timeline);
+    var current = WalName.history(timeline);
     var isArchived = has(current, DONE);
     return addAll(
         names(wal(), HISTORY, "").stream()
@@ -182,7 +182,7 @@ public record ArchiveQueue(Path dataDir) {
 
   /** Whether files of earlier timelines wait, although the archive has taken this one's history. */
   public boolean hasInheritedFiles(int timeline, ArchiveBacklog backlog) {
-    return has(history(timeline), DONE)
+    return has(WalName.history(timeline), DONE)
         && (isInherited(backlog.firstSegment(), timeline) || !backlog.historyFiles().isEmpty());
   }
 
@@ -216,16 +216,7 @@ public record ArchiveQueue(Path dataDir) {
   }
 
   private static boolean isInherited(String name, int timeline) {
-    return name.compareTo(history(timeline)) < 0;
-  }
-
-  private static String history(int timeline) {
-    return String.format(Locale.ROOT, "%08X.history", timeline);
-  }
-
-  private static String segment(int timeline, long number, long segmentBytes) {
-    var perId = (1L << 32) / segmentBytes;
-    return String.format(Locale.ROOT, "%08X%08X%08X", timeline, number / perId, number % perId);
+    return name.compareTo(WalName.history(timeline)) < 0;
   }
 
   private static String number(String segment) {

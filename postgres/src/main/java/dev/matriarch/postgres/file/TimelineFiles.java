@@ -1,24 +1,20 @@
 package dev.matriarch.postgres.file;
 
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.timeline.Divergence;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.Optional;
 
 /** Reads the timeline history files in {@code pg_wal}. */
 public final class TimelineFiles {
   private TimelineFiles() {}
 
-  public static String name(int timeline) {
-    return String.format(Locale.ROOT, "%08X.history", timeline);
-  }
-
   /** Empty if the file is missing or damaged. */
   public static Optional<TimelineHistory> history(Path dataDir, int timeline) {
-    var file = dataDir.resolve("pg_wal").resolve(name(timeline));
+    var file = dataDir.resolve("pg_wal").resolve(WalName.history(timeline));
     try {
       return Optional.of(TimelineHistory.parse(Files.readString(file)));
     } catch (IOException | IllegalArgumentException _) {
@@ -32,7 +28,7 @@ public final class TimelineFiles {
       return files
           .map(it -> it.getFileName().toString())
           .filter(it -> it.matches("[0-7][0-9A-F]{7}\\.history"))
-          .map(it -> Integer.parseInt(it, 0, 8, 16))
+          .map(WalName::timeline)
           .max(Integer::compare)
           .flatMap(timeline ->
               history(dataDir, timeline).map(it -> new Divergence.LeaderWal(timeline, it)));

@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.file;
 
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -123,7 +124,7 @@ public record TimelineNumbers(Path dataDir, Path controlDir) {
   }
 
   private Path history(int timeline) {
-    return wal().resolve("%08X.history".formatted(timeline));
+    return wal().resolve(WalName.history(timeline));
   }
 
   private Path list() {

@@ -4,6 +4,7 @@ import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.LimitParameters;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -84,9 +85,7 @@ public record ControlData(
 
   /** The name of the WAL file that holds this position on the checkpoint's timeline. */
   public String walFile(long lsn) {
-    return "%08X%08X%08X"
-        .formatted(
-            checkpoint.timeline(), lsn >>> Integer.SIZE, (lsn & 0xFFFF_FFFFL) / walSegmentBytes);
+    return WalName.segment(checkpoint.timeline(), lsn, walSegmentBytes);
   }
 
   /** The result of reading the control file. */

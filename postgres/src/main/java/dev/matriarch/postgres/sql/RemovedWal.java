@@ -5,6 +5,7 @@ import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.timeline.WalGap;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -99,11 +100,7 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
     /** A checkpoint leaves holes: it skips an old segment that is not archived yet. */
     static Retained of(List<String> segments, Lsn position, long segmentBytes) {
       var starts = new TreeSet<Long>();
-      // A name ends with the upper 32 bits of its LSN, and its number within that range.
-      segments.forEach(it ->
-          starts.add(
-              (Long.parseLong(it, 8, 16, 16) << 32)
-                  + Long.parseLong(it, 16, 24, 16) * segmentBytes));
+      segments.forEach(it -> starts.add(WalName.start(it, segmentBytes)));
       var from = position.bytes() / segmentBytes * segmentBytes;
       while (starts.contains(from - segmentBytes)) {
         from -= segmentBytes;

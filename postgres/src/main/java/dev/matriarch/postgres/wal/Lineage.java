@@ -3,6 +3,7 @@ package dev.matriarch.postgres.wal;
 import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.nio.file.Path;
 
@@ -35,6 +36,6 @@ record Lineage(Path dataDir, int segmentBytes, int target, TimelineHistory histo
   }
 
   Path fileOf(int timeline, long lsn) {
-    return dataDir.resolve("pg_wal").resolve(WalFormat.segmentName(timeline, lsn, segmentBytes));
+    return dataDir.resolve("pg_wal").resolve(WalName.segment(timeline, lsn, segmentBytes));
   }
 }

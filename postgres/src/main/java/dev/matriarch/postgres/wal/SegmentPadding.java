@@ -1,6 +1,7 @@
 package dev.matriarch.postgres.wal;
 
 import dev.matriarch.postgres.process.ControlFile;
+import dev.matriarch.protocol.model.WalName;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -23,9 +24,7 @@ public final class SegmentPadding {
     if (format == null) {
       return false;
     }
-    var start =
-        (Long.parseLong(segment, 8, 16, 16) << Integer.SIZE)
-            + Long.parseLong(segment, 16, 24, 16) * format.segmentBytes();
+    var start = WalName.start(segment, format.segmentBytes());
     var page = new byte[format.pageBytes()];
     var zeros = new byte[page.length];
     var isChanged = false;

@@ -2,6 +2,7 @@ package dev.matriarch.postgres.wal;
 
 import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -58,7 +59,7 @@ public record WalCopy(Path dataDir, WalBytes source) {
   /** The newest comes first, so that recovery never targets a timeline in between. */
   private void copyHistories(Position own, int target, int segmentBytes) throws IOException {
     for (var timeline = target; timeline > own.timeline(); timeline--) {
-      var name = WalFormat.historyName(timeline);
+      var name = WalName.history(timeline);
       var content = readAll(name);
       if (timeline == target) {
         var history = TimelineHistory.parse(new String(content, StandardCharsets.UTF_8));

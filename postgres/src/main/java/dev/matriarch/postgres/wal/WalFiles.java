@@ -4,6 +4,7 @@ import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.WalName;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -53,7 +54,7 @@ public record WalFiles(Path dataDir) {
     var path =
         dataDir
             .resolve("pg_wal")
-            .resolve(WalFormat.segmentName(end.timeline(), last, control.walSegmentBytes()));
+            .resolve(WalName.segment(end.timeline(), last, control.walSegmentBytes()));
     var format = WalFormat.of(path, control);
     if (format.isEmpty()) {
       return false;
@@ -71,7 +72,7 @@ public record WalFiles(Path dataDir) {
 
   /** Whether recovery on this timeline finds the history file of a later one. */
   public boolean hasTimelineAfter(int timeline) {
-    return Files.exists(dataDir.resolve("pg_wal").resolve(WalFormat.historyName(timeline + 1)));
+    return Files.exists(dataDir.resolve("pg_wal").resolve(WalName.history(timeline + 1)));
   }
 
   Scan scan(Optional<Position> from) throws IOException {

@@ -6,7 +6,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -38,7 +37,6 @@ record WalFormat(short magic, long systemIdentifier, int segmentBytes, int pageB
   private static final short IS_LONG = 0x2;
   private static final int PAGE_BYTES_MIN = 1 << 10;
   static final int PAGE_BYTES_MAX = 1 << 16;
-  private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
   /** Empty unless {@code segment} begins with a header of this database cluster. */
   static Optional<WalFormat> of(Path segment, ControlData control) throws IOException {
@@ -62,16 +60,6 @@ record WalFormat(short magic, long systemIdentifier, int segmentBytes, int pageB
 
   static ByteBuffer view(byte[] bytes) {
     return ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder());
-  }
-
-  static String historyName(int timeline) {
-    return HEX.toHexDigits(timeline) + ".history";
-  }
-
-  static String segmentName(int timeline, long lsn, int segmentBytes) {
-    return HEX.toHexDigits(timeline)
-        + HEX.toHexDigits((int) (lsn >>> Integer.SIZE))
-        + HEX.toHexDigits((int) ((lsn & 0xFFFF_FFFFL) / segmentBytes));
   }
 
   /**

@@ -8,6 +8,7 @@ import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.wal.WalFiles.Scan;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.ArchiveBacklog;
@@ -93,8 +94,7 @@ public record WalRepair(Path dataDir) {
     for (var file : list(name -> name.matches("[0-9A-F]{24}"))) {
       var name = String.valueOf(file.getFileName());
       var isKnown =
-          Integer.parseInt(name, 0, 8, 16) == timeline
-              || history.forkOf(Integer.parseInt(name, 0, 8, 16)).isPresent();
+          WalName.timeline(name) == timeline || history.forkOf(WalName.timeline(name)).isPresent();
       if (!isKnown) {
         continue;
       }
@@ -167,7 +167,7 @@ public record WalRepair(Path dataDir) {
     var later =
         list(name ->
             WalFormat.FILE_NAME.matcher(name).matches()
-                && Integer.parseInt(name, 0, 8, 16) > position.timeline());
+                && WalName.timeline(name) > position.timeline());
     for (var file : later) {
       setAside(file);
     }

@@ -3,9 +3,9 @@ package dev.matriarch.postgres.conf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.TestInstance;
-import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.io.IOException;
@@ -64,9 +64,9 @@ class RestoreCommandTest {
   })
   void theSearchForTheLatestTimelineEndsOnlyInTheLeadersHistory(
       int timeline, boolean hasLeaders, boolean comes, @TempDir Path archive) throws Exception {
-    Files.writeString(archive.resolve(TimelineFiles.name(timeline)), "");
+    Files.writeString(archive.resolve(WalName.history(timeline)), "");
     if (hasLeaders) {
-      Files.writeString(archive.resolve(TimelineFiles.name(12)), "");
+      Files.writeString(archive.resolve(WalName.history(12)), "");
     }
     var command =
         RestoreCommand.within(

@@ -1,10 +1,10 @@
 package dev.matriarch.protocol.backup;
 
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -87,9 +87,8 @@ public final class BackupRules {
       ArchiveBacklog backlog,
       Function<String, Set<String>> archived) {
     var needed =
-        IntStream.rangeClosed(
-                Integer.parseInt(backup.lastSegment(), 0, 8, 16) + 1, primary.timeline())
-            .mapToObj(it -> String.format(Locale.ROOT, "%08X.history", it))
+        IntStream.rangeClosed(WalName.timeline(backup.lastSegment()) + 1, primary.timeline())
+            .mapToObj(WalName::history)
             .filter(it -> !backlog.historyFiles().contains(it))
             .toList();
     var files = needed.isEmpty() ? Set.<String>of() : archived.apply("");

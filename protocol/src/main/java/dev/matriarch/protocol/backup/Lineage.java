@@ -1,8 +1,8 @@
 package dev.matriarch.protocol.backup;
 
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.timeline.TimelineHistory;
-import java.util.Locale;
 
 /**
  * Identifies a primary's data, and the WAL segments that lead to it.
@@ -18,11 +18,11 @@ public record Lineage(
    */
   public String segment(long number) {
     var owner = history.ancestorAt(new Lsn((number + 1) * segmentBytes - 1)).orElse(timeline);
-    return String.format(Locale.ROOT, "%08X%08X%08X", owner, number / perId(), number % perId());
+    return WalName.segment(owner, number * segmentBytes, segmentBytes);
   }
 
   public long number(String segment) {
-    return Long.parseLong(segment, 8, 16, 16) * perId() + Long.parseLong(segment, 16, 24, 16);
+    return WalName.start(segment, segmentBytes) / segmentBytes;
   }
 
   boolean contains(String segment) {
@@ -32,9 +32,5 @@ public record Lineage(
   boolean matches(Stanza.Database database) {
     return database.systemIdentifier().equals(systemIdentifier)
         && database.major().equals(Integer.toString(major));
-  }
-
-  private long perId() {
-    return (1L << 32) / segmentBytes;
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.backup;
 
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import java.time.Instant;
 import java.util.List;
@@ -73,10 +74,6 @@ public record RecoveryRules(Stanza stanza, WalArchive archive, RecoveryRequest r
         : choice;
   }
 
-  public static int timelineOf(String segment) {
-    return Integer.parseInt(segment, 0, 8, 16);
-  }
-
   private Choice choose() {
     var timelines = archive.timelines();
     if (request.timeline().isPresent()) {
@@ -114,14 +111,14 @@ public record RecoveryRules(Stanza stanza, WalArchive archive, RecoveryRequest r
 
   /** Whether the cluster is known to have been on this timeline before the target. */
   private boolean hadServed(int timeline) {
-    return stanza.backups().stream().anyMatch(it -> timelineOf(it.lastSegment()) == timeline)
+    return stanza.backups().stream().anyMatch(it -> WalName.timeline(it.lastSegment()) == timeline)
         || archive.recordedStart(timeline).filter(request.target()::isAfter).isPresent();
   }
 
   private boolean mayHaveServed(int timeline) {
     return archive
         .recordedStart(timeline)
-        .or(() -> archive.archivedAt("%08X.history".formatted(timeline)))
+        .or(() -> archive.archivedAt(WalName.history(timeline)))
         .map(request.target()::isAfter)
         .orElse(true);
   }

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.restore;
 
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -55,10 +56,7 @@ public final class RestoreTestRules {
    * segment for the end of the WAL, and reports no error.
    */
   public static boolean isComplete(Lsn lastRecord, String firstUnarchived, long segmentBytes) {
-    var end =
-        (Long.parseLong(firstUnarchived, 8, 16, 16) << 32)
-            + Long.parseLong(firstUnarchived, 16, 24, 16) * segmentBytes;
-    return lastRecord.bytes() >= end - segmentBytes;
+    return lastRecord.bytes() >= WalName.start(firstUnarchived, segmentBytes) - segmentBytes;
   }
 
   private static Optional<MemberStatus> leader(NodeView view) {

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.status;
 
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.timeline.TimelineHistory;
@@ -21,7 +22,7 @@ public record ArchiveBacklog(String firstSegment, List<String> historyFiles) {
   }
 
   public boolean beginsBefore(int timeline) {
-    return timelineOf(firstSegment) < timeline;
+    return WalName.timeline(firstSegment) < timeline;
   }
 
   /** The backlog that a standby remembers: that of the most recent primary to report its status. */
@@ -55,14 +56,8 @@ public record ArchiveBacklog(String firstSegment, List<String> historyFiles) {
    * differs between members and must not be archived; the next timeline has its valid part.
    */
   public static boolean isAbandoned(String segment, TimelineHistory history, long segmentBytes) {
-    var end =
-        (Long.parseLong(segment, 8, 16, 16) << 32)
-            + (Long.parseLong(segment, 16, 24, 16) + 1) * segmentBytes;
-    return history.forkOf(timelineOf(segment)).filter(it -> it.bytes() < end).isPresent();
-  }
-
-  private static int timelineOf(String segment) {
-    return Integer.parseUnsignedInt(segment, 0, TIMELINE_DIGITS, 16);
+    var end = WalName.start(segment, segmentBytes) + segmentBytes;
+    return history.forkOf(WalName.timeline(segment)).filter(it -> it.bytes() < end).isPresent();
   }
 
   /**

@@ -21,6 +21,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
+import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -115,16 +116,36 @@ class ArchiveAfterFailoverTest {
       Files.copy(hostA.dataDir().resolve("pg_wal").resolve(name), archive.resolve(name));
       Files.setOwner(archive.resolve(name), Files.getOwner(hostB.dataDir()));
     }
-    var cascaded = hostB.dataDir().resolve("pg_wal").resolve(duplicates.getLast());
-    try (var file = new RandomAccessFile(cascaded.toFile(), "rw")) {
-      file.seek(1 << 20);
-      file.write(Files.readAllBytes(archive.resolve(duplicates.getFirst())), 0, 8192);
-    }
+    addLeftovers(duplicates.getLast());
 
     failOver(2);
 
     awaitArchived(missing);
     assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void anInheritedSegmentIsArchivedWithoutTheLeftoversInItsUnusedPages() throws Exception {
+    var segment = fillSegment();
+    var last = fillSegment();
+    awaitBacklog(segment);
+    awaitReplay();
+    var original = Files.readAllBytes(hostA.dataDir().resolve("pg_wal").resolve(segment));
+    addLeftovers(segment);
+
+    failOver(2);
+
+    awaitArchived(last);
+    assertThat(archive.resolve(segment)).hasBinaryContent(original);
+  }
+
+  /** As on a cascaded standby: a page of other WAL follows the segment switch. */
+  private void addLeftovers(String segment) throws IOException {
+    var path = hostB.dataDir().resolve("pg_wal").resolve(segment);
+    try (var file = new RandomAccessFile(path.toFile(), "rw")) {
+      file.seek(1 << 20);
+      file.write(Files.readAllBytes(path), 0, 8192);
+    }
   }
 
   @Test

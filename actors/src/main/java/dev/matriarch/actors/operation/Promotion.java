@@ -127,8 +127,7 @@ record Promotion(PostgresHost host) {
           backlog,
           node.postgres().standby().map(InstanceStatus.Standby::position),
           order.from(),
-          archiver.segmentBytes(),
-          ArchiveBacklog.isBeingArchived(node.members().all().values()));
+          archiver.segmentBytes());
     }
     note(order.timeline(), node.record().filter(ClusterRecord::isElected).isPresent());
     return new Promote(
@@ -147,18 +146,14 @@ record Promotion(PostgresHost host) {
 
   /** Before the promotion, whose checkpoint removes the segments that count as archived. */
   private void takeOverArchiving(
-      Optional<ArchiveBacklog> backlog,
-      Optional<Position> end,
-      int timeline,
-      long segmentBytes,
-      boolean defers) {
+      Optional<ArchiveBacklog> backlog, Optional<Position> end, int timeline, long segmentBytes) {
     var queue = new ArchiveQueue(host.dataDir());
     try {
       if (end.isPresent()) {
         queue.markLastSegment(end.get(), segmentBytes);
       }
       queue
-          .takeOver(backlog, timeline, segmentBytes, defers)
+          .takeOver(backlog, timeline, segmentBytes)
           .map(
               "the previous primary had not archived %s, and this member had already removed it"
                   ::formatted)

@@ -89,17 +89,16 @@ public record ArchiveQueue(Path dataDir) {
   }
 
   /**
-   * Before a promotion: queues what the previous primary may not have archived. History files only
-   * lose their status here; see {@link #queueHistoryFiles}.
+   * Before a promotion: keeps what the previous primary may not have archived, for {@link
+   * #queueDeferred} and {@link #queueHistoryFiles}. The segments are not queued yet, because their
+   * unused ends have to be cleared first, and clients must not wait for that.
    *
    * @param backlog of the previous primary; empty: not known, so everything is queued
    * @param timeline that this standby is on
-   * @param defers whether the segments wait for {@link #queueDeferred}
    * @return the first segment of the backlog, if this server has already removed it
    */
   public Optional<String> takeOver(
-      Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes, boolean defers)
-      throws IOException {
+      Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes) throws IOException {
     var history = TimelineFiles.history(dataDir, timeline).orElse(TimelineHistory.EMPTY);
     var first = backlog.map(ArchiveBacklog::firstSegment);
     var segments = names(wal(), SEGMENT, "");
@@ -110,7 +109,7 @@ public record ArchiveQueue(Path dataDir) {
     }
     for (var name : ArchiveBacklog.inherited(backlog, segments)) {
       if (has(name, DONE) && !ArchiveBacklog.isAbandoned(name, history, segmentBytes)) {
-        changeStatus(name, DONE, defers ? DEFERRED : READY);
+        changeStatus(name, DONE, DEFERRED);
         changed = true;
       }
     }

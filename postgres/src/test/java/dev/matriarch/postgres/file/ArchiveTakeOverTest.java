@@ -26,7 +26,7 @@ class ArchiveTakeOverTest {
     ", 3"
   })
   void theBacklogCountsOnlyOnATimelineThatTheStandbyHasFollowed(
-      String first, long queued, @TempDir Path data) throws IOException {
+      String first, int queued, @TempDir Path data) throws IOException {
     var status = Files.createDirectories(data.resolve("pg_wal/archive_status"));
     for (var number = 1; number <= 3; number++) {
       var segment = "00000002%016X".formatted(number);
@@ -34,18 +34,14 @@ class ArchiveTakeOverTest {
       Files.createFile(status.resolve(segment + ".done"));
     }
 
+    var queue = new ArchiveQueue(data);
+
     var missing =
-        new ArchiveQueue(data)
-            .takeOver(
-                Optional.ofNullable(first).map(it -> new ArchiveBacklog(it, List.of())),
-                2,
-                16 << 20,
-                false);
+        queue.takeOver(
+            Optional.ofNullable(first).map(it -> new ArchiveBacklog(it, List.of())), 2, 16 << 20);
 
     assertThat(missing).isEmpty();
-    try (var files = Files.list(status)) {
-      assertThat(files.filter(it -> it.toString().endsWith(".ready")).count()).isEqualTo(queued);
-    }
+    assertThat(queue.deferred()).hasSize(queued);
   }
 
   @ParameterizedTest
@@ -59,9 +55,9 @@ class ArchiveTakeOverTest {
       Files.createFile(status.resolve(segment + ".done"));
     }
     var queue = new ArchiveQueue(data);
-    var _ = queue.takeOver(Optional.empty(), 2, 16 << 20, true);
+    var _ = queue.takeOver(Optional.empty(), 2, 16 << 20);
 
-    var _ = queue.takeOver(Optional.of(new ArchiveBacklog(first, List.of())), 2, 16 << 20, true);
+    var _ = queue.takeOver(Optional.of(new ArchiveBacklog(first, List.of())), 2, 16 << 20);
 
     assertThat(queue.backlog(new Position(3, new Lsn(0x4000000)), 16 << 20).firstSegment())
         .isEqualTo(first);
@@ -78,8 +74,9 @@ class ArchiveTakeOverTest {
     var queue = new ArchiveQueue(data);
 
     queue.markLastSegment(new Position(2, new Lsn(end)), 16 << 20);
-    var _ = queue.takeOver(Optional.empty(), 2, 16 << 20, false);
+    var _ = queue.takeOver(Optional.empty(), 2, 16 << 20);
 
+    assertThat(queue.queueDeferred()).isTrue();
     try (var files = Files.list(status)) {
       assertThat(files).containsExactly(status.resolve("000000020000000000000009.ready"));
     }
@@ -98,9 +95,9 @@ class ArchiveTakeOverTest {
       Files.createFile(status.resolve(segment + ".done"));
     }
 
-    var _ = new ArchiveQueue(data).takeOver(Optional.empty(), 2, 16 << 20, false);
+    var _ = new ArchiveQueue(data).takeOver(Optional.empty(), 2, 16 << 20);
 
-    assertThat(complete).allMatch(it -> Files.exists(status.resolve(it + ".ready")));
+    assertThat(complete).allMatch(it -> Files.exists(status.resolve(it + ".deferred")));
     assertThat(abandoned).allMatch(it -> Files.exists(status.resolve(it + ".done")));
   }
 }

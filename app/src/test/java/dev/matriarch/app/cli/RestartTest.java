@@ -234,6 +234,26 @@ final class RestartTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"ready, waiting, false", "ready, ready, true", "waiting, waiting, true"})
+  void theSwitchoverWaitsForTheLogicalSlotsThatWereReady(
+      String before, String after, boolean begins) throws IOException {
+    var slots =
+        """
+        [{"name": "orders", "type": "logical", "plugin": "pgoutput", "state": "STATE",
+          "reason": "no usable copy on db3", "active": true, "ready_on": [], "retained_bytes": {}}]
+        """;
+    try (var agent = agent(Map.of("/slots", slots.replace("STATE", before)))) {
+      agent.after("/restart", Map.of("/slots", slots.replace("STATE", after)));
+
+      var invoked = run(agent, "restart", "--rolling", "--force", "--timeout", "1s");
+
+      assertThat(agent.posted().getLast()).startsWith(begins ? "/switchover" : "/restart");
+      assertThat(invoked.err().contains("slot orders is not ready again: no usable copy on db3"))
+          .isNotEqualTo(begins);
+    }
+  }
+
   @Test
   void aLaterRestartIsLeftToTheMembersWithItsConditions() throws IOException {
     try (var agent = agent(Map.of("/restart", "202 Restart scheduled"))) {

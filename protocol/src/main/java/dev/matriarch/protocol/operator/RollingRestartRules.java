@@ -3,6 +3,8 @@ package dev.matriarch.protocol.operator;
 import dev.matriarch.protocol.postgres.LimitParameters;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
+import dev.matriarch.protocol.response.SlotRow;
+import dev.matriarch.protocol.slot.SlotSummary;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +82,23 @@ public final class RollingRestartRules {
         .or(() ->
             Optional.of("there are fewer synchronous standbys than before the restart")
                 .filter(_ -> synchronous(now) < synchronous(before)));
+  }
+
+  /** Why the switchover has to wait: it is refused while the successor lacks a logical slot. */
+  public static Optional<String> slotsNotRecovered(List<SlotRow> before, List<SlotRow> now) {
+    var wereReady =
+        before.stream()
+            .filter(
+                it -> it.plugin().isPresent() && it.state().equals(SlotSummary.State.READY.text()))
+            .map(SlotRow::name)
+            .toList();
+    return now.stream()
+        .filter(it ->
+            wereReady.contains(it.name()) && it.state().equals(SlotSummary.State.WAITING.text()))
+        .map(it ->
+            "the logical slot %s is not ready again: %s"
+                .formatted(it.name(), it.reason().orElse("")))
+        .findFirst();
   }
 
   private static Optional<String> healthProblem(ClusterReport cluster) {

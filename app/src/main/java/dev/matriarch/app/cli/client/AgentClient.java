@@ -176,12 +176,21 @@ public final class AgentClient implements AutoCloseable {
   public List<SlotRow> slots() {
     members();
     return List.copyOf(known).stream()
-        .flatMap(agent -> getJson(agent, "/slots").stream())
-        .filter(JsonNode::isArray)
+        .flatMap(agent -> slots(agent).stream())
         .findFirst()
-        .map(all -> all.valueStream().map(it -> read(it, SlotRow.class)).toList())
         .orElseThrow(
             () -> new CliFailure("no agent reports replication slots. Upgrade the agents."));
+  }
+
+  /** As this member sees them; none if it does not report them. */
+  public List<SlotRow> slots(ClusterReport.Member member) {
+    return member.knownApiUrl().flatMap(it -> slots(Connection.address(it))).orElse(List.of());
+  }
+
+  private Optional<List<SlotRow>> slots(URI agent) {
+    return getJson(agent, "/slots")
+        .filter(JsonNode::isArray)
+        .map(all -> all.valueStream().map(it -> read(it, SlotRow.class)).toList());
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.operator.RollingRestartRules.Step;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
+import dev.matriarch.protocol.response.SlotRow;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ public final class RollingRestart {
   private final MemberRestart order;
 
   private final ClusterReport before;
+  private final List<SlotRow> slotsBefore;
 
   private RollingRestart(
       AgentClient agents, PrintWriter out, MemberRestart order, ClusterReport cluster) {
@@ -27,6 +29,7 @@ public final class RollingRestart {
     this.out = out;
     this.order = order;
     this.before = cluster;
+    slotsBefore = agents.slots(cluster.leader().orElseThrow());
   }
 
   /**
@@ -122,6 +125,9 @@ public final class RollingRestart {
         "Switching over from the leader "
             + leader.name()
             + (isPrimary ? ", which restarts it" : ""));
+    order
+        .waiting()
+        .until(() -> RollingRestartRules.slotsNotRecovered(slotsBefore, agents.slots(leader)));
     var start = ServerStart.of(agents, leader);
     var reply = agents.post(leader, "/switchover", Map.of("leader", leader.name()));
     if (reply.status() != 200) {

@@ -165,7 +165,9 @@ public record SaveQueue(
 
   private boolean passes(ElectionMessage message, VoterState unsaved, Duration now) {
     if (message instanceof ElectionMessage.PreVote it) {
-      return it.round() == ElectionMessage.PreVote.INQUIRY; // only a sign of life
+      // Only a sign of life. But voters wait for a candidate that sends it, so its disk must first
+      // have shown that it works.
+      return it.round() == ElectionMessage.PreVote.INQUIRY && !savesOwnVote(unsaved);
     }
     if (message instanceof ElectionMessage.Prepare it) {
       // A repeated request does not wait for the candidate's own vote. It binds the candidate to
@@ -175,6 +177,13 @@ public record SaveQueue(
     return keepsLease(unsaved)
         && (message instanceof ElectionMessage.Granted
             || (message instanceof ElectionMessage.Beat && !isStalled(now)));
+  }
+
+  private boolean savesOwnVote(VoterState unsaved) {
+    var ballot = unsaved.promised();
+    return ballot.candidate().equals(unsaved.node())
+        && ballot.heirOf().isEmpty()
+        && !ballot.equals(durable.promised());
   }
 
   private boolean isStalled(Duration now) {

@@ -112,20 +112,18 @@ final class VoterRules {
       // yet: FenceRules.onLocal promises when PostgreSQL is reported as fenced for this ballot.
       turn.fencing = Optional.of(new ElectionState.Fencing(ballot));
       if (!ballot.candidate().equals(turn.self())) {
-        waitForFence(turn, ballot);
+        postponeCampaign(
+            turn,
+            SuccessionRules.voterBackOff(turn, ballot, turn.timing().rankStep().multipliedBy(3)));
       }
     }
   }
 
-  /**
-   * Keeps a node that is about to promise from disrupting that ballot with a campaign of its own.
-   */
-  private static void waitForFence(Transition turn, Ballot ballot) {
+  /** Keeps this node from disrupting another's ballot with a campaign of its own. */
+  private static void postponeCampaign(Transition turn, Duration atLeast) {
     switch (turn.role) {
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
-          backOff(
-              turn,
-              SuccessionRules.voterBackOff(turn, ballot, turn.timing().rankStep().multipliedBy(3)));
+          backOff(turn, atLeast);
       case ElectionRole.Preparing _, ElectionRole.Accepting _, ElectionRole.Leading _ -> {}
     }
   }
@@ -318,10 +316,23 @@ final class VoterRules {
   }
 
   static void onPreVote(Transition turn, ElectionMessage.PreVote preVote) {
+    if (isSavingItsRecord(turn, preVote)) {
+      // A campaign now would force the winner into a re-election, which can outlast its lease.
+      postponeCampaign(turn, turn.timing().resend().multipliedBy(3));
+    }
     turn.send(
         preVote.from(),
         new ElectionMessage.Opinion(
             turn.self(), preVote.round(), !turn.hasLeader(), turn.highestTerm, turn.candidacy()));
+  }
+
+  /** Whether the message is from the candidate that this voter awaits a record from. */
+  private static boolean isSavingItsRecord(Transition turn, ElectionMessage.PreVote preVote) {
+    var promised = turn.voter.promised();
+    return preVote.round() == ElectionMessage.PreVote.INQUIRY
+        && preVote.from().equals(promised.candidate())
+        && preVote.knownTerm() == promised.term()
+        && !promised.equals(turn.voter.version().ballot());
   }
 
   private static void grant(Transition turn, NodeId holder, long ttlMs) {

@@ -260,7 +260,9 @@ final class WinRules {
       ElectionMessage request = new ElectionMessage.Accept(proposal.value());
       if (accepting.purpose() instanceof ElectionRole.Purpose.Inherit) {
         request = new ElectionMessage.Inherit(proposal.value());
-        DetectionRules.inquire(turn); // does not wait for the disk; see SuccessionRules.onPreVote
+      }
+      if (!(accepting.purpose() instanceof ElectionRole.Purpose.Caretaker)) {
+        DetectionRules.inquire(turn); // keeps the others waiting while the record is being saved
       }
       turn.role =
           new ElectionRole.Accepting(

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
+import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
@@ -85,6 +86,32 @@ class SaveQueueTest {
         .isEmpty();
     assertThat(candidate.sendsOnceSaved()).noneMatch(ElectionMessage.Accept.class::isInstance);
     assertThat(candidate.sendsOnceSaved()).hasAtLeastOneElementOfType(ElectionMessage.Accept.class);
+  }
+
+  @Test
+  void aCandidateKeepsItsVotersWaitingOnlyOnceItsDiskHasSavedItsVote() {
+    var candidate = new Member(Bench.following(B));
+    candidate.sendsAfter(Bench::stands);
+    candidate.sendsAfter(it -> it.hears(Bench.promise(C, it.ballot(), Optional.empty())));
+    assertThat(candidate.sendsAfter(it -> it.ticksAfter(250))).isEmpty();
+
+    candidate.sendsOnceSaved();
+
+    assertThat(candidate.sendsAfter(it -> it.ticksAfter(250)))
+        .containsOnly(new ElectionMessage.PreVote(Bench.A, ElectionMessage.PreVote.INQUIRY, 6));
+  }
+
+  @Test
+  void aVoterDoesNotCampaignWhileItsCandidateIsSavingTheRecord() {
+    var voter = Bench.following(B).stands();
+    voter.hears(new ElectionMessage.Prepare(ballot(7, C), Optional.empty(), false, false, false));
+
+    for (var i = 0; i < 25; i++) {
+      voter.hears(new ElectionMessage.PreVote(C, ElectionMessage.PreVote.INQUIRY, 7));
+      assertThat(voter.ticksAfter(200).state.role()).isInstanceOf(ElectionRole.Idle.class);
+    }
+
+    assertThat(voter.ticksAfter(800).state.role()).isInstanceOf(ElectionRole.PreVoting.class);
   }
 
   @Test

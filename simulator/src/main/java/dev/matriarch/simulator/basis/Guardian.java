@@ -19,6 +19,9 @@ public final class Guardian {
     /** Whether it runs, and is not being stopped yet. */
     boolean isStoppable();
 
+    /** Whether a fault keeps the signals from taking effect. They stay pending. */
+    boolean ignoresSignals();
+
     void stop();
   }
 
@@ -78,7 +81,9 @@ public final class Guardian {
     var left = server.clock().untilUs(deadline.get().minus(margin), time.nowUs());
     if (left <= 0) {
       looking = false;
-      if (server.isStoppable()) {
+      if (server.isStoppable() && server.ignoresSignals()) {
+        time.after(POLL_EVERY_US, () -> look(thisWatch));
+      } else if (server.isStoppable()) {
         server.stop();
       }
       return;

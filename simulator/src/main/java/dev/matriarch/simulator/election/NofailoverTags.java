@@ -1,6 +1,7 @@
 package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.MajorityRecovery;
 
 /**
  * The operator's remedy for {@code nofailover} after the faults. While there is no primary, the tag
@@ -49,9 +50,12 @@ record NofailoverTags(ElectionWorld world) {
   }
 
   /**
-   * Until it knows the system identifier, an agent takes its data for possibly another cluster's.
+   * Until it knows the system identifier, an agent takes its data for possibly another cluster's. A
+   * member that {@code recover-majority} has declared lost must first rejoin under a leader.
    */
   private boolean isCandidate(ElectionHost host) {
+    var recoveries =
+        MajorityRecovery.count(world.referee.newestChosen().map(ClusterRecord::term).orElse(0L));
     return host.fileTags.mayLead()
         && !host.postgres.foreign
         && !host.postgres.disowned
@@ -59,6 +63,7 @@ record NofailoverTags(ElectionWorld world) {
         && host.disk
             .record()
             .filter(it -> !it.memberList().hasRemoved(host.id)) // it may have missed its return
+            .filter(it -> MajorityRecovery.count(it.term()) >= recoveries)
             .filter(it -> !isIdentified() || it.systemIdentifier().isPresent())
             .isPresent();
   }

@@ -71,7 +71,12 @@ public abstract class Host {
 
     @Override
     public boolean isStoppable() {
-      return postgres.runs() && !postgres.stopping && !ignoresLeaseEnd();
+      return postgres.runs() && !postgres.stopping;
+    }
+
+    @Override
+    public boolean ignoresSignals() {
+      return ignoresLeaseEnd();
     }
 
     @Override

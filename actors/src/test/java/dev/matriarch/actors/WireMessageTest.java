@@ -374,6 +374,7 @@ class WireMessageTest {
         new ElectionMessage.Beat(A, Version.NONE, 1, 5_000, Optional.empty(), true),
         new ElectionMessage.Granted(B, STORE, BALLOT, 1, VERSION, true),
         new ElectionMessage.PreVote(B, 2, 9),
+        new ElectionMessage.PreVote(B, 0, 9, true),
         new ElectionMessage.Opinion(B, 2, true, 9, candidacy),
         new ElectionMessage.Prepare(BALLOT, Optional.empty(), false),
         new ElectionMessage.Promise(

@@ -133,7 +133,11 @@ final class DetectionRules {
 
   static void inquire(Transition turn) {
     var inquiry =
-        new ElectionMessage.PreVote(turn.self(), ElectionMessage.PreVote.INQUIRY, turn.highestTerm);
+        new ElectionMessage.PreVote(
+            turn.self(),
+            ElectionMessage.PreVote.INQUIRY,
+            turn.highestTerm,
+            turn.role instanceof ElectionRole.Accepting);
     turn.allNodes().stream()
         .filter(it -> !it.equals(turn.self()))
         .forEach(it -> turn.send(it, inquiry));

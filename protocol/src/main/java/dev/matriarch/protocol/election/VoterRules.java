@@ -329,7 +329,7 @@ final class VoterRules {
   /** Whether the message is from the candidate that this voter awaits a record from. */
   private static boolean isSavingItsRecord(Transition turn, ElectionMessage.PreVote preVote) {
     var promised = turn.voter.promised();
-    return preVote.round() == ElectionMessage.PreVote.INQUIRY
+    return preVote.proposing()
         && preVote.from().equals(promised.candidate())
         && preVote.knownTerm() == promised.term()
         && !promised.equals(turn.voter.version().ballot());

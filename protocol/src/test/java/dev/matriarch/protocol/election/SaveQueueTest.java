@@ -98,7 +98,7 @@ class SaveQueueTest {
     candidate.sendsOnceSaved();
 
     assertThat(candidate.sendsAfter(it -> it.ticksAfter(250)))
-        .containsOnly(new ElectionMessage.PreVote(Bench.A, ElectionMessage.PreVote.INQUIRY, 6));
+        .containsOnly(new ElectionMessage.PreVote(Bench.A, ElectionMessage.PreVote.INQUIRY, 6, true));
   }
 
   @Test
@@ -107,11 +107,24 @@ class SaveQueueTest {
     voter.hears(new ElectionMessage.Prepare(ballot(7, C), Optional.empty(), false, false, false));
 
     for (var i = 0; i < 25; i++) {
-      voter.hears(new ElectionMessage.PreVote(C, ElectionMessage.PreVote.INQUIRY, 7));
+      voter.hears(new ElectionMessage.PreVote(C, ElectionMessage.PreVote.INQUIRY, 7, true));
       assertThat(voter.ticksAfter(200).state.role()).isInstanceOf(ElectionRole.Idle.class);
     }
 
     assertThat(voter.ticksAfter(800).state.role()).isInstanceOf(ElectionRole.PreVoting.class);
+  }
+
+  @Test
+  void aVoterDoesNotWaitForACandidateThatHasWithdrawn() {
+    var voter = Bench.following(B).stands();
+    voter.hears(new ElectionMessage.Prepare(ballot(7, C), Optional.empty(), false, false, false));
+
+    for (var i = 0; i < 10 && voter.state.role() instanceof ElectionRole.Idle; i++) {
+      voter.hears(new ElectionMessage.PreVote(C, ElectionMessage.PreVote.INQUIRY, 7));
+      voter.ticksAfter(200);
+    }
+
+    assertThat(voter.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
   }
 
   @Test

@@ -69,6 +69,7 @@ final class ScenarioVerbs {
             new Verb("synchronise COPIES of NODES", it -> synchronise(it.group(1), it.group(2))),
             new Verb("nofailover NODE", it -> host(it).tag("nofailover", true)),
             new Verb("failover NODE", it -> host(it).tag("nofailover", false)),
+            new Verb("disk slow NODE TIME", it -> host(it).saveUs = time(it, 2)),
             new Verb("fence slow NODE TIME", it -> host(it).fenceMinUs = time(it, 2)));
   }
 

@@ -85,10 +85,23 @@ public sealed interface ElectionMessage {
     }
   }
 
-  /** Asks whether the receiver has also lost the leader. The reply binds no voter. */
-  record PreVote(NodeId from, long round, long knownTerm) implements ElectionMessage {
-    /** As {@code round}: the sender is not campaigning, and only checks who is reachable. */
+  /**
+   * Asks whether the receiver has also lost the leader. The reply binds no voter.
+   *
+   * @param proposing whether the sender has its votes, and is proposing its first record
+   */
+  record PreVote(
+      NodeId from,
+      long round,
+      long knownTerm,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean proposing)
+      implements ElectionMessage {
+    /** As {@code round}: the sender asks for no pre-vote, and only checks who is reachable. */
     public static final long INQUIRY = 0;
+
+    public PreVote(NodeId from, long round, long knownTerm) {
+      this(from, round, knownTerm, false);
+    }
   }
 
   /**

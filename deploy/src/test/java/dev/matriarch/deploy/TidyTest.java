@@ -31,6 +31,7 @@ class TidyTest {
   private static final Pattern LINK = Pattern.compile("\\[[^\\]\\[]*\\]\\(([^)\\s]+)\\)");
   private static final Pattern FENCE = Pattern.compile("(?ms)^ *```.*?^ *```");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.*)$");
+  private static final Pattern TEST_CLASS = Pattern.compile("\\b[A-Z]\\w+Test\\b");
 
   private static final Pattern WORD = Pattern.compile("\\S+");
   private static final long MANUAL_WORDS_MAX = 52_000;
@@ -87,6 +88,17 @@ class TidyTest {
       }
     }
     assertThat(broken).isEmpty();
+  }
+
+  @Test
+  void testsThatDocumentsNameExist() {
+    var names = sources().stream().map(it -> String.valueOf(it.getFileName())).toList();
+    var named =
+        files().stream()
+            .filter(it -> name(it).endsWith(".md"))
+            .flatMap(it -> TEST_CLASS.matcher(prose(it)).results())
+            .map(it -> it.group() + ".java");
+    assertThat(named).isNotEmpty().isSubsetOf(names);
   }
 
   @Test

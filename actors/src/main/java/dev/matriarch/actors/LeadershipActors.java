@@ -116,7 +116,7 @@ record LeadershipActors(
    *
    * @param renew restarts the actor system; takes the reason
    */
-  static LeadershipActors withStore(
+  static LeadershipActors withEtcd(
       ActorContext<?> context,
       AgentSettings settings,
       AddressBook book,

@@ -173,7 +173,7 @@ public final class Node {
         parts
             .store()
             .map(it ->
-                LeadershipActors.withStore(context, settings, book, listeners, access, it, renew))
+                LeadershipActors.withEtcd(context, settings, book, listeners, access, it, renew))
             .orElseGet(() -> LeadershipActors.withElection(context, settings, book, listeners));
     var election = leadership.requests();
     joiner = context.spawn(Joiner.create(self, book, renew), "joiner");

@@ -23,7 +23,7 @@ import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupInspection;
 import dev.matriarch.protocol.operator.request.BackupRequest;
-import dev.matriarch.protocol.operator.request.LeaveStoreRequest;
+import dev.matriarch.protocol.operator.request.LeaveEtcdRequest;
 import dev.matriarch.protocol.operator.request.MemberRequest;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
@@ -259,11 +259,11 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
           records.remove(member, patience(), replyTo::tell);
       case Ask(MemberRequest request, var replyTo) ->
           records.change(request, patience(), replyTo::tell);
-      case Ask(LeaveStoreRequest(var begins), var replyTo) ->
+      case Ask(LeaveEtcdRequest(var begins), var replyTo) ->
           with.store()
               .ifPresentOrElse(
                   it -> it.tell(new EtcdMigration.Leave(begins, replyTo)),
-                  () -> replyTo.tell(OperatorAnswer.withoutStore()));
+                  () -> replyTo.tell(OperatorAnswer.withoutEtcd()));
       case ForwardedSettings(var id, var from, var request) ->
           records.configure(request, answer -> answer(from, id, answer));
       case ForwardedSchedule(var id, var from, var request) ->
@@ -396,7 +396,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       replyTo.tell(OperatorAnswer.noLeader());
       return;
     }
-    if (leader.filter(it -> !it.equals(with.self())).isPresent() && isByStore()) {
+    if (leader.filter(it -> !it.equals(with.self())).isPresent() && usesEtcd()) {
       with.store().orElseThrow().tell(new EtcdMigration.RequestSwitchover(request));
       carryOut(request, true, replyTo::tell);
       return;
@@ -413,7 +413,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   }
 
   /** Whether requests reach the leader through etcd. That leader may run Patroni. */
-  private boolean isByStore() {
+  private boolean usesEtcd() {
     return with.store().isPresent()
         && view().flatMap(NodeView::record).filter(ClusterRecord::isElected).isEmpty();
   }

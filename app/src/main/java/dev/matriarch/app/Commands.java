@@ -4,7 +4,7 @@ import dev.matriarch.app.cli.EventsCommand;
 import dev.matriarch.app.cli.ExplainCommand;
 import dev.matriarch.app.cli.FlushCommand;
 import dev.matriarch.app.cli.HistoryCommand;
-import dev.matriarch.app.cli.LeaveStoreCommand;
+import dev.matriarch.app.cli.LeaveEtcdCommand;
 import dev.matriarch.app.cli.ListCommand;
 import dev.matriarch.app.cli.QueryCommand;
 import dev.matriarch.app.cli.ReinitCommand;
@@ -107,7 +107,7 @@ final class Commands {
               "Migrate",
               new Entry(PromoteClusterCommand.class, "Promote a standby cluster"),
               new Entry(DemoteClusterCommand.class, "Turn the cluster into a standby cluster"),
-              new Entry(LeaveStoreCommand.class, "Switch from etcd to the built-in election")),
+              new Entry(LeaveEtcdCommand.class, "Switch from etcd to the built-in election")),
           group(
               "Other",
               new Entry(HelpCommand.class, "Show the options and examples of a command"),

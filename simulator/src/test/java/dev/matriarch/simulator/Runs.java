@@ -57,7 +57,7 @@ public final class Runs {
   public static Marks withEtcd(LongStream seeds) {
     return passing(
         seeds,
-        "matriarch simulate --store",
+        "matriarch simulate --etcd",
         seed -> SimulationRun.withEtcd(seed, Optional.empty(), Optional.empty()));
   }
 

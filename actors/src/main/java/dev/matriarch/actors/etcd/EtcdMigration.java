@@ -185,7 +185,7 @@ public final class EtcdMigration extends AbstractBehavior<EtcdMigration.Command>
     switch (command) {
       case Begin begin -> with = Optional.of(begin);
       case Leave(var begins, var replyTo) when begins && !state.hasLeft() ->
-          toStore(new EtcdElection.PrepareLeaving(replyTo));
+          toEtcd(new EtcdElection.PrepareLeaving(replyTo));
       case Leave(var begins, var replyTo) -> replyTo.tell(answer(begins));
       case BeginLeaving(var store, var replyTo) -> {
         take(new LeavingInput.EtcdStateChanged(now(), store));
@@ -195,21 +195,21 @@ public final class EtcdMigration extends AbstractBehavior<EtcdMigration.Command>
       case EtcdState(var store) -> take(new LeavingInput.EtcdStateChanged(now(), store));
       case EtcdLeadership(var view) -> take(new LeavingInput.EtcdViewChanged(now(), view));
       case Requested(LeadershipRequest.Report report) -> {
-        toStore(new EtcdElection.Requested(report));
+        toEtcd(new EtcdElection.Requested(report));
         take(new LeavingInput.LocalChanged(now(), report.local()));
       }
       case Requested(var request) ->
           activeElection()
               .ifPresentOrElse(
                   it -> it.requests().tell(request),
-                  () -> toStore(new EtcdElection.Requested(request)));
+                  () -> toEtcd(new EtcdElection.Requested(request)));
       case Publish(var status) -> {
-        toStore(new EtcdElection.Publish(status));
+        toEtcd(new EtcdElection.Publish(status));
         with.flatMap(Begin::election).ifPresent(it -> it.members().publish(status));
       }
       case ForgetAfter(var silence) ->
           with.flatMap(Begin::election).ifPresent(it -> it.members().forgetAfter(silence));
-      case RequestSwitchover(var request) -> toStore(new EtcdElection.RequestSwitchover(request));
+      case RequestSwitchover(var request) -> toEtcd(new EtcdElection.RequestSwitchover(request));
       case EtcdWon(var failover) when !state.hasLeft() -> listeners.failovers().accept(failover);
       case ElectionWon(var failover) when state.hasLeft() -> listeners.failovers().accept(failover);
       case EtcdMembers(var all) when !state.hasLeft() -> listeners.members().accept(all);
@@ -227,7 +227,7 @@ public final class EtcdMigration extends AbstractBehavior<EtcdMigration.Command>
     return with.filter(_ -> state.hasLeft()).flatMap(Begin::election);
   }
 
-  private void toStore(EtcdElection.Command message) {
+  private void toEtcd(EtcdElection.Command message) {
     with.filter(_ -> !state.hasLeft()).ifPresent(it -> it.store().tell(message));
   }
 
@@ -265,7 +265,7 @@ public final class EtcdMigration extends AbstractBehavior<EtcdMigration.Command>
   private void perform(LeavingEffect effect) {
     switch (effect) {
       case LeavingEffect.Show(var view) -> listeners.leadership().accept(view);
-      case LeavingEffect.Write(var write) -> toStore(new EtcdElection.Write(write));
+      case LeavingEffect.Write(var write) -> toEtcd(new EtcdElection.Write(write));
       case LeavingEffect.BootstrapWith(var bootstrap) ->
           with.flatMap(Begin::election).ifPresent(it -> it.bootstrapWith(bootstrap));
       case LeavingEffect.ReportLocal(var local) ->

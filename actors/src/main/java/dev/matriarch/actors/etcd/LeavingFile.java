@@ -119,11 +119,11 @@ public final class LeavingFile {
    * Deletes the voter state of an attempt that is not known to have succeeded. A later election
    * would take its record for the newest. Must not be called while the election is running.
    *
-   * @param byStore whether the configuration file selects etcd
+   * @param withEtcd whether the configuration file selects etcd
    */
-  public void discardFailedAttempt(boolean byStore) throws IOException {
+  public void discardFailedAttempt(boolean withEtcd) throws IOException {
     var json = json();
-    if (json.isPresent() && (isCalledOff(json.get()) || (!byStore && !parse(json.get()).left()))) {
+    if (json.isPresent() && (isCalledOff(json.get()) || (!withEtcd && !parse(json.get()).left()))) {
       disk.deleteIfExists(voter);
       disk.deleteIfExists(path);
     }

@@ -77,7 +77,7 @@ public final class SimulateCommand implements Callable<Integer> {
       names = "--minutes",
       paramLabel = "N",
       description =
-          "Run for N minutes: half with the built-in election and half with etcd, or with --store"
+          "Run for N minutes: half with the built-in election and half with etcd, or with --etcd"
               + " only with etcd.")
   private Optional<Integer> minutes = Optional.empty();
 
@@ -97,11 +97,16 @@ public final class SimulateCommand implements Callable<Integer> {
   private Optional<String> without = Optional.empty();
 
   @Option(
-      names = "--store",
+      names = "--etcd",
       description =
-          "Simulate clusters that keep the leader lease in a DCS such as etcd. These have their own"
-              + " rules.")
-  private boolean store;
+          "Simulate clusters that keep the leader lease in etcd. These have their own rules.")
+  private boolean withEtcd;
+
+  /** The name of {@code --etcd} up to version 0.4.0. */
+  @Option(names = "--store", hidden = true)
+  void setStore(boolean isSet) {
+    withEtcd |= isSet;
+  }
 
   @Option(names = "--list-rules", description = "List the rules that --without can disable.")
   private boolean listRules;
@@ -118,19 +123,19 @@ public final class SimulateCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     var out = spec.commandLine().getOut();
     if (listRules) {
-      Simulated.rules(store).forEach(it -> out.println(line(it)));
+      Simulated.rules(withEtcd).forEach(it -> out.println(line(it)));
       return 0;
     }
     check();
     var rule = without.map(this::rule);
-    var cluster = rule.map(Simulated.Rule::without).orElseGet(() -> Simulated.of(store));
+    var cluster = rule.map(Simulated.Rule::without).orElseGet(() -> Simulated.of(withEtcd));
     if (trace) {
       return status(traceSeed(out, cluster));
     }
     if (minutes.isPresent()) {
       // A disabled rule belongs to one kind of cluster.
       var clusters =
-          store || rule.isPresent() ? List.of(cluster) : List.of(cluster, Simulated.of(true));
+          withEtcd || rule.isPresent() ? List.of(cluster) : List.of(cluster, Simulated.of(true));
       return status(explore(out, clusters, Duration.ofMinutes(minutes.get())));
     }
     var many = seeds.orElse(rule.isPresent() ? SEEDS_WITHOUT_A_RULE : SEEDS);
@@ -210,7 +215,7 @@ public final class SimulateCommand implements Callable<Integer> {
   }
 
   private Simulated.Rule rule(String name) {
-    return Simulated.rules(store).stream()
+    return Simulated.rules(withEtcd).stream()
         .filter(it -> it.name().equals(name))
         .findFirst()
         .orElseThrow(() ->
@@ -219,7 +224,7 @@ public final class SimulateCommand implements Callable<Integer> {
                 "unknown rule '%s'. Rules: %s"
                     .formatted(
                         name,
-                        Simulated.rules(store).stream()
+                        Simulated.rules(withEtcd).stream()
                             .map(Simulated.Rule::name)
                             .collect(Collectors.joining(", ")))));
   }
@@ -258,7 +263,7 @@ public final class SimulateCommand implements Callable<Integer> {
   private String command(Simulated cluster, long failed) {
     return "matriarch simulate%s --seed %d --trace%s"
         .formatted(
-            cluster instanceof Simulated.WithEtcd ? " --store" : "",
+            cluster instanceof Simulated.WithEtcd ? " --etcd" : "",
             failed,
             without.map(it -> " --without " + it).orElse(""));
   }

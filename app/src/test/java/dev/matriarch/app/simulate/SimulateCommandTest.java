@@ -73,7 +73,7 @@ final class SimulateCommandTest {
             "--minutes", "60", "--seed", "20", "--store", "--without", "bootstrap-position");
 
     assertThat(ran.out())
-        .containsPattern("to replay it: matriarch simulate --store --seed \\d+ --trace")
+        .containsPattern("to replay it: matriarch simulate --etcd --seed \\d+ --trace")
         .doesNotContain("built-in election");
   }
 
@@ -244,13 +244,13 @@ final class SimulateCommandTest {
 
   @Test
   void clustersWithAStoreAreWalkedToo() {
-    assertThat(simulate("--store", "--seeds", "3").out()).contains("3 seeds, ").contains("elected");
-    assertThat(simulate("--store", "--list-rules").out()).contains("heirs-wait");
+    assertThat(simulate("--etcd", "--seeds", "3").out()).contains("3 seeds, ").contains("elected");
+    assertThat(simulate("--etcd", "--list-rules").out()).contains("heirs-wait");
 
-    var told = simulate("--store", "--seed", "0", "--trace");
+    var told = simulate("--etcd", "--seed", "0", "--trace");
     assertThat(told.status()).isZero();
     assertThat(told.out()).contains("is elected for timeline 1");
-    assertThat(simulate("--store", "--without", "majority").err())
+    assertThat(simulate("--etcd", "--without", "majority").err())
         .contains("unknown rule 'majority'. Rules: renewal-confirmed,");
   }
 

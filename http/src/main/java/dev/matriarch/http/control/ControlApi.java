@@ -11,7 +11,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupInspection;
-import dev.matriarch.protocol.operator.request.LeaveStoreRequest;
+import dev.matriarch.protocol.operator.request.LeaveEtcdRequest;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
 import dev.matriarch.protocol.operator.request.RemovalRequest;
@@ -58,14 +58,14 @@ public record ControlApi(AgentAccess sources) {
   private static final String RELOAD = "/reload";
   public static final String FAILSAFE = "/failsafe";
   private static final String CHECK_SOURCE = "/check-source";
-  private static final String LEAVE_STORE = "/leave-store";
+  private static final String LEAVE_ETCD = "/leave-store";
 
   /** Whether this class handles the request. All other requests are read-only. */
   public boolean handles(String method, String path) {
     return switch (path) {
       case ACCEPT_DATA, RESTORE, UPGRADE -> method.equals("POST");
       case SWITCHOVER, RESTART -> method.equals("POST") || method.equals("DELETE");
-      case FAILOVER, REINITIALIZE, RELOAD, REMOVE, RESTART_AGENT, LEAVE_STORE ->
+      case FAILOVER, REINITIALIZE, RELOAD, REMOVE, RESTART_AGENT, LEAVE_ETCD ->
           method.equals("POST");
       // Read-only, but protected: they reveal weaknesses of the host, or connect to another host.
       case DOCTOR, CHECK_SOURCE, LIST_BACKUPS -> method.equals("POST");
@@ -141,7 +141,7 @@ public record ControlApi(AgentAccess sources) {
     if (path.equals(RESTART_AGENT)) {
       return sources.restart().get().thenApply(ControlApi::scheduled);
     }
-    var optional = Set.of(RESTART, REINITIALIZE, LEAVE_STORE, BACKUP).contains(path);
+    var optional = Set.of(RESTART, REINITIALIZE, LEAVE_ETCD, BACKUP).contains(path);
     return switch (RequestJson.read(optional && body.isBlank() ? "{}" : body)) {
       case RequestJson.Refused(var why) -> now(Answer.text(400, why));
       case RequestJson.Read(var json) -> answer(method, path, Query.parse(rawQuery), json);
@@ -175,9 +175,9 @@ public record ControlApi(AgentAccess sources) {
                   json.path("details").asBoolean(),
                   json.path("delta").booleanValue()),
               ControlApi::doneOr503);
-      case LEAVE_STORE ->
+      case LEAVE_ETCD ->
           ask(
-              new LeaveStoreRequest(!json.path("progress").asBoolean()),
+              new LeaveEtcdRequest(!json.path("progress").asBoolean()),
               it -> Answer.text(status(it.result()), it.text()));
       case ACCEPT_DATA ->
           switch (AcceptDataBody.read(json)) {

@@ -51,7 +51,7 @@ public record OperatorAnswer(Result result, String text, Optional<String> code) 
     return notPossible("leader name does not match");
   }
 
-  public static OperatorAnswer withoutStore() {
+  public static OperatorAnswer withoutEtcd() {
     return new OperatorAnswer(Result.DONE, "the members elect their leader");
   }
 

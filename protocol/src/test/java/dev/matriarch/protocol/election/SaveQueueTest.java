@@ -98,7 +98,8 @@ class SaveQueueTest {
     candidate.sendsOnceSaved();
 
     assertThat(candidate.sendsAfter(it -> it.ticksAfter(250)))
-        .containsOnly(new ElectionMessage.PreVote(Bench.A, ElectionMessage.PreVote.INQUIRY, 6, true));
+        .containsOnly(
+            new ElectionMessage.PreVote(Bench.A, ElectionMessage.PreVote.INQUIRY, 6, true));
   }
 
   @Test

@@ -39,7 +39,7 @@ class ConfigureRulesTest extends HaPolicySpace {
   private static Decision duringAFence(ViewBuilder view, FenceState state) {
     var ballot = new Ballot(6, OTHER, StoreId.UNKNOWN);
     view.orders = new ElectionOrders(Optional.of(ballot), Optional.empty(), Optional.empty());
-    view.sealed = state;
+    view.fenceState = state;
     return HaPolicy.decide(view.build());
   }
 

@@ -39,14 +39,14 @@ class FollowerRulesTest extends HaPolicySpace {
 
   @Test
   void aStandbyWhoseWalTheLeaderHasFollowsAtOnce() {
-    var view = sealedAt(FORK, TIMELINE - 1);
+    var view = fencedAt(FORK, TIMELINE - 1);
     view.leaderReady = false;
     assertThat(HaPolicy.decide(view.build())).isEqualTo(FOLLOW);
   }
 
   @Test
   void aStandbyDoesNotFollowALeaderThatMayStillServeAPartialRecord() {
-    var view = sealedAt(FORK, TIMELINE - 1);
+    var view = fencedAt(FORK, TIMELINE - 1);
     view.leaderReady = false;
     view.orders =
         new ElectionOrders(
@@ -56,7 +56,7 @@ class FollowerRulesTest extends HaPolicySpace {
 
   @Test
   void walThatTheLeaderMayLackIsComparedBeforeTheStandbyFollows() {
-    var view = sealedAt(FORK + 1, TIMELINE - 1);
+    var view = fencedAt(FORK + 1, TIMELINE - 1);
     view.leaderReady = false;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
     view.leaderReady = true;
@@ -71,9 +71,9 @@ class FollowerRulesTest extends HaPolicySpace {
 
   @Test
   void walOnATimelineThatTheRecordLacksIsCompared() {
-    assertThat(HaPolicy.decide(sealedAt(1, TIMELINE - 2).build()))
+    assertThat(HaPolicy.decide(fencedAt(1, TIMELINE - 2).build()))
         .isInstanceOf(Decision.CompareWal.class);
-    assertThat(HaPolicy.decide(sealedAt(1, TIMELINE + 1).build()))
+    assertThat(HaPolicy.decide(fencedAt(1, TIMELINE + 1).build()))
         .isInstanceOf(Decision.CompareWal.class);
   }
 
@@ -112,7 +112,7 @@ class FollowerRulesTest extends HaPolicySpace {
             starting,
             standbyAt(FORK, TIMELINE - 1).build().lease(),
             new HaView.GuardianDeadline.None());
-    view.sealed = HaView.FenceState.CLOSED;
+    view.fenceState = HaView.FenceState.CLOSED;
     assertThat(HaPolicy.decide(view.build()))
         .isEqualTo(new Decision.Follow(OTHER, false, "b is the leader"));
   }
@@ -124,17 +124,17 @@ class FollowerRulesTest extends HaPolicySpace {
             new Instance.Unresponsive(Optional.of(OURS), false, Duration.ofHours(1)),
             standbyAt(FORK, TIMELINE - 1).build().lease(),
             new HaView.GuardianDeadline.None());
-    view.sealed = HaView.FenceState.CLOSED;
+    view.fenceState = HaView.FenceState.CLOSED;
     assertThat(HaPolicy.decide(view.build()))
         .isEqualTo(new Decision.Follow(OTHER, false, "b is the leader"));
-    view.sealed = HaView.FenceState.OPEN;
+    view.fenceState = HaView.FenceState.OPEN;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
   }
 
   @Test
   void aFencedStandbyIsMeasuredBeforeItFollows() {
     var view = standbyAt(FORK, TIMELINE - 1);
-    view.sealed = HaView.FenceState.CLOSED;
+    view.fenceState = HaView.FenceState.CLOSED;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
   }
 
@@ -231,9 +231,9 @@ class FollowerRulesTest extends HaPolicySpace {
     return HaPolicy.decide(view.build());
   }
 
-  private static ViewBuilder sealedAt(long lsn, int timeline) {
+  private static ViewBuilder fencedAt(long lsn, int timeline) {
     var view = standbyAt(lsn, timeline);
-    view.sealed = HaView.FenceState.MEASURED;
+    view.fenceState = HaView.FenceState.MEASURED;
     return view;
   }
 

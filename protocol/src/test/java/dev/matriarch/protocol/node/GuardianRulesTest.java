@@ -101,9 +101,9 @@ class GuardianRulesTest {
   void aLeaseInEtcdNeverOutlastsTheDeadline() {
     var until = Duration.ofSeconds(100);
     var alone = Optional.of(new SyncSet(Set.of(Incarnation.ofMember(HaPolicySpace.ME)), 1));
-    var byStore = mine(until, alone, VoterSet.withUnknownStores(Set.of()));
+    var withEtcd = mine(until, alone, VoterSet.withUnknownStores(Set.of()));
 
-    assertThat(GuardianRules.order(byStore, PRIMARY, Optional.empty(), false, FENCE, NOW))
+    assertThat(GuardianRules.order(withEtcd, PRIMARY, Optional.empty(), false, FENCE, NOW))
         .isEqualTo(new GuardianRules.Order.StopBefore(until, Duration.ofSeconds(5), Duration.ZERO));
   }
 

@@ -260,7 +260,7 @@ public abstract class HaPolicySpace {
     final LeaseView lease;
     final GuardianDeadline fence;
     ElectionOrders orders = ElectionOrders.NONE;
-    HaView.FenceState sealed = HaView.FenceState.OPEN;
+    HaView.FenceState fenceState = HaView.FenceState.OPEN;
     Optional<NodeId> told = Optional.empty();
     boolean numbered = true;
     public Optional<Operation> busy = Optional.empty();
@@ -354,7 +354,7 @@ public abstract class HaPolicySpace {
           lease,
           fence,
           orders,
-          sealed,
+          fenceState,
           told,
           numbered,
           busy,

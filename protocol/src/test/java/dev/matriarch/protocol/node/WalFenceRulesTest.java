@@ -55,7 +55,7 @@ class WalFenceRulesTest extends HaPolicySpace {
 
   @Test
   void aServerThatMayReceiveWalIsNotReportedAsFenced() {
-    everySeal((instance, state, busy) -> {
+    everyFenceState((instance, state, busy) -> {
       var kept = WalFenceRules.isFenced(instance, state, busy);
       var runs =
           isPrimary(instance)
@@ -103,9 +103,9 @@ class WalFenceRulesTest extends HaPolicySpace {
     var standby = standby(OURS, THERE, Optional.of(OTHER), Duration.ZERO);
     var view = fenced(standby, new LeaseView.Theirs(OTHER, record(Optional.of(OURS))));
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
-    view.sealed = FenceState.CLOSED;
+    view.fenceState = FenceState.CLOSED;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
-    view.sealed = FenceState.MEASURED;
+    view.fenceState = FenceState.MEASURED;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
   }
 
@@ -116,7 +116,7 @@ class WalFenceRulesTest extends HaPolicySpace {
     var fetch = new ElectionOrders.Fetch(OTHER, new Position(TIMELINE, new Lsn(9)));
     view.orders = new ElectionOrders(Optional.of(BALLOT), Optional.of(fetch), Optional.empty());
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
-    view.sealed = FenceState.MEASURED;
+    view.fenceState = FenceState.MEASURED;
     assertThat(HaPolicy.decide(view.build()))
         .isEqualTo(new Decision.Fetch(fetch, "b has more WAL but cannot become the leader"));
   }
@@ -151,9 +151,9 @@ class WalFenceRulesTest extends HaPolicySpace {
     var standby = standby(OURS, THERE, Optional.empty(), Duration.ZERO);
     var view = view(standby, new LeaseView.Vacant(Optional.of(record(Optional.of(OURS)))), HELD);
     view.orders = new ElectionOrders(Optional.of(BALLOT), Optional.empty(), Optional.of(42L));
-    view.sealed = HaView.FenceState.OPEN;
+    view.fenceState = HaView.FenceState.OPEN;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
-    view.sealed = HaView.FenceState.MEASURED;
+    view.fenceState = HaView.FenceState.MEASURED;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.AssignDataId.class);
   }
 
@@ -186,7 +186,7 @@ class WalFenceRulesTest extends HaPolicySpace {
           for (var state : FenceState.values()) {
             var view = view(instance, lease, guardianDeadline);
             view.orders = FENCE;
-            view.sealed = state;
+            view.fenceState = state;
             everyMood(view, rule);
           }
         }
@@ -198,7 +198,7 @@ class WalFenceRulesTest extends HaPolicySpace {
     void check(Instance instance, FenceState state, Optional<Operation> busy);
   }
 
-  private static void everySeal(Each each) {
+  private static void everyFenceState(Each each) {
     for (var instance : INSTANCES) {
       for (var state : FenceState.values()) {
         each.check(instance, state, Optional.empty());

@@ -231,11 +231,11 @@ final class EtcdAgent extends EtcdMember implements Leadership {
   }
 
   private void ask(
-      Function<Duration, EtcdInput> ofStore, Function<Duration, ElectionInput> ofElection) {
+      Function<Duration, EtcdInput> ofEtcd, Function<Duration, ElectionInput> ofElection) {
     if (own.hasLeft()) {
       own.elect(ofElection.apply(host.now()));
     } else {
-      handle(ofStore);
+      handle(ofEtcd);
     }
   }
 

@@ -34,7 +34,7 @@ final class EtcdFaults {
     world.repeatDuringFaults(
         world.setup.faultEveryUs(), () -> inject(dice.stream("host").of(world.hosts())));
     if (world.leaves) {
-      world.time.after(dice.between(8 * SECOND_US, 40 * SECOND_US), this::leaveStore);
+      world.time.after(dice.between(8 * SECOND_US, 40 * SECOND_US), this::leaveEtcd);
     }
     if (world.fills) {
       world.time.after(dice.between(5 * SECOND_US, 35 * SECOND_US), this::fillStore);
@@ -71,7 +71,7 @@ final class EtcdFaults {
   }
 
   /** Asks every agent to leave etcd, repeatedly while faults are injected. */
-  private void leaveStore() {
+  private void leaveEtcd() {
     if (!world.injectsFaults) {
       return;
     }
@@ -84,7 +84,7 @@ final class EtcdFaults {
     if (dice.hits(0.2)) { // it may miss that one attempt ends, and the next begins
       cutOff(dice.of(world.hosts()), dice.between(5 * SECOND_US, 20 * SECOND_US));
     }
-    world.time.after(dice.between(SECOND_US, 5 * SECOND_US), this::leaveStore);
+    world.time.after(dice.between(SECOND_US, 5 * SECOND_US), this::leaveEtcd);
   }
 
   private void inject(EtcdHost host) {

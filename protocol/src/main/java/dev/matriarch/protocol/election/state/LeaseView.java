@@ -27,9 +27,9 @@ public sealed interface LeaseView {
      * shortened the lease. Zero for a lease that was renewed before it applied.
      */
     public Duration spare(Optional<Duration> fenceTimeout, Duration now) {
-      var isByStore = record.voters().stores().isEmpty();
+      var usesEtcd = record.voters().stores().isEmpty();
       return fenceTimeout
-          .filter(it -> !isByStore && record.sync().isPresent())
+          .filter(it -> !usesEtcd && record.sync().isPresent())
           .filter(it -> until.minus(now).compareTo(it) <= 0)
           .map(ElectionTiming.DEFAULT.lease(record.ttlMs())::minus)
           .filter(Duration::isPositive)

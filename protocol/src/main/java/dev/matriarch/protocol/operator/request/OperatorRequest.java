@@ -19,4 +19,4 @@ public sealed interface OperatorRequest
         RemovalRequest,
         MemberRequest,
         SourceRequest,
-        LeaveStoreRequest {}
+        LeaveEtcdRequest {}

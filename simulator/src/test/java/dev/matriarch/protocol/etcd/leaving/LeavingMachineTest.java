@@ -158,7 +158,7 @@ class LeavingMachineTest {
         Optional.empty());
   }
 
-  private static ElectionView byStore(Duration until) {
+  private static ElectionView withEtcd(Duration until) {
     return mine(until, record(VoterSet.withUnknownStores(Set.of())), Set.of());
   }
 
@@ -192,7 +192,7 @@ class LeavingMachineTest {
                 1,
                 0,
                 LocalPostgres.Replication.NONE)));
-    takes(new LeavingInput.EtcdViewChanged(now, byStore(now.plus(TTL))));
+    takes(new LeavingInput.EtcdViewChanged(now, withEtcd(now.plus(TTL))));
     looks(true);
   }
 
@@ -314,7 +314,7 @@ class LeavingMachineTest {
     var own = now.plus(TTL);
     takes(new LeavingInput.ElectionViewChanged(now, byMembers(own, Set.of(A, B))));
     assertThat(state.markerSent()).isTrue();
-    takes(new LeavingInput.EtcdViewChanged(now, byStore(own.plusSeconds(2))));
+    takes(new LeavingInput.EtcdViewChanged(now, withEtcd(own.plusSeconds(2))));
     assertThat(effect(LeavingEffect.Show.class).orElseThrow().view().lease())
         .isInstanceOfSatisfying(LeaseView.Mine.class, it -> assertThat(it.until()).isEqualTo(own));
   }
@@ -341,7 +341,7 @@ class LeavingMachineTest {
     looks(false);
     assertThat(effect(LeavingEffect.Leave.class).orElseThrow().note().left()).isTrue();
     assertThat(effect(LeavingEffect.Show.class).orElseThrow().view()).isEqualTo(own);
-    takes(new LeavingInput.EtcdViewChanged(now, byStore(now.plusSeconds(60))));
+    takes(new LeavingInput.EtcdViewChanged(now, withEtcd(now.plusSeconds(60))));
     assertThat(effects).isEmpty();
   }
 

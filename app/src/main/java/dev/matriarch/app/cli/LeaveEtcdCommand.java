@@ -26,7 +26,7 @@ import picocli.CommandLine.Mixin;
       "PostgreSQL keeps running. The cluster stays on etcd unless the members elect the current"
           + " primary."
     })
-public final class LeaveStoreCommand extends ChangeCommand {
+public final class LeaveEtcdCommand extends ChangeCommand {
   private static final String PATH = "/leave-store";
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
   private static final Duration ANSWER = Duration.ofSeconds(3);

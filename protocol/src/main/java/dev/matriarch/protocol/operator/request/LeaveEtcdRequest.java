@@ -5,4 +5,4 @@ package dev.matriarch.protocol.operator.request;
  *
  * @param begins false to query only the progress, which any member can report
  */
-public record LeaveStoreRequest(boolean begins) implements OperatorRequest {}
+public record LeaveEtcdRequest(boolean begins) implements OperatorRequest {}

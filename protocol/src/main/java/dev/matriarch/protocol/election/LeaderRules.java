@@ -207,7 +207,8 @@ final class LeaderRules {
   /**
    * Starts a re-election if a voter rejects this leader because of a higher promise. That happens
    * when the voter promised a candidate that then failed. A promise cannot be withdrawn, so only a
-   * still higher ballot regains the vote and lifts the voter's fence.
+   * still higher ballot regains the vote and lifts the voter's fence. A refusal with a delay comes
+   * from a voter that follows another leader.
    */
   static void onRefused(Transition turn, ElectionMessage.Refused refused) {
     if (turn.role instanceof ElectionRole.Leading leading

@@ -94,7 +94,7 @@ final class VoterRules {
     var ballot = prepare.ballot();
     var isSelfOrLeader =
         ballot.candidate().equals(turn.self()) || isStoredLeader(turn, ballot.candidate());
-    if (!isSelfOrLeader && turn.hasLeader()) {
+    if (!isSelfOrLeader && (turn.hasLeader() || hasDeposed(turn, prepare))) {
       // This voter still has a leader, and a fence could block that leader's commits. The leader's
       // own re-election is exempt.
       refuse(turn, ballot, turn.timing().resend());
@@ -117,6 +117,16 @@ final class VoterRules {
             SuccessionRules.voterBackOff(turn, ballot, turn.timing().rankStep().multipliedBy(3)));
       }
     }
+  }
+
+  /**
+   * Whether this node's primary has replaced the one that the candidate still runs. Such a
+   * candidate cannot win, so it must not stop this primary, even during a re-election.
+   */
+  private static boolean hasDeposed(Transition turn, ElectionMessage.Prepare prepare) {
+    var record = turn.voter.record();
+    return CandidateRules.isIncumbent(turn, record)
+        && prepare.primaryOn().filter(it -> it < record.orElseThrow().timeline()).isPresent();
   }
 
   /** Keeps this node from disrupting another's ballot with a campaign of its own. */
@@ -187,7 +197,7 @@ final class VoterRules {
     var ballot = value.version().ballot();
     var candidate = ballot.candidate();
     if (turn.voter.promised().isAbove(ballot)) {
-      refuse(turn, ballot, Duration.ZERO);
+      refuseLeader(turn, ballot);
       return;
     }
     var isNewBallot = ballot.isAbove(turn.voter.version().ballot());
@@ -225,7 +235,7 @@ final class VoterRules {
   static void onHeartbeat(Transition turn, ElectionMessage.Beat heartbeat) {
     var ballot = heartbeat.version().ballot();
     if (turn.voter.promised().isAbove(ballot)) {
-      refuse(turn, ballot, Duration.ZERO);
+      refuseLeader(turn, ballot);
       return;
     }
     // Grant only what the stored record covers: after a restart, the quiet period is derived from
@@ -371,6 +381,15 @@ final class VoterRules {
             IncarnationRules.mayHaveLostRecord(turn),
             BootstrapRules.isUnmeasured(turn.local.hasData(), turn.position()),
             turn.voter.fenced() && FenceRules.isFencedFor(turn, ballot)));
+  }
+
+  /**
+   * A refusal without a delay makes a leader seek re-election. One that has been replaced must
+   * instead wait for its successor's record: its campaign would force that one into an election.
+   */
+  private static void refuseLeader(Transition turn, Ballot ballot) {
+    var isReplaced = turn.voter.version().ballot().isAbove(ballot) && turn.hasLeader();
+    refuse(turn, ballot, isReplaced ? turn.timing().resend() : Duration.ZERO);
   }
 
   private static void refuse(Transition turn, Ballot ballot, Duration retryAfter) {

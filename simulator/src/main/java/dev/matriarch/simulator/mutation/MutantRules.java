@@ -189,6 +189,14 @@ public final class MutantRules {
           MutantPromise.of(it, state, mutation);
       case ElectionMessage.Prepare it when mutation == Mutation.PROMISED_IN_A_PAUSE ->
           new ElectionMessage.Prepare(it.ballot(), it.primaryOn(), it.fence(), true);
+      case ElectionMessage.Prepare it
+          when mutation == Mutation.STOPPED_FOR_A_DEPOSED_PRIMARY
+              && state.local().primaryOn().isPresent() ->
+          new ElectionMessage.Prepare(it.ballot(), Optional.empty(), it.fence(), it.ordered());
+      case ElectionMessage.Refused it
+          when mutation == Mutation.REPLACED_LEADER_CAMPAIGNS
+              && state.role() instanceof ElectionRole.Leading ->
+          new ElectionMessage.Refused(it.from(), it.refused(), it.highestTerm(), 0);
       case ElectionMessage.Release it when mutation == Mutation.END_OF_THE_LEADER_IGNORED ->
           MutantSuccessor.endingAt(it, Optional.empty());
       case ElectionMessage.Release it

@@ -98,6 +98,16 @@ public enum Mutation {
       Shows.NOT_WELL,
       "stand-again",
       "a leader that a voter rejects starts a new election to regain that vote"),
+  REPLACED_LEADER_CAMPAIGNS(
+      Needs.SYNCHRONOUS,
+      Shows.RARELY,
+      "replaced-leader",
+      "a leader that has been replaced starts no new election"),
+  STOPPED_FOR_A_DEPOSED_PRIMARY(
+      Needs.SYNCHRONOUS,
+      Shows.RARELY,
+      "deposed-candidate",
+      "a primary is not stopped for a candidate whose primary it has replaced"),
 
   // A pause.
   PROMISED_IN_A_PAUSE(

@@ -555,6 +555,8 @@ class MutationSceneTest {
           PRIMARY_RUNS_ON_WHEN_FENCED | synchronous-primary-is-fenced               | was acknowledged
           INHERITS_FROM_ONE_THAT_WROTE_NOTHING | successor-is-still-the-primary-before | goes back
           END_OF_THE_LEADER_IGNORED   | leader-tells-its-end-and-is-gone            | no leader
+          REPLACED_LEADER_CAMPAIGNS   | synchronous-deposed-leader-returns          | was an election
+          STOPPED_FOR_A_DEPOSED_PRIMARY | synchronous-deposed-leader-restarts       | but PostgreSQL
           """)
   void aSituationEndsBadlyWithoutItsRule(Mutation off, String file, String how) throws IOException {
     var situation = ScenarioTest.read(file);

@@ -216,8 +216,8 @@ public sealed interface ElectionMessage {
    *
    * @param refused the rejected ballot
    * @param highestTerm the term that a new ballot must exceed
-   * @param retryAfterMs the milliseconds after which the same ballot may be tried again; 0 if only
-   *     a higher ballot can succeed
+   * @param retryAfterMs the milliseconds after which the same ballot may be tried again; 0 if the
+   *     receiver is to try a higher ballot
    */
   record Refused(NodeId from, Ballot refused, long highestTerm, long retryAfterMs)
       implements ElectionMessage {}

@@ -25,11 +25,16 @@ record Incidents(Life life) {
     life.hosts().powerOn(failOver());
   }
 
-  /** A failover that all agents survive. */
+  /** A failover that all agents survive. The old leader returns before its lease has ended. */
   void partition() {
     var cluster = life.cluster();
     var former = failOver(it -> cluster.network().unplug(cluster.number(it)));
+    var successor = cluster.primary(cluster.others(former)).orElseThrow();
+    var started = "SELECT pg_postmaster_start_time() WHERE NOT pg_is_in_recovery()";
+    var before = successor.query(started);
     cluster.network().plug(cluster.number(former));
+    life.inspection().awaitWhole();
+    life.require("the new primary to keep running", successor.query(started).equals(before));
   }
 
   /** Returns the former leader, whose host is off. */

@@ -59,7 +59,8 @@ class ElectionTest {
           Optional.empty(),
           Duration.ZERO,
           Optional.of(STORE),
-          Map.of());
+          Map.of(),
+          0);
   private static final Duration TICK = Duration.ofMillis(50);
   private static final RecordChange CHANGE = new RecordChange.Configure(Map.of("n", 1), 2_000);
   private ActorTestKit kit;

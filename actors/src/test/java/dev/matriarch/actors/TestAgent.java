@@ -50,6 +50,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 public final class TestAgent {
   private static final Duration LONG = Duration.ofMinutes(10);
 
+  /** The test shows a view after it has received the requests that matter to it. */
+  private static final int EVERY_RELEASE = Integer.MAX_VALUE;
+
   final TestHost host;
   final TestProbe<LeadershipRequest> election;
   public final ActorRef<Supervisor.Command> supervisor;
@@ -196,7 +199,15 @@ public final class TestAgent {
                 reachableVoters,
                 false,
                 false,
-                Optional.empty())));
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                false,
+                Optional.empty(),
+                Duration.ZERO,
+                Optional.empty(),
+                Map.of(),
+                EVERY_RELEASE)));
   }
 
   public ClusterRecord record(int term, NodeId leader, int timeline, Optional<String> identifier) {

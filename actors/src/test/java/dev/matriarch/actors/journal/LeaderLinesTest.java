@@ -50,7 +50,8 @@ class LeaderLinesTest {
             Optional.empty(),
             Duration.ZERO,
             Optional.empty(),
-            Map.of());
+            Map.of(),
+            0);
     return lines.changed(
         ME, view, List.of(Statuses.at(ME, "0/5000"), Statuses.at(C, "0/4000")), NOW);
   }

@@ -228,7 +228,8 @@ public record ElectionMachine(
         state.address().until().filter(_ -> lease instanceof LeaseView.Mine),
         Duration.ZERO,
         Optional.of(state.voter().store()),
-        Map.of());
+        Map.of(),
+        state.local().releases());
   }
 
   private Optional<Departure> departure(ElectionState state, Duration now) {

@@ -174,7 +174,8 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
             : Optional.empty(),
         Duration.ZERO,
         Optional.empty(),
-        Map.of());
+        Map.of(),
+        state.local().releases());
   }
 
   /**

@@ -67,7 +67,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
         node.isOnLeadersSite(),
         node.postgres().generation(),
         node.data() instanceof KnownData.Disowned,
-        node.readings().archivedTimeline());
+        node.readings().archivedTimeline(),
+        node.requests().releases());
   }
 
   /**

@@ -62,7 +62,7 @@ final class LeadershipRules {
     if (!before.leader().equals(node.leader())) {
       turn.eligibility = turn.eligibility.withCrashes(0);
       turn.retries = turn.retries.allow(Operation.FOLLOW).allowCopy();
-      turn.requests = turn.requests.releasing(Duration.ZERO);
+      turn.requests = turn.requests.underNewLeader();
       // In synchronous mode a fence or a promotion follows, which reads the position itself.
       if (!node.isSynchronous()) {
         turn.observe();
@@ -83,9 +83,13 @@ final class LeadershipRules {
     return node.record().map(ClusterRecord::config).orElse(node.member().bootstrapConfig());
   }
 
-  /** While the lease is being released, nothing begins that the release could overtake. */
+  /**
+   * While the lease is being released, nothing begins that the release could overtake. A request
+   * that the election has not processed yet also ends a lease that was regained meanwhile.
+   */
   static boolean isReleasing(NodeTurn turn) {
-    return !turn.hasCome(turn.requests.releasingUntil()) && turn.node().holdsLease();
+    var isPending = turn.election.view().releases() < turn.requests.releases();
+    return (isPending || !turn.hasCome(turn.requests.releaseAfter())) && turn.node().holdsLease();
   }
 
   static void release(NodeTurn turn, Decision.ReleaseLease decision) {
@@ -104,9 +108,10 @@ final class LeadershipRules {
                 .flatMap(turn.members::of)
                 .filter(it -> Access.fails(it, turn.member.id()))
                 .isPresent();
-    beginRelease(turn, failure.isPresent() || isUnreachable);
     var requested = turn.handover.filter(SwitchoverOrder::isDue).isPresent();
-    turn.emit(
+    giveUp(
+        turn,
+        failure.isPresent() || isUnreachable,
         new NodeEffect.ReleaseLease(
             decision.successor(),
             turn.postgres
@@ -118,15 +123,17 @@ final class LeadershipRules {
   }
 
   static void resign(NodeTurn turn) {
-    beginRelease(turn, true);
-    turn.emit(new NodeEffect.Resign());
+    giveUp(turn, true, new NodeEffect.Resign());
   }
 
-  private static void beginRelease(NodeTurn turn, boolean backsOff) {
-    turn.requests = turn.requests.releasing(turn.now.plus(ASK_AGAIN));
+  private static void giveUp(NodeTurn turn, boolean backsOff, NodeEffect request) {
     if (backsOff) {
       turn.eligibility = turn.eligibility.backOff(turn.endOfBackOff());
     }
+    turn.report();
+    turn.emit(request);
+    // The election receives the new count after the request, and shows it in its view.
+    turn.requests = turn.requests.released(turn.now.plus(ASK_AGAIN));
     turn.report();
   }
 

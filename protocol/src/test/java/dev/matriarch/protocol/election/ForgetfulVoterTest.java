@@ -74,6 +74,7 @@ class ForgetfulVoterTest {
               false,
               0,
               hasRemains,
+              0,
               0));
       assertThat(promised().forgetful()).isEqualTo(hasRemains);
     }

@@ -113,6 +113,7 @@ class PauseRulesTest {
         false,
         Generation.NONE,
         false,
+        0,
         0);
   }
 

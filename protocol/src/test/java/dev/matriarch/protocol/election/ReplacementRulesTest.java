@@ -64,6 +64,7 @@ class ReplacementRulesTest {
         false,
         generation,
         false,
+        0,
         0);
   }
 

@@ -61,6 +61,7 @@ public final class DrivenNode {
           true, true, new HaView.GuardianDeadline.In(Duration.ofSeconds(4)), Optional.empty());
   Set<NodeId> present = Set.of(A, B, C);
   boolean storeFull;
+  int unprocessedReleases;
   FencedVoters fenced = FencedVoters.NONE;
   public long incarnation = 1;
   Tags tags = Tags.NONE;
@@ -218,7 +219,8 @@ public final class DrivenNode {
                     Optional.empty(),
                     Duration.ZERO,
                     Optional.empty(),
-                    Map.of())
+                    Map.of(),
+                    state.requests().releases() - unprocessedReleases)
                 .with(fenced)));
   }
 

@@ -81,7 +81,8 @@ class SlotRulesTest {
             Optional.empty(),
             Duration.ZERO,
             Optional.empty(),
-            Map.of());
+            Map.of(),
+            0);
     node.take(new NodeInput.Leadership(node.now, view));
     return node.state.slots().yieldsUntil().orElseThrow().minus(node.now);
   }

@@ -278,6 +278,24 @@ class SwitchoverRulesTest {
   }
 
   @Test
+  void aRegainedLeaseIsNotUsedUntilTheElectionHasProcessedTheRelease() {
+    node.unprocessedReleases = 1;
+    stops(Instance.Shutdown.PRIMARY_CLEAN);
+    assertThat(node.drain(NodeEffect.OnElection.class))
+        .last()
+        .matches(it -> it instanceof NodeEffect.Report(var local) && local.releases() == 1);
+
+    node.lease(new LeaseView.Vacant(Optional.of(RECORD)));
+    node.leads(Samples.record(6, A, 3));
+    node.pass(Duration.ofSeconds(3));
+    assertThat(node.state.work().busy()).isEmpty();
+
+    node.unprocessedReleases = 0;
+    node.leads(Samples.record(6, A, 3));
+    assertThat(node.state.work().busy()).contains(Operation.START_PRIMARY);
+  }
+
+  @Test
   void theLeaseComesBackIfTheSuccessorIsNotPromoted() {
     releases();
     node.lease(new LeaseView.Theirs(B, Samples.record(6, B, 4)));

@@ -44,7 +44,8 @@ class HeartbeatsTest {
             Optional.empty(),
             Duration.ZERO,
             Optional.empty(),
-            Map.of());
+            Map.of(),
+            0);
     seen = seen.seen(view, DetectionSettings.DEFAULT, Duration.ofMillis(ms));
   }
 

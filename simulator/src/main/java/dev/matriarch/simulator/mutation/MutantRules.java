@@ -88,7 +88,15 @@ public final class MutantRules {
         it.reachableVoters(),
         it.needsPosition(),
         it.successorAwaitsWal(),
-        it.lastLeaderPosition());
+        it.lastLeaderPosition(),
+        it.overdueSince(),
+        it.departure(),
+        it.dcsFull(),
+        it.addressUntil(),
+        it.saveTime(),
+        it.store(),
+        it.fencedAt(),
+        it.releases());
   }
 
   public ElectionStep step(ElectionState state, ElectionInput input) {

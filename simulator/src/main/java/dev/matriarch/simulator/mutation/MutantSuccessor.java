@@ -79,7 +79,13 @@ final class MutantSuccessor {
             local.systemIdentifier(),
             local.priority(),
             local.lagMaxBytes(),
-            local.replication()),
+            local.replication(),
+            local.guardedFor(),
+            local.onLeadersSite(),
+            local.generation(),
+            local.hasRemains(),
+            local.archivedTimeline(),
+            local.releases()),
         state.unfencedTerm());
   }
 }

@@ -87,7 +87,13 @@ final class MutantVoter {
             it.streamsFrom(),
             it.receives(),
             it.settings(),
-            it.proven()));
+            it.proven()),
+        local.guardedFor(),
+        local.onLeadersSite(),
+        local.generation(),
+        local.hasRemains(),
+        local.archivedTimeline(),
+        local.releases());
   }
 
   private static VoterState nothingReported(VoterState it) {

@@ -62,6 +62,7 @@ public final class NodeMutant {
         it.onLeadersSite(),
         it.generation(),
         it.hasRemains(),
-        it.archivedTimeline());
+        it.archivedTimeline(),
+        it.releases());
   }
 }

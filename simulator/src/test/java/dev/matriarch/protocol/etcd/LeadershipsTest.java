@@ -25,7 +25,8 @@ class LeadershipsTest {
             false,
             it.generation(),
             false,
-            3);
+            3,
+            0);
 
     bench.untilLeads(bench.starts("a", local));
 

@@ -93,6 +93,7 @@ class PauseTest {
             false,
             Generation.NONE,
             false,
+            0,
             0));
     bench.passes(SECOND.multipliedBy(2));
   }

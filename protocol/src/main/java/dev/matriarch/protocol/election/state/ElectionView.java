@@ -30,6 +30,8 @@ import java.util.Set;
  *     none
  * @param store the ID of the voter state file; empty with etcd
  * @param fencedAt on a leader, where the WAL of its voters ended; see {@link FencedVoters}
+ * @param releases {@link LocalPostgres#releases} as last reported to the election, which has
+ *     therefore processed that many requests
  */
 public record ElectionView(
     LeaseView lease,
@@ -45,7 +47,8 @@ public record ElectionView(
     Optional<Duration> addressUntil,
     Duration saveTime,
     Optional<StoreId> store,
-    Map<Incarnation, Position> fencedAt) {
+    Map<Incarnation, Position> fencedAt,
+    int releases) {
   private static final Duration SLOW_SAVE = Duration.ofSeconds(1);
 
   public ElectionView {
@@ -75,7 +78,8 @@ public record ElectionView(
         Optional.empty(),
         Duration.ZERO,
         Optional.empty(),
-        Map.of());
+        Map.of(),
+        0);
   }
 
   public ElectionView withAddressUntil(Optional<Duration> until) {
@@ -93,7 +97,8 @@ public record ElectionView(
         until,
         saveTime,
         store,
-        fencedAt);
+        fencedAt,
+        releases);
   }
 
   public ElectionView withSaveTime(Duration time) {
@@ -111,7 +116,8 @@ public record ElectionView(
         addressUntil,
         time,
         store,
-        fencedAt);
+        fencedAt,
+        releases);
   }
 
   public ElectionView with(FencedVoters voters) {
@@ -130,7 +136,8 @@ public record ElectionView(
         addressUntil,
         saveTime,
         store,
-        isWon ? voters.positions() : Map.of());
+        isWon ? voters.positions() : Map.of(),
+        releases);
   }
 
   /** A warning about a slow save, to be prefixed with the member's name. */
@@ -158,7 +165,8 @@ public record ElectionView(
         newer.addressUntil,
         saveTime,
         store,
-        fencedAt);
+        fencedAt,
+        releases);
   }
 
   /**

@@ -30,6 +30,7 @@ import java.util.Set;
  *     manually promoted server or an unfinished clone
  * @param archivedTimeline the highest timeline that another server has begun in the WAL archive, or
  *     0
+ * @param releases how many requests to give up the lease precede this report
  */
 public record LocalPostgres(
     boolean promotable,
@@ -44,7 +45,8 @@ public record LocalPostgres(
     boolean onLeadersSite,
     long generation,
     boolean hasRemains,
-    int archivedTimeline) {
+    int archivedTimeline,
+    int releases) {
 
   /** Nothing is known yet. */
   public static final LocalPostgres UNKNOWN =
@@ -81,6 +83,7 @@ public record LocalPostgres(
         false,
         Generation.NONE,
         false,
+        0,
         0);
   }
 

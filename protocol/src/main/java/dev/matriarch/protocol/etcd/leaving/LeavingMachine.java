@@ -236,7 +236,8 @@ public record LeavingMachine(NodeId self) {
         it.onLeadersSite(),
         Generation.NONE,
         false,
-        it.archivedTimeline());
+        it.archivedTimeline(),
+        it.releases());
   }
 
   private void show(LeavingTurn turn) {
@@ -275,14 +276,7 @@ public record LeavingMachine(NodeId self) {
     return turn.markerSent
             && view.lease() instanceof LeaseView.Mine(var ballot, var until, var record)
             && turn.electionLeaseEnd.compareTo(until) < 0
-        ? new ElectionView(
-                new LeaseView.Mine(ballot, turn.electionLeaseEnd, record),
-                view.orders(),
-                view.incarnation(),
-                view.reachableVoters(),
-                view.needsPosition(),
-                view.successorAwaitsWal(),
-                view.lastLeaderPosition())
+        ? view.withLease(new LeaseView.Mine(ballot, turn.electionLeaseEnd, record), view)
             .withAddressUntil(
                 view.addressUntil().map(it -> Collections.min(List.of(it, turn.electionLeaseEnd))))
         : view;

@@ -5,22 +5,26 @@ import java.time.Duration;
 /**
  * When the leader's requests to the election may be repeated.
  *
- * @param releasingUntil the lease is being released, and no operation begins before this time
+ * @param releases how many requests to give up the lease have been sent
  */
 public record ElectionRequests(
-    Duration releasingUntil, Duration identifyAfter, Duration forkAfter) {
+    int releases, Duration releaseAfter, Duration identifyAfter, Duration forkAfter) {
   static final ElectionRequests NONE =
-      new ElectionRequests(Duration.ZERO, Duration.ZERO, Duration.ZERO);
+      new ElectionRequests(0, Duration.ZERO, Duration.ZERO, Duration.ZERO);
 
-  public ElectionRequests releasing(Duration until) {
-    return new ElectionRequests(until, identifyAfter, forkAfter);
+  public ElectionRequests released(Duration againAt) {
+    return new ElectionRequests(releases + 1, againAt, identifyAfter, forkAfter);
+  }
+
+  public ElectionRequests underNewLeader() {
+    return new ElectionRequests(releases, Duration.ZERO, identifyAfter, forkAfter);
   }
 
   public ElectionRequests identified(Duration againAt) {
-    return new ElectionRequests(releasingUntil, againAt, forkAfter);
+    return new ElectionRequests(releases, releaseAfter, againAt, forkAfter);
   }
 
   public ElectionRequests forkRecorded(Duration againAt) {
-    return new ElectionRequests(releasingUntil, identifyAfter, againAt);
+    return new ElectionRequests(releases, releaseAfter, identifyAfter, againAt);
   }
 }

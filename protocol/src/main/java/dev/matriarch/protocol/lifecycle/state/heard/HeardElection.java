@@ -45,6 +45,7 @@ public record HeardElection(
         && record.equals(oldRecord)
         && next.orders().equals(view.orders())
         && next.incarnation().equals(view.incarnation())
+        && next.releases() == view.releases()
         && next.needsPosition() == view.needsPosition()
         && next.dcsFull() == view.dcsFull()
         && next.reachableVoters().containsAll(present.nodes());

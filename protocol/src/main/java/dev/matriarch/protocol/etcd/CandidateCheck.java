@@ -67,6 +67,11 @@ final class CandidateCheck {
     return new CandidateCheck(view).unfitness();
   }
 
+  /** Whether an operator has requested a failover to this member while there was no leader. */
+  static boolean isForced(RaceView view) {
+    return new CandidateCheck(view).isForced();
+  }
+
   /** As in Patroni: a primary that has lost the leader key but sends WAL may take it back. */
   static boolean backsOff(EtcdMemory memory, LocalPostgres local, EtcdTiming timing, Duration now) {
     return timing.raceBackoff().isPositive()

@@ -64,8 +64,9 @@ final class LeaderKeyRules {
    * an agent restart, or from a write that timed out.
    */
   private static void resume(EtcdTurn turn, LeaderKey key) {
+    var view = LeaderRaceRules.view(turn, Optional.empty());
     var unfit =
-        CandidateCheck.unfitness(LeaderRaceRules.view(turn, Optional.empty()))
+        CandidateCheck.unfitness(view)
             .or(() ->
                 SyncKeys.isLedBy(turn.self(), turn.keys().orElseThrow().sync())
                     ? Optional.empty()
@@ -86,6 +87,11 @@ final class LeaderKeyRules {
       // Delayed writes under this lease may still be applied. A new lease invalidates them.
       turn.lease = Optional.empty();
       turn.due(EtcdCall.LEASE, turn.now);
+      return;
+    }
+    if (turn.local.primaryOn().isEmpty() && CandidateCheck.isForced(view)) {
+      // This may be a replacement host, and the earlier one's primary may still be running.
+      turn.because = "the manual failover waits until the earlier agent's leader key expires";
       return;
     }
     if (turn.local.primaryOn().isPresent() && hasLongerDeadline(turn)) {

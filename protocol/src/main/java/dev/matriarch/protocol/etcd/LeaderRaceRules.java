@@ -145,22 +145,28 @@ final class LeaderRaceRules {
     return changes;
   }
 
+  /** An earlier agent's key with this member's name is no leader, and is left to expire. */
   static void force(EtcdTurn turn) {
     var keys = turn.keys();
+    var leftOver = turn.ownKey().filter(_ -> turn.role instanceof EtcdRole.Following);
     if (keys.isEmpty()
-        || keys.get().leader().isPresent()
+        || !keys.get().leader().equals(leftOver)
         || turn.calls.contains(EtcdCall.LEAD)
         || turn.ownStatus.map(MemberStatus::postgres).isEmpty()) {
       return;
     }
+    var conditions =
+        new ArrayList<>(
+            leftOver
+                .map(turn::leaderConditions)
+                .orElse(List.of(new EtcdWrite.Condition.Unmodified(EtcdKey.LEADER, 0))));
+    conditions.add(
+        new EtcdWrite.Condition.Unmodified(EtcdKey.FAILOVER, keys.get().failover().modified()));
     turn.role = new EtcdRole.Forcing();
     turn.write(
         EtcdCall.LEAD,
         new EtcdWrite(
-            List.of(
-                new EtcdWrite.Condition.Unmodified(EtcdKey.LEADER, 0),
-                new EtcdWrite.Condition.Unmodified(
-                    EtcdKey.FAILOVER, keys.get().failover().modified())),
+            conditions,
             List.of(
                 new EtcdChange.PutFailover(
                     new FailoverKey(

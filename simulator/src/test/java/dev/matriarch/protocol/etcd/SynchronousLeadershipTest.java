@@ -346,6 +346,24 @@ class SynchronousLeadershipTest {
   }
 
   @Test
+  void aFailoverToACopyIsRememberedUntilTheLeaderKeyOfItsMemberHasExpired() {
+    settled(SyncMode.PRIORITY, 2, "a", "b");
+    dies("b");
+    var earlier = node("a").state.memory().orElseThrow().keys().leader();
+    var a = bench.starts("a", numbered(Incarnation.COPY, 90));
+    bench.passes(Duration.ofSeconds(1));
+    assertThat(a.state.because()).contains("the leader key has this member's name");
+
+    a.takes(new EtcdInput.Force(bench.now));
+    bench.passes(Duration.ofMillis(500));
+    assertThat(a.leads()).isFalse();
+
+    bench.untilLeads(a);
+    assertThat(a.state.memory().orElseThrow().keys().leader().orElseThrow().created())
+        .isGreaterThan(earlier.orElseThrow().created());
+  }
+
+  @Test
   void aCopyCountsOnceItHasWhatTheLeaderHadWhenItConnected() {
     settled(SyncMode.PRIORITY, 2, "a", "b");
     var b = node("b");

@@ -45,6 +45,8 @@ class BackupInspectionTest extends WithPgBackRest {
     Files.delete(shared.resolve("discard"));
     archive(node);
 
+    // Until the leader's next status, the segment may just be waiting for the archiver.
+    await("the hole", () -> node.operate("backup", "--list").contains("Hole"));
     assertThat(node.operate("backup", "--list"))
         .contains("| good", "Hole: WAL segment " + lost)
         .containsPattern("Restorable: \\S+Z to ");

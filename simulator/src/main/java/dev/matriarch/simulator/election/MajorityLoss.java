@@ -171,7 +171,6 @@ final class MajorityLoss {
         && host.postgres.wal.isPresent()
         && !host.postgres.foreign
         && !host.postgres.disowned
-        && host.disk.incarnation().number() == host.postgres.replication.incarnation
         && host.disk
             .record()
             .map(ClusterRecord::systemIdentifier)

@@ -135,6 +135,8 @@ final class SwitchoverDialogTest {
   void whatCannotBeMeantIsRefusedBeforeAnythingIsAsked() {
     assertThat(run("switchover", "--leader", "db2", "--force").err())
         .contains("Member db2 is not the leader of cluster main");
+    assertThat(run("switchover", "--master", "db2", "--force").err())
+        .contains("Member db2 is not the leader of cluster main");
     assertThat(run("switchover", "--candidate", "db1", "--force").err())
         .contains("Member db1 is already the leader of cluster main");
     assertThat(run("switchover", "--candidate", "db4", "--force").err())

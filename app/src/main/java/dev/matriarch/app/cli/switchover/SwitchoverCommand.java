@@ -20,10 +20,14 @@ public final class SwitchoverCommand extends ChangeCommand {
   @Mixin private final ClusterName clusterName = new ClusterName();
 
   @Option(
-      names = {"--leader", "--primary", "--master"},
+      names = {"--leader", "--primary"},
       paramLabel = "MEMBER",
       description = "The current leader.")
   private Optional<String> leader = Optional.empty();
+
+  /** The name of {@code --leader} in Patroni 3. */
+  @Option(names = "--master", hidden = true)
+  private Optional<String> master = Optional.empty();
 
   @Option(
       names = "--candidate",
@@ -42,7 +46,7 @@ public final class SwitchoverCommand extends ChangeCommand {
                 : given;
     try (var agents = agents()) {
       new SwitchoverDialog(SwitchoverDialog.Action.SWITCHOVER, agents, dialect(), out(), consent)
-          .run(clusterName.scopes(), leader, candidate, later);
+          .run(clusterName.scopes(), leader.or(() -> master), candidate, later);
     }
     return 0;
   }

@@ -19,6 +19,7 @@ public enum Check {
   ARCHIVE,
   PGBOUNCER,
   SECURITY,
+  VERIFICATION,
   RESTART,
   AGENT,
   CLUSTER,
@@ -53,6 +54,10 @@ public enum Check {
   }
 
   public Finding found(Status status, String text, String hint) {
-    return new Finding("", name().toLowerCase(Locale.ROOT), status, text, hint);
+    return new Finding("", text(), status, text, hint);
+  }
+
+  String text() {
+    return name().toLowerCase(Locale.ROOT);
   }
 }

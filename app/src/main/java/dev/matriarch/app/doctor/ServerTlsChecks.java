@@ -24,15 +24,13 @@ import java.util.TreeSet;
 
 /** Whether the connections to the members' PostgreSQL are encrypted and verified. */
 public record ServerTlsChecks(PostgresHost host, NodeView view) {
-  private static final String UNVERIFIABLE = "cannot verify PostgreSQL on ";
-
   /**
    * Asks each agent whether it could verify the others, because hosts differ in CA files and libpq.
    */
   public static List<String> obstacles(AgentClient agents) {
     return MemberAgents.find(agents).reports().values().stream()
         .flatMap(it -> it.findings().stream())
-        .filter(it -> it.text().startsWith(UNVERIFIABLE))
+        .filter(it -> it.check().equals(Check.VERIFICATION.text()))
         .map(it -> "%s %s. %s".formatted(it.member(), it.text(), it.hint()))
         .toList();
   }
@@ -88,8 +86,12 @@ public record ServerTlsChecks(PostgresHost host, NodeView view) {
         .postgres()
         .filter(_ -> !member.node().equals(view.self().node()))
         .flatMap(new LibpqLogin(host)::unverifiable)
-        .map(why -> UNVERIFIABLE + member.node() + ": " + why)
-        .map(it -> own(verifies() ? Check.SECURITY.error(it, hint) : difference(it, hint)));
+        .map(why -> "cannot verify PostgreSQL on " + member.node() + ": " + why)
+        .map(it ->
+            verifies()
+                ? Check.VERIFICATION.error(it, hint)
+                : Check.VERIFICATION.difference(view.settings().security(), it, hint))
+        .map(this::own);
   }
 
   private String turningOn() {

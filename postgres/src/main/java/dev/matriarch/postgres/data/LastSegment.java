@@ -25,7 +25,10 @@ import java.util.regex.Pattern;
  */
 public record LastSegment(
     PgConnection local, Path dataDir, Optional<String> osUser, Duration timeout) {
-  /** The member's problem after a failure. {@code demote-cluster} looks for it. */
+  /**
+   * The member's problem after a failure. Do not reword it: {@code demote-cluster} looks for this
+   * text, because agents of 0.4.0 send no condition codes.
+   */
   public static final String PROBLEM =
       "could not archive its last WAL segment as a primary, so a cluster that follows only the"
           + " archive may lack commits. See the agent's log";

@@ -5,6 +5,7 @@ import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.table.OutputFormat;
+import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.EtcdSettings;
@@ -83,7 +84,7 @@ final class RemoveClusterCommand extends ClusterCommand {
             "the agent is running. Stop it first with `systemctl stop matriarch`, or stop its"
                 + " container.");
       } catch (IOException e) {
-        throw new CliFailure("could not rename %s: %s".formatted(file, e));
+        throw new CliFailure("could not rename %s: %s".formatted(file, FileFailure.reason(e)));
       }
       err().println("renamed %s to %s".formatted(file, kept));
     }

@@ -2,6 +2,7 @@ package dev.matriarch.app.doctor;
 
 import static dev.matriarch.app.doctor.Check.DIRECTORIES;
 
+import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.data.MoveAside;
@@ -121,7 +122,7 @@ record DirectoryChecks(AgentSettings settings, Account account) {
       return writable("postgresql.data_dir", directory);
     } catch (IOException e) {
       return DIRECTORIES.unknown(
-          "could not read postgresql.data_dir: " + e,
+          "could not read postgresql.data_dir: " + FileFailure.withFile(e),
           "Run the command as root or as the agent's user.");
     }
   }

@@ -7,6 +7,7 @@ import dev.matriarch.actors.pgbouncer.Console;
 import dev.matriarch.actors.pgbouncer.LoginFiles;
 import dev.matriarch.actors.pgbouncer.LoginReview;
 import dev.matriarch.actors.pgbouncer.OperatorFile;
+import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.conf.EffectiveHba;
 import dev.matriarch.postgres.conf.PoolerHba;
@@ -67,7 +68,8 @@ record PgBouncerSecurity(String name, AgentSettings settings, DynamicSettings dy
     } catch (IOException e) {
       return List.of(
           SECURITY.unknown(
-              "the address rules of %s were not checked: %s".formatted(name, e),
+              "the address rules of %s were not checked: %s"
+                  .formatted(name, FileFailure.withFile(e)),
               "Check again when PostgreSQL is running."));
     }
     if (dynamic.security().pgbouncerHba()) {

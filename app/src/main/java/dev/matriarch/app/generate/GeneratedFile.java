@@ -1,6 +1,7 @@
 package dev.matriarch.app.generate;
 
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.file.RootAccess;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -42,7 +43,7 @@ public final class GeneratedFile {
     } catch (FileAlreadyExistsException e) {
       throw new CliFailure(path + " already exists. Specify another file, or move it away.");
     } catch (IOException e) {
-      throw new CliFailure("could not write %s: %s".formatted(path, e));
+      throw new CliFailure("could not write %s: %s".formatted(path, FileFailure.reason(e)));
     }
   }
 }

@@ -3,6 +3,7 @@ package dev.matriarch.app.setup;
 import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.tls.Certificates;
+import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.yaml.ListenAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -209,7 +210,8 @@ record ClusterDirectory(Path path) {
     try {
       Files.deleteIfExists(oldCaKey());
     } catch (IOException e) {
-      throw new CliFailure("the old CA was dropped, but its key could not be removed: " + e);
+      throw new CliFailure(
+          "the old CA was dropped, but its key could not be removed: " + FileFailure.withFile(e));
     }
   }
 
@@ -260,7 +262,7 @@ record ClusterDirectory(Path path) {
     try (var entries = Files.list(path)) {
       return entries.sorted().toList();
     } catch (IOException e) {
-      throw new CliFailure("could not read %s (%s)".formatted(path, e));
+      throw new CliFailure("could not read %s: %s".formatted(path, FileFailure.reason(e)));
     }
   }
 

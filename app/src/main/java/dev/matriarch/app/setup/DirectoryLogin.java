@@ -5,6 +5,7 @@ import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.postgres.file.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,7 +46,7 @@ record DirectoryLogin(
         Files.delete(folder.path());
       }
     } catch (IOException e) {
-      throw new CliFailure("could not use a temporary directory: " + e);
+      throw new CliFailure("could not use a temporary directory: " + FileFailure.withFile(e));
     }
   }
 }

@@ -201,7 +201,7 @@ final class EtcdOptions {
         problems.stream()
             .map(it -> new Problem(it.path(), it.value(), it.allowed(), 0).format())
             .collect(Collectors.joining("\n"))
-            .replace("etcd3.hosts", "--etcd")
+            .replace("etcd3.hosts is (a list)", "--etcd has an invalid address")
             .replace("etcd3.", "--etcd-"));
   }
 

@@ -1,6 +1,7 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.file.PostgresUser;
 import dev.matriarch.config.file.RootAccess;
 import java.io.IOException;
@@ -79,7 +80,7 @@ final class HostPlan {
         }
       } catch (IOException e) {
         throw new CliFailure(
-            "could not give %s to user postgres: %s".formatted(directory, e.getMessage()));
+            "could not give %s to user postgres: %s".formatted(directory, FileFailure.reason(e)));
       }
     });
   }

@@ -9,6 +9,7 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.yaml.Problem;
@@ -392,7 +393,8 @@ public final class InstallCommand implements Callable<Integer> {
     try {
       RootAccess.createDirectory(target.path(), "rwxr-xr-x");
     } catch (IOException e) {
-      throw new CliFailure("could not create %s (%s)".formatted(target.path(), e));
+      throw new CliFailure(
+          "could not create %s: %s".formatted(target.path(), FileFailure.reason(e)));
     }
     files.write(readers);
   }

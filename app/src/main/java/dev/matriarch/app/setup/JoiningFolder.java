@@ -3,6 +3,7 @@ package dev.matriarch.app.setup;
 import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.tls.Certificates;
+import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.ClusterSettings;
 import java.io.IOException;
@@ -156,7 +157,8 @@ public final class JoiningFolder {
       }
     } catch (IOException e) {
       throw new CliFailure(
-          "could not make %s readable for the container (%s)".formatted(path(), e));
+          "could not make %s readable for the container: %s"
+              .formatted(path(), FileFailure.reason(e)));
     }
   }
 

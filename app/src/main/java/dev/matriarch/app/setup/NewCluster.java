@@ -3,6 +3,7 @@ package dev.matriarch.app.setup;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.MergePatch;
+import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -286,7 +287,8 @@ final class NewCluster {
       return Files.readString(path);
     } catch (IOException e) {
       throw new CliFailure(
-          "could not read the example %s (%s). Install Matriarch again.".formatted(path, e));
+          "could not read the example %s (%s). Install Matriarch again."
+              .formatted(path, FileFailure.reason(e)));
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.tls.Certificates;
+import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.yaml.ListenAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -156,7 +157,7 @@ final class Openssl {
         Files.delete(work);
       }
     } catch (IOException e) {
-      throw new CliFailure("could not use a temporary directory: " + e);
+      throw new CliFailure("could not use a temporary directory: " + FileFailure.withFile(e));
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.file.DurableFiles;
 import java.io.IOException;
@@ -41,7 +42,7 @@ final class PrivateFiles {
     try {
       return RootAccess.readString(file);
     } catch (IOException e) {
-      throw new CliFailure("could not read %s (%s)".formatted(file, e));
+      throw new CliFailure("could not read %s: %s".formatted(file, FileFailure.reason(e)));
     }
   }
 
@@ -80,7 +81,7 @@ final class PrivateFiles {
       }
     } catch (IOException e) {
       created.forEach(PrivateFiles::delete);
-      throw new CliFailure("could not write the files (%s)".formatted(e));
+      throw new CliFailure("could not write the files (%s)".formatted(FileFailure.withFile(e)));
     }
   }
 

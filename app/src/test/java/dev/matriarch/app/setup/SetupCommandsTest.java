@@ -301,11 +301,14 @@ class SetupCommandsTest {
     var encrypted = init + "--etcd https://127.0.0.1:1 ";
 
     changesNothing(init + "--etcd-username agent", "require --etcd URL");
-    changesNothing(init + "--etcd ftp://127.0.0.1", "--etcd is ");
+    changesNothing(init + "--etcd ftp://127.0.0.1", "--etcd has an invalid address: Specify each");
     changesNothing(plain + "--witness 192.0.2.3", "members have no votes");
     changesNothing(plain + "--compose", "--etcd cannot be used with --compose");
     changesNothing(plain + "--etcd-username agent", "specify both");
     changesNothing(plain + "--etcd-username agent --etcd-password-file ./empty", "one line");
+    changesNothing(
+        plain + "--etcd-username agent --etcd-password-file ./missing",
+        "missing: No such file or directory");
     changesNothing(plain + "--etcd-cacert ./empty", "begin with https://");
     changesNothing(encrypted + "--secure", "--secure requires");
     changesNothing(encrypted + "--etcd-key ./empty", "requires --etcd-cert");

@@ -24,7 +24,8 @@ public final class EtcdSection {
       Pattern.compile("(\\[[0-9A-Fa-f:.]+]|[A-Za-z0-9.-]+)(?::(\\d{1,5}))?");
 
   private static final String MEMBERS =
-      "Specify the client addresses of the etcd servers, such as '10.0.0.1:2379, 10.0.0.2:2379'.";
+      "Specify each etcd server as HOST:PORT, with an optional http:// or https://, such as"
+          + " '10.0.0.1:2379,10.0.0.2:2379'.";
 
   private final Section section;
   private final String protocol;

@@ -52,6 +52,7 @@ public record Repository(TestCluster cluster, Path program) {
     return repository;
   }
 
+  /** Returns when the agent knows that archiving works, which has failed without the stanza. */
   public void createStanza(JvmNode leader) {
     cluster
         .asPostgres(
@@ -60,6 +61,20 @@ public record Repository(TestCluster cluster, Path program) {
             "--stanza=main",
             "stanza-create")
         .require();
+    // After three failures, the archiver pauses until it has a new file.
+    leader.execute("SELECT pg_create_restore_point('stanza'), pg_switch_wal()");
+    cluster.await("working archiving", TestCluster.TIMEOUT, () -> archives(leader));
+  }
+
+  private static boolean archives(JvmNode leader) {
+    return leader
+            .query("SELECT name FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'")
+            .isEmpty()
+        && leader
+            .rest()
+            .self()
+            .filter(it -> !it.path("backup").hasNonNull("archive_failing_since"))
+            .isPresent();
   }
 
   /**

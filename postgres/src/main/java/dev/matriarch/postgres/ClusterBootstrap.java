@@ -8,6 +8,7 @@ import dev.matriarch.postgres.conf.RestoredRecoverySettings;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.BootstrapCommand;
 import dev.matriarch.postgres.data.InitDb;
+import dev.matriarch.postgres.data.SingleUser;
 import dev.matriarch.postgres.data.SuperuserReset;
 import dev.matriarch.postgres.data.TargetRecovery;
 import dev.matriarch.postgres.file.IncarnationFile;
@@ -256,10 +257,7 @@ public record ClusterBootstrap(PostgresHost host) {
     return recovered instanceof Outcome.Failed
         ? recovered
         : new SuperuserReset(
-                tools.binaries(),
-                tools.user(),
-                host.dataDir(),
-                host.agentDir(),
+                new SingleUser(tools.binaries(), tools.user(), host.dataDir(), host.agentDir()),
                 host.settings().superuser())
             .run();
   }

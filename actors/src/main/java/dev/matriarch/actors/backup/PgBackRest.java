@@ -158,8 +158,20 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
       IntConsumer progress)
       throws IOException {
     var options = restoreOptions(repository, label, target);
-    options.addAll(List.of("--no-delta", "--reset-link-map"));
+    options.add("--no-delta");
     tablespaces.forEach((oid, it) -> options.add("--tablespace-map=%s=%s".formatted(oid, it)));
+    restore(options, target, progress);
+  }
+
+  /** Sets the data directory back to the backup that {@link #restore} has just copied into it. */
+  public void restoreAgain(int repository, String label, IntConsumer progress) throws IOException {
+    var options = restoreOptions(repository, label, host.dataDir());
+    options.add("--delta");
+    restore(options, host.dataDir(), progress);
+  }
+
+  private void restore(List<String> options, Path target, IntConsumer progress) throws IOException {
+    options.add("--reset-link-map");
     write("restore", options, progress);
     var file = target.resolve("postgresql.auto.conf");
     var settings = Files.readString(file, StandardCharsets.ISO_8859_1);

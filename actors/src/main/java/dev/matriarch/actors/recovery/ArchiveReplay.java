@@ -1,11 +1,14 @@
 package dev.matriarch.actors.recovery;
 
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.actors.restore.ReplayedDrop;
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.data.SingleUser;
 import dev.matriarch.postgres.data.TargetRecovery;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.backup.RecoveryRules;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
@@ -28,6 +31,7 @@ final class ArchiveReplay {
   private final Path dataDir;
   private final BootstrapMethod.FromBackup source;
   private final RecoveryRules.Route route;
+  private final ReplayedDrop drop = new ReplayedDrop();
   private volatile Optional<String> lastCommit = Optional.empty();
   private volatile boolean hasReadAll;
   private volatile boolean hasMissedTarget;
@@ -59,14 +63,8 @@ final class ArchiveReplay {
     }
     StepFailure.unless(outcome);
 
-    var reached =
-        lastCommit
-            .map("last commit at "::concat)
-            .orElse(
-                "no commit after the backup, which ended at "
-                    + Instant.ofEpochSecond(route.backup().summary().finishedAt()));
     if (parameters.containsKey(TIME)) {
-      return reached;
+      return reached();
     }
     requireEnd();
     if (lastCommit
@@ -75,8 +73,43 @@ final class ArchiveReplay {
         .isPresent()) {
       throw new StepFailure("the original archived commits after the target during the recovery");
     }
-    return reached
+    return reached()
         + route.hole().map("; the WAL from the missing %s on is lost"::formatted).orElse("");
+  }
+
+  /** After {@link #run}: the first record of a DROP that it has replayed past a target time. */
+  Optional<Lsn> replayedDrop(SingleUser server) {
+    if (!(source.request().target() instanceof RestoreTarget.At)) {
+      return Optional.empty();
+    }
+    return switch (server.run(ReplayedDrop.IS_SUSPECTED)) {
+      case Outcome.Done(var output) when output.contains("suspected = \"true\"") ->
+          drop.find(tools, dataDir, source.stanza(), environment());
+      case Outcome.Done _ -> Optional.empty();
+      case Outcome.Failed(var reason) ->
+          throw new StepFailure("could not check the recovered databases: " + reason);
+    };
+  }
+
+  /** As {@link #run}, on a new copy of the backup. */
+  String runUntil(Lsn record) {
+    var parameters = parameters();
+    parameters.remove(TIME);
+    parameters.putAll(ReplayedDrop.stoppingBefore(record));
+    StepFailure.unless(replay(parameters));
+    return reached();
+  }
+
+  private String reached() {
+    return lastCommit
+        .map("last commit at "::concat)
+        .orElse(
+            "no commit after the backup, which ended at "
+                + Instant.ofEpochSecond(route.backup().summary().finishedAt()));
+  }
+
+  private Map<String, String> environment() {
+    return RepositoryReader.environment(source.repository(), "");
   }
 
   private void requireEnd() {
@@ -93,10 +126,11 @@ final class ArchiveReplay {
 
   private Outcome replay(SortedMap<String, String> parameters) {
     return new TargetRecovery(tools.binaries(), tools.user(), dataDir, parameters)
-        .run(RepositoryReader.environment(source.repository(), ""), this::observe);
+        .run(environment(), this::observe);
   }
 
   private void observe(String line) {
+    drop.observe(line);
     COMMIT.matcher(line).results().forEach(it -> lastCommit = Optional.of(it.group(1)));
     if (line.contains("restored log file \"" + route.lastSegment())) {
       hasReadAll = true;

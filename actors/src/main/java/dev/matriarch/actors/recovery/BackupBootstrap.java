@@ -7,6 +7,7 @@ import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.ClusterBootstrap;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.conf.RestoredFiles;
+import dev.matriarch.postgres.data.SingleUser;
 import dev.matriarch.postgres.data.SuperuserReset;
 import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.postgres.file.NewDataDir;
@@ -18,6 +19,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -106,29 +108,25 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
     parallel.put(
         "PGBACKREST_PROCESS_MAX",
         Integer.toString(Math.clamp(Runtime.getRuntime().availableProcessors(), 2, 16)));
-    var logged = new AtomicInteger();
-    new PgBackRest(host, source.stanza(), parallel)
-        .restore(
-            1,
-            plan.label(),
-            data,
-            Map.of(),
-            percent -> {
-              if (logged.getAndSet(percent / 10) != percent / 10) {
-                LOG.info("restored {}% of backup {}", percent, plan.label());
-              }
-            });
+    var pgBackRest = new PgBackRest(host, source.stanza(), parallel);
+    pgBackRest.restore(1, plan.label(), data, Map.of(), progress(plan));
+    prepare(tools, dynamic);
+    var replay = new ArchiveReplay(tools, data, source, plan.route());
+    var reached = replay.run();
 
-    new GenerationFile(data).delete();
-    new RestoredFiles(data, source.isCopy()).detach();
-    StepFailure.unless(new ClusterBootstrap(host).prepareRecovery(tools, dynamic));
-    var reached = new ArchiveReplay(tools, data, source, plan.route()).run();
-    StepFailure.unless(
-        new SuperuserReset(
-                tools.binaries(), tools.user(), data, host.agentDir(), host.settings().superuser())
-            .run(source.isCopy() ? DETACH_SUBSCRIPTIONS : ""));
-
-    if (!source.isCopy()) {
+    var server = new SingleUser(tools.binaries(), tools.user(), data, host.agentDir());
+    var drop = replay.replayedDrop(server);
+    if (drop.isPresent()) {
+      LOG.info(
+          "restoring backup {} again, to stop before the DROP at {}", plan.label(), drop.get());
+      pgBackRest.restoreAgain(1, plan.label(), progress(plan));
+      prepare(tools, dynamic);
+      reached = replay.runUntil(drop.get());
+    }
+    StepFailure.unless(new SuperuserReset(server, host.settings().superuser()).run());
+    if (source.isCopy()) {
+      StepFailure.unless(server.run(DETACH_SUBSCRIPTIONS));
+    } else {
       // The original may have returned during the restore.
       var _ = plan();
     }
@@ -138,5 +136,21 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
     RecoveryNote.write(data, note);
     LOG.info("{}", note);
     return new Outcome.Done(note);
+  }
+
+  private static IntConsumer progress(RecoveryPlan plan) {
+    var logged = new AtomicInteger();
+    return percent -> {
+      if (logged.getAndSet(percent / 10) != percent / 10) {
+        LOG.info("restored {}% of backup {}", percent, plan.label());
+      }
+    };
+  }
+
+  private void prepare(PostgresInstallation.Tools tools, DynamicSettings dynamic)
+      throws IOException {
+    new GenerationFile(host.dataDir()).delete();
+    new RestoredFiles(host.dataDir(), source.isCopy()).detach();
+    StepFailure.unless(new ClusterBootstrap(host).prepareRecovery(tools, dynamic));
   }
 }

@@ -10,6 +10,7 @@ import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.SettingLookup;
 import dev.matriarch.postgres.conf.StandbyLimits;
 import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.ParameterText;
@@ -25,6 +26,7 @@ import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.postgres.sql.Roles;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.restore.RestorePlan;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -59,6 +61,7 @@ final class PrivateServer {
   private static final String SPOOL = "matriarch.restore.spool";
   private static final String TABLESPACE_GUARD = "matriarch.restore.guard";
   private static final String NEW_TABLESPACE = "a tablespace was created during the restore";
+  private static final String TARGET_TIME = "recovery_target_time";
   private static final long DEFAULT_BUFFER_BYTES = 128 << 20;
   private static final Duration POLL_EVERY = Duration.ofMillis(100);
   private static final Pattern SEGMENT = Pattern.compile("[0-9A-F]{24}");
@@ -98,13 +101,13 @@ final class PrivateServer {
   }
 
   /**
-   * Recovers to the target, sets the configured passwords, and restarts as a standby of no server,
-   * which is read-only. The WAL that it has written is archived later, by the first primary.
+   * Recovers to the target, sets the configured passwords, and stops, unless that has been done.
+   * The WAL that it has written is archived later, by the first primary.
    *
    * @param progress gets the WAL segment that is being replayed
-   * @return the time of the last commit, unless none was replayed
+   * @return a {@link ReplayedDrop}, which makes this copy useless
    */
-  Optional<String> recover(DynamicSettings dynamic, Consumer<String> progress)
+  Optional<Lsn> recover(DynamicSettings dynamic, Consumer<String> progress)
       throws IOException, SQLException, InterruptedException {
     var signal = directory.resolve(PgStart.STANDBY_SIGNAL);
     if (Files.notExists(signal)) {
@@ -116,14 +119,39 @@ final class PrivateServer {
           "; sh %s || exit 126".formatted(TABLESPACE_GUARD),
           String::concat);
       new RestoreDirectory(host, plan).guard(() -> start(recovery, progress));
+      boolean suspectsDrop;
       try (var connection =
           host.local().openBySocket(directory, PgConnection.LONG_STATEMENT_TIMEOUT)) {
         StepFailure.unless(Roles.ensureWithSuperuser(connection, host.settings()));
+        suspectsDrop =
+            recovery.containsKey(TARGET_TIME)
+                && Sql.value(connection, ReplayedDrop.IS_SUSPECTED).equals(Optional.of("true"));
       }
       stop();
       requireTimeline();
+      var drop = suspectsDrop ? replayedDrop() : Optional.<Lsn>empty();
+      if (drop.isPresent()) {
+        return drop;
+      }
       write(PgStart.STANDBY_SIGNAL, "");
     }
+    return Optional.empty();
+  }
+
+  private Optional<Lsn> replayedDrop() throws IOException {
+    var drop = new ReplayedDrop();
+    try (var reader = ShortLines.of(directory.resolve(LOG))) {
+      reader.lines().forEach(drop::observe);
+    }
+    return drop.find(tools(), directory, plan.stanza(), Map.of());
+  }
+
+  /**
+   * Starts the recovered data as a standby of no server, which is read-only.
+   *
+   * @return the time of the last commit, unless none was replayed
+   */
+  Optional<String> open(DynamicSettings dynamic) throws IOException, InterruptedException {
     var settings = inherited(dynamic);
     settings.put("recovery_target_timeline", "current");
     start(
@@ -179,8 +207,10 @@ final class PrivateServer {
     settings.put("hot_standby", "off");
     settings.put("recovery_target_action", "promote");
     settings.put("recovery_target_timeline", Integer.toString(plan.timeline()));
-    if (!plan.target().equals(RestoreTarget.LATEST)) {
-      settings.put("recovery_target_time", plan.target());
+    if (plan.stopBefore().isPresent()) {
+      settings.putAll(ReplayedDrop.stoppingBefore(plan.stopBefore().get()));
+    } else if (!plan.target().equals(RestoreTarget.LATEST)) {
+      settings.put(TARGET_TIME, plan.target());
     }
     // The replay continues while no agent watches the disks.
     var guard =

@@ -20,10 +20,10 @@ import java.util.Optional;
 final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreState> {
   private static final String ABORTED = "the restore was aborted";
 
+  private final PostgresHost host;
   private final OwnAgent cluster;
   private final StepFile<RestoreState> file;
   private final RestoreDirectory directory;
-  private final PrivateServer server;
   private final MembersCheck members;
   private final StepRunner<RestoreSteps, Work, RestoreState> runner;
 
@@ -34,11 +34,11 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
       StepFile<RestoreState> file,
       RestoreState state)
       throws IOException {
+    this.host = host;
     this.cluster = cluster;
     this.members = members;
     this.file = file;
     directory = new RestoreDirectory(host, state.plan());
-    server = new PrivateServer(host, state.plan());
     runner = new StepRunner<>(host, cluster, file, this, RestoreSteps.of(state));
   }
 
@@ -54,6 +54,10 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
     return directory.path();
   }
 
+  private PrivateServer server() throws IOException {
+    return new PrivateServer(host, state().plan());
+  }
+
   /** Deletes all that the restore has made. */
   void discard() throws IOException, InterruptedException {
     if (!runner.abort(ABORTED)) {
@@ -63,7 +67,7 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
     }
     // If this is interrupted, the next agent must not recover what is left.
     runner.endAt(RestoreSteps.of(state().halted(RestoreState.Step.FAILED, ABORTED)));
-    server.stop();
+    server().stop();
     directory.delete();
     file.delete();
   }
@@ -73,22 +77,22 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
       throws IOException, SQLException, InterruptedException {
     return switch (work) {
       case Work.Copy(var next) -> {
-        var backup = state().plan().backup();
-        directory.copy(
-            it -> progress.show("copying backup %s: %d%%".formatted(backup, it / 5 * 5)));
+        var activity = RestoreSteps.of(state()).activity();
+        directory.copy(it -> progress.show("%s: %d%%".formatted(activity, it / 5 * 5)));
         yield next;
       }
-      case Work.Recover(var next) -> {
+      case Work.Recover(var next, var again) -> {
         // A cutover that failed has left the member's file there, which the next one copies again.
         Files.deleteIfExists(path().resolve("postgresql.auto.conf"));
-        yield next.apply(
-            server.recover(
-                cluster.view().settings(), it -> progress.show("replaying WAL segment " + it)));
+        var settings = cluster.view().settings();
+        var drop = server().recover(settings, it -> progress.show("replaying WAL segment " + it));
+        yield drop.isPresent() ? again.apply(drop.get()) : next.apply(server().open(settings));
       }
       case Work.Prepare(var next) -> {
         members.run(path());
         // A server that was killed has to be shut down cleanly.
-        var _ = server.recover(cluster.view().settings(), _ -> {});
+        var server = server();
+        var _ = server.open(cluster.view().settings());
         server.stop();
         server.requireTimeline();
         yield next;
@@ -109,7 +113,7 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
   @Override
   public void completeNewData(RestoreSteps steps) throws IOException {
     if (Files.exists(path())) {
-      server.cleanUp();
+      server().cleanUp();
       directory.adoptConfiguration();
       directory.releaseTimelines(steps.state().pause().orElseThrow().timeline());
     }

@@ -69,7 +69,8 @@ record RestorePlanner(PostgresHost host, NodeView view) {
             RestoreRules.newTimeline(record),
             data.orElseThrow().major(),
             MoveAside.suffix(purpose, LocalDateTime.now(ZoneId.systemDefault())),
-            pgBackRest.tablespaces(backup));
+            pgBackRest.tablespaces(backup),
+            Optional.empty());
     var problems = new RestoreDirectory(host, plan).problems(backup.bytes());
 
     RestoreRules.tablespaceProblem(tablespacesInUse(), plan.tablespaces().keySet(), timelines)

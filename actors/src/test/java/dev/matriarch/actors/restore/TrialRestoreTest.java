@@ -189,7 +189,8 @@ class TrialRestoreTest {
       try {
         host.execute("ALTER SYSTEM SET shared_buffers = '1GB'");
         assertThat(server.recovery(host.dynamic())).containsEntry("shared_buffers", "256MB");
-        assertThat(server.recover(host.dynamic(), _ -> {})).isPresent();
+        assertThat(server.recover(host.dynamic(), _ -> {})).isEmpty();
+        assertThat(server.open(host.dynamic())).isPresent();
         assertThat(folder.resolve("main-archive-get-async.log")).content().contains("found 0000");
         assertThat(directory.path()).isDirectoryNotContaining("glob:**.spool");
         assertThat(Subscriptions.of(host.postgres, directory.path())).containsExactly("orders");
@@ -384,7 +385,8 @@ class TrialRestoreTest {
           11,
           Integer.parseInt(backup.database().major()),
           ".20270314T020000." + purpose,
-          pgBackRest.tablespaces(backup));
+          pgBackRest.tablespaces(backup),
+          Optional.empty());
     }
 
     private void asOwner(String... argv) {

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -160,6 +161,31 @@ class FromBackupTest {
     node.start();
 
     assertThat(cluster.awaitHealthy().query("TABLE t")).containsExactly("1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2.45,13", "newest,15"})
+  void whatTheFirstTransactionAfterTheTargetHasDroppedReturns(String version, int major)
+      throws IOException {
+    start(version, major, false);
+    node.execute("CREATE DATABASE shop");
+    node.execute("CREATE TABLESPACE cold LOCATION '%s'".formatted(cluster.directory("cold")));
+    var withDatabase = insert(1);
+    node.execute("DROP DATABASE shop");
+    var withTablespace = insert(2);
+    node.execute("DROP TABLESPACE cold");
+    insert(3);
+    node.crash();
+
+    init("staging", "--stanza=main", "--to=" + withTablespace);
+    recover("1", "2");
+    node.execute("CREATE TABLE archive (n int) TABLESPACE cold");
+    node.crash();
+    UncheckedFiles.list(cluster.folder().resolve("cold")).forEach(UncheckedFiles::delete);
+
+    init("staging", "--stanza=main", "--to=" + withDatabase);
+    recover("1");
+    node.execute("CREATE DATABASE copied TEMPLATE shop");
   }
 
   @Test

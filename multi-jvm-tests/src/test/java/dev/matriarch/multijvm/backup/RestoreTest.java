@@ -110,6 +110,43 @@ class RestoreTest extends WithPgBackRest {
     assertThat(look(leader.operate("restore", "--to", five))).isEqualTo("1,2,3,5");
   }
 
+  /** PostgreSQL alone replays all that precedes the commit of the DROP. */
+  @Test
+  void aDatabaseReturnsThatWasDroppedByTheFirstTransactionAfterTheTarget() throws IOException {
+    var first = start("restore-dropped-database", 3);
+    first.execute("CREATE TABLE t AS SELECT 1 AS n");
+    first.execute("CREATE DATABASE shop");
+    first.execute("CREATE DATABASE mail");
+    backUp(first);
+    var afterBackup = now(first);
+    first.execute("DROP DATABASE mail");
+    first.execute("INSERT INTO t VALUES (2)");
+    awaitRows("1,2");
+    // The last commit is several segments and a timeline before the DROP.
+    first.query("SELECT pg_create_restore_point('a'), pg_switch_wal()");
+    var leader = cluster.others(first).getFirst();
+    first.operate("switchover", "--candidate", leader.name(), "--force");
+    cluster.awaitHealthy();
+    leader.query("SELECT pg_create_restore_point('b'), pg_switch_wal()");
+    var time = now(leader);
+    leader.query("SELECT pg_create_restore_point('c'), pg_switch_wal()");
+    leader.execute("DROP DATABASE shop");
+
+    var ready = leader.operate("restore", "--to", afterBackup);
+    assertThat(look(ready.replaceFirst("(?m)^ *psql .*", "$0 --dbname=mail"), "SELECT 7"))
+        .isEqualTo("7");
+    assertThat(look(ready)).isEqualTo("1");
+    leader.operate("restore", "--abort");
+
+    leader.operate("restore", "--to", time, "--replace-data", "--force");
+    cluster.awaitHealthy();
+    awaitRows("1,2");
+    assertThat(
+            leader.query("SELECT datname FROM pg_database WHERE oid > 16383 AND datconnlimit = -1"))
+        .containsExactly("shop");
+    leader.execute("CREATE DATABASE copied TEMPLATE shop");
+  }
+
   @Test
   void theLatestDataReturnsAfterAllDataDirectoriesAreLost() throws IOException {
     var leader = start("restore-latest", 3);
@@ -253,9 +290,13 @@ class RestoreTest extends WithPgBackRest {
 
   /** Runs the psql command that {@code output} suggests. */
   private String look(String output) {
+    return look(output, ROWS);
+  }
+
+  private String look(String output, String query) {
     var line = output.lines().map(String::strip).filter(it -> it.startsWith("psql ")).findFirst();
     assertThat(line).as(output).isPresent();
-    return asOwner("sh", "-c", "%s -XAtc \"%s\"".formatted(line.get(), ROWS)).require().strip();
+    return asOwner("sh", "-c", "%s -XAtc \"%s\"".formatted(line.get(), query)).require().strip();
   }
 
   private static String now(JvmNode primary) {

@@ -1,6 +1,8 @@
 package dev.matriarch.protocol.restore;
 
+import dev.matriarch.protocol.model.Lsn;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What one restore copies and replays.
@@ -12,6 +14,7 @@ import java.util.Map;
  * @param newTimeline that it begins at the target
  * @param suffix is appended to the names of the data, WAL and tablespace directories
  * @param tablespaces the directories of the backup's tablespaces, by OID
+ * @param stopBefore replaces the target, if a recovery to that has replayed a later DROP
  */
 public record RestorePlan(
     String target,
@@ -22,12 +25,27 @@ public record RestorePlan(
     int newTimeline,
     int major,
     String suffix,
-    Map<String, String> tablespaces) {
+    Map<String, String> tablespaces,
+    Optional<Lsn> stopBefore) {
   /** Ends the suffix of a copy that is only checked and deleted. */
   public static final String TEST = "restore-test";
 
   public RestorePlan {
     tablespaces = Map.copyOf(tablespaces);
+  }
+
+  public RestorePlan stoppingBefore(Lsn drop) {
+    return new RestorePlan(
+        target,
+        stanza,
+        repository,
+        backup,
+        timeline,
+        newTimeline,
+        major,
+        suffix,
+        tablespaces,
+        Optional.of(drop));
   }
 
   public boolean onlyTests() {

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.restore;
 
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.procedure.Action;
 import dev.matriarch.protocol.procedure.Cutover;
 import dev.matriarch.protocol.procedure.Steps;
@@ -29,8 +30,14 @@ public record RestoreSteps(RestoreState state, Phase phase, Optional<Cutover> cu
   public sealed interface Work {
     record Copy(RestoreSteps next) implements Work {}
 
-    /** Its result is the time of the last commit. */
-    record Recover(Function<Optional<String>, RestoreSteps> next) implements Work {}
+    /**
+     * Replay the archive on the copy.
+     *
+     * @param next takes the time of the last commit
+     * @param again takes the first record of a DROP that was replayed without its commit
+     */
+    record Recover(Function<Optional<String>, RestoreSteps> next, Function<Lsn, RestoreSteps> again)
+        implements Work {}
 
     /** Stop the private server, and check all that can fail without an outage. */
     record Prepare(RestoreSteps next) implements Work {}
@@ -69,7 +76,10 @@ public record RestoreSteps(RestoreState state, Phase phase, Optional<Cutover> cu
   private Work preparation() {
     return switch (state.step()) {
       case COPYING -> new Work.Copy(of(state.at(Step.RECOVERING)));
-      case RECOVERING -> new Work.Recover(it -> of(state.ready(it)));
+      case RECOVERING ->
+          new Work.Recover(
+              it -> of(state.ready(it)),
+              it -> of(RestoreState.begun(state.plan().stoppingBefore(it), state.consent())));
       case READY ->
           new Work.Prepare(
               with(
@@ -149,7 +159,14 @@ public record RestoreSteps(RestoreState state, Phase phase, Optional<Cutover> cu
       case VERIFYING -> "waiting for the new primary to commit and archive";
       case PREPARING, CUTOVER ->
           switch (state.step()) {
-            case COPYING -> "copying backup " + state.plan().backup();
+            case COPYING ->
+                "copying backup "
+                    + state.plan().backup()
+                    + state
+                        .plan()
+                        .stopBefore()
+                        .map(" again, to stop before the DROP at %s"::formatted)
+                        .orElse("");
             case RECOVERING -> "starting PostgreSQL on the restored data";
             case READY -> "preparing to replace the data";
             case STOPPING -> "stopping the primary";

@@ -32,7 +32,7 @@ class RestoreRulesTest {
   private static final NodeId A = new NodeId("a");
   private static final Stanza.Database OURS = new Stanza.Database(1, "17-1", "7001", "17");
   private static final RestorePlan PLAN =
-      new RestorePlan("latest", "main", 1, "1F", 2, 12, 17, ".x", Map.of());
+      new RestorePlan("latest", "main", 1, "1F", 2, 12, 17, ".x", Map.of(), Optional.empty());
 
   /** Timelines 1 and 2 began at one and two o'clock. */
   private static final ClusterRecord FIRST =

@@ -6,6 +6,7 @@ import static dev.matriarch.protocol.explain.Members.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.explain.Members;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.procedure.Action;
 import dev.matriarch.protocol.procedure.Cutover;
@@ -29,7 +30,8 @@ class RestoreStepsTest {
   private static final ClusterRecord PAUSED = RUNNING.withConfig(Map.of("pause", true), 5_000);
   private static final RestoreState READY =
       RestoreState.begun(
-              new RestorePlan("latest", "main", 1, "1F", 2, 12, 17, ".x", Map.of()),
+              new RestorePlan(
+                  "latest", "main", 1, "1F", 2, 12, 17, ".x", Map.of(), Optional.empty()),
               Optional.of(new RestoreState.Consent(false)))
           .at(Step.READY);
   private static final RestoreState STOPPING = READY.stopping(new Cutover.Pause(2, true));
@@ -45,6 +47,18 @@ class RestoreStepsTest {
     assertThat(proceed(checking, RUNNING.withTimeline(11)).state())
         .isEqualTo(READY.stopping(new Cutover.Pause(11, true)));
     assertThat(proceed(checking, RUNNING.withTimeline(12)).state().step()).isEqualTo(Step.FAILED);
+  }
+
+  @Test
+  void aReplayedDropMakesTheRestoreCopyAgainAlsoAfterARestart() {
+    var action = RestoreSteps.of(READY.at(Step.RECOVERING)).next(HEALTHY);
+    var work = ((Action.Perform<RestoreSteps, RestoreSteps.Work>) action).work();
+
+    var state = ((RestoreSteps.Work.Recover) work).again().apply(new Lsn(77)).state();
+
+    assertThat(state.step()).isEqualTo(Step.COPYING);
+    assertThat(state.consent()).isEqualTo(READY.consent());
+    assertThat(state.afterRestart().plan().stopBefore()).contains(new Lsn(77));
   }
 
   @Test

@@ -30,7 +30,7 @@ final class RestoreRun extends ProcedureRun<RestoreSteps, Work> {
             host.siblings.put(directory(), new SiblingDirectories.Directory(data, true));
             yield next;
           }
-          case Work.Recover(var next) -> next.apply(Optional.empty());
+          case Work.Recover(var next, _) -> next.apply(Optional.empty());
           case Work.Prepare(var next) -> next;
           case Work.StartBackup(var next) -> next;
         });

@@ -78,7 +78,8 @@ def routes:
     row("switchover refused for a long transaction"; "matriarch"; "long-transaction"));
 
 def series:
-  table(["switchovers", "transactions", "failed", "slowest"]; where({kind: "series"})[] | [.switchovers, .transactions, .failed, .slowest_ms]);
+  table(["switchovers", "transactions", "failed", "slowest"]; where({kind: "series"}) | select(length > 0)
+    | [(map(.switchovers) | add), (map(.transactions) | add), (map(.failed) | add), (map(.slowest_ms) | max)]);
 
 def disturbed($text; condition): [$text, (systems as $system | cell(where({scenario: "busy", $system}) | map(select(condition)) | length))];
 

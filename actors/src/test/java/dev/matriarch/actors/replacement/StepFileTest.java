@@ -2,6 +2,7 @@ package dev.matriarch.actors.replacement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.procedure.Cutover;
 import dev.matriarch.protocol.restore.RestoreState;
 import dev.matriarch.protocol.restore.RestoreSteps;
@@ -37,6 +38,13 @@ class StepFileTest {
     assertThat(RestoreSteps.of(state.afterRestart()).cutover())
         .contains(
             Cutover.from(Cutover.Stage.INSPECTING, false, Optional.of(new Cutover.Pause(2, true))));
+  }
+
+  @Test
+  void aRepeatedRestoreKeepsWhereItStops(@TempDir Path folder) throws IOException {
+    var text = RESTORE.replace("{}}", "{},\"stopBefore\":77}");
+    assertThat(readAndRewrite(folder, text, RestoreState.class).plan().stopBefore())
+        .contains(new Lsn(77));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.restore;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.model.Lsn;
 import java.util.Map;
 import java.util.Optional;
@@ -26,7 +27,7 @@ public record RestorePlan(
     int major,
     String suffix,
     Map<String, String> tablespaces,
-    Optional<Lsn> stopBefore) {
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Lsn> stopBefore) {
   /** Ends the suffix of a copy that is only checked and deleted. */
   public static final String TEST = "restore-test";
 

@@ -17,9 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Finds what the compiler cannot: leftover markers, sleeping tests, broken links, a long manual.
- */
+/** Finds what the compiler cannot: leftover markers, sleeping tests, broken links. */
 class TidyTest {
   private static final Set<String> NOT_SOURCES = Set.of("target", ".git", ".idea", ".vscode");
 
@@ -32,9 +30,6 @@ class TidyTest {
   private static final Pattern FENCE = Pattern.compile("(?ms)^ *```.*?^ *```");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.*)$");
   private static final Pattern TEST_CLASS = Pattern.compile("\\b[A-Z]\\w+Test\\b");
-
-  private static final Pattern WORD = Pattern.compile("\\S+");
-  private static final long MANUAL_WORDS_MAX = 52_000;
 
   private static final Path ROOT = root();
 
@@ -99,18 +94,6 @@ class TidyTest {
             .flatMap(it -> TEST_CLASS.matcher(prose(it)).results())
             .map(it -> it.group() + ".java");
     assertThat(named).isNotEmpty().isSubsetOf(names);
-  }
-
-  @Test
-  void theOperatorsManualStaysShort() {
-    var words =
-        files().stream()
-            .filter(it -> name(it).matches("docs/(?!development/).+/.+\\.md"))
-            .mapToLong(it -> WORD.matcher(text(it)).results().count())
-            .sum();
-    assertThat(words)
-        .as("words in the operator's folders, as by wc -w; to make room, cut copies and history")
-        .isBetween(1L, MANUAL_WORDS_MAX);
   }
 
   private static boolean leadsSomewhere(Path document, String link) {

@@ -50,9 +50,12 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Maps each decision to the blocking work that carries it out. */
 public final class Operations {
+  private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
   private static final Duration PREPARE_EVERY = Duration.ofSeconds(5);
 
   /** The delay after an operation, whose result clients may still be waiting for. */
@@ -128,12 +131,27 @@ public final class Operations {
     copied.set(Rebuilding.Amount.UNKNOWN);
     var work = inCluster(decision, node, backlog, unarchived);
     return switch (decision) {
-      case Decision.Follow _ -> () -> fence.following(node, work);
+      case Decision.Follow _ -> () -> notingStandby(fence.following(node, work));
+      case Decision.StartStandby _,
+          Decision.Clone _,
+          Decision.CloneFromBackup _,
+          Decision.Rewind _,
+          Decision.Configure _ ->
+          () -> notingStandby(work.get());
       case Decision.CompareWal _ -> () -> fence.afterComparison(node, work.get());
       case Decision.Promote it -> () -> fence.promoting(node.dynamic(), it.from(), work);
       case Decision.RecoverCrash _ -> () -> fence.recovering(node, work);
       default -> work;
     };
+  }
+
+  /** Part of an operation, so that it cannot overwrite the note of a promotion. */
+  private OperationResult notingStandby(OperationResult result) {
+    if (result.outcome() instanceof Outcome.Done
+        && host.promotionFile().noteStandby() instanceof Outcome.Failed(var reason)) {
+      LOG.warn("{}", reason);
+    }
+    return result;
   }
 
   /** The work for this kind of cluster: a standby leader follows the source. */

@@ -324,15 +324,19 @@ public final class Probe {
     if (shutdown == Shutdown.STANDBY
         || isAccepted(control, record)
         || TimelineOwnership.isAssigned(
-            host.agent().name(), newest.timeline(), host.promotionFile().read(), record)) {
+            host.agent().name(),
+            control.systemIdentifier(),
+            newest.timeline(),
+            host.promotionFile().read(),
+            record)) {
       return new Seen.Down(control.systemIdentifier(), newest, shutdown);
     }
     try {
       host.resources().mark().set(RebuildMark.Work.DISOWNED, host.dataDir());
       LOG.warn(
           "{} ran as primary on timeline {}, for which this member was never elected; it may have"
-              + " been promoted manually. The directory will be moved aside and the member"
-              + " reinitialized from the leader.",
+              + " been promoted manually, or started without standby.signal. The directory will be"
+              + " moved aside and the member reinitialized from the leader.",
           host.dataDir(),
           newest.timeline());
       return new Seen.NoData(true);

@@ -2,54 +2,82 @@ package dev.matriarch.protocol.timeline;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.HistoryEntry;
-import java.util.List;
 import java.util.Optional;
 
 /**
- * Detects a data directory that was promoted outside the cluster's control.
+ * Detects a data directory that has run as a primary outside the cluster's control.
  *
- * <p>A manually promoted standby gets the same timeline ID that the cluster record assigns to the
- * next winner. If both fork at the same position, neither the ID nor the history distinguishes
- * their WAL. The node would pass for a valid standby, or even win an election with WAL that no
- * other member has. The only evidence is that its control file shows a primary, while the record
- * names another leader for that timeline, or none. Such data reports no position, and is cloned,
- * never rewound. A timeline that the node was elected for is its own even if an operator promotes
- * it. Timeline 1 comes from initdb, never from a promotion.
+ * <p>A standby that is started without {@code standby.signal} continues the leader's timeline. A
+ * manually promoted one gets the same timeline ID that the cluster record assigns to the next
+ * winner. In both cases neither the ID nor the history distinguishes its WAL from the leader's. The
+ * node would pass for a valid standby, or even win an election with WAL that no other member has.
+ * The only evidence is that its control file shows a primary on a timeline that it did not lead.
+ * Such data reports no position, and is cloned, never rewound. A timeline that the node was elected
+ * for is its own even if an operator promotes it.
  *
  * <p>The check must run before the directory is started as a standby, which erases the evidence.
- * The result is stored in the data directory, because the voter state file with the record may be
- * lost. So is the timeline of the agent's last promotion: an outdated voter state file does not
+ * The result is stored on disk, because the voter state file with the record may be lost. The data
+ * directory holds the timeline of the agent's last promotion: an outdated voter state file does not
  * know it, and must not cause good data to be replaced.
  */
 public final class TimelineOwnership {
+  /** In place of the timeline of the last promotion, for data that has only been a standby. */
+  public static final int NEVER_PROMOTED = 0;
+
   private TimelineOwnership() {}
 
   /**
-   * Whether the cluster assigned {@code timeline}, on which the local data was primary, to {@code
-   * self}.
+   * Whether the local data was entitled to be a primary on {@code timeline}. Another cluster's data
+   * is not judged.
    *
-   * @param promotedTo the timeline of the agent's last promotion, as stored in the data directory
-   * @param history from the newest local cluster record; if it is empty, any timeline is accepted
+   * @param identifier the system identifier of the data
+   * @param promotedTo the timeline of the agent's last promotion, as stored in the data directory,
+   *     or {@link #NEVER_PROMOTED}; empty if this agent has never run the data as a standby
+   * @param known the newest record stored at this node
    */
   public static boolean isAssigned(
-      NodeId self, int timeline, Optional<Integer> promotedTo, List<HistoryEntry> history) {
-    return timeline == 1
-        || promotedTo.equals(Optional.of(timeline))
-        || history.isEmpty()
-        || history.getFirst().timeline() > timeline
-        || history.stream().anyMatch(it -> it.timeline() == timeline && it.leader().equals(self));
+      NodeId self,
+      String identifier,
+      int timeline,
+      Optional<Integer> promotedTo,
+      Optional<ClusterRecord> known) {
+    if (known.isEmpty()) {
+      return true;
+    }
+    var record = known.get();
+    if (record.awaitsFirstLeader()) {
+      return timeline <= record.timeline();
+    }
+    if (promotedTo.equals(Optional.of(timeline)) || hasLed(self, timeline, record)) {
+      return true;
+    }
+    if (record.systemIdentifier().isEmpty()) {
+      // initdb begins timeline 1, whichever timeline its member was elected for.
+      return timeline == 1 || !isInHistory(timeline, record);
+    }
+    if (!record.systemIdentifier().get().equals(identifier)) {
+      return true;
+    }
+    // The record does not name the leaders before an adoption, nor with etcd that of timeline 1.
+    // Their data has been a primary ever since the agent found or created it.
+    return !isInHistory(timeline, record) && !namesLeader(timeline, record) && promotedTo.isEmpty();
   }
 
-  /** As above, by the newest record stored at this node. New data has no history yet. */
-  public static boolean isAssigned(
-      NodeId self, int timeline, Optional<Integer> promotedTo, Optional<ClusterRecord> known) {
-    return known
-        .filter(ClusterRecord::awaitsFirstLeader)
-        .map(it -> timeline <= it.timeline())
-        .orElseGet(() ->
-            isAssigned(
-                self, timeline, promotedTo, known.map(ClusterRecord::history).orElse(List.of())));
+  private static boolean hasLed(NodeId self, int timeline, ClusterRecord record) {
+    return (timeline == record.timeline() && record.elected().equals(Optional.of(self)))
+        || record.history().stream()
+            .anyMatch(it -> it.timeline() == timeline && it.leader().equals(self));
+  }
+
+  /** Whether the history reaches back far enough to name any leader of this timeline. */
+  private static boolean isInHistory(int timeline, ClusterRecord record) {
+    return !record.history().isEmpty() && record.history().getFirst().timeline() <= timeline;
+  }
+
+  /** A Patroni member may have held the key in etcd last, and failed before its promotion. */
+  private static boolean namesLeader(int timeline, ClusterRecord record) {
+    return timeline == record.timeline()
+        && (record.isElected() ? record.elected() : record.leader()).isPresent();
   }
 
   /**

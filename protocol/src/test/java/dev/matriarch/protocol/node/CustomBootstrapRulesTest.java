@@ -77,9 +77,10 @@ class CustomBootstrapRulesTest extends HaPolicySpace {
     assertThat(identified.timeline()).isEqualTo(4);
     assertThat(identified.systemIdentifier()).contains(OURS);
     assertThat(decide(primary, mine(identified))).isInstanceOf(Decision.Stay.class);
-    assertThat(TimelineOwnership.isAssigned(ME, 4, Optional.empty(), identified.history()))
+    assertThat(TimelineOwnership.isAssigned(ME, OURS, 4, Optional.empty(), Optional.of(identified)))
         .isTrue();
-    assertThat(TimelineOwnership.isAssigned(OTHER, 4, Optional.empty(), identified.history()))
+    assertThat(
+            TimelineOwnership.isAssigned(OTHER, OURS, 4, Optional.empty(), Optional.of(identified)))
         .as("the same backup, restored by another member that did not make the cluster")
         .isFalse();
   }

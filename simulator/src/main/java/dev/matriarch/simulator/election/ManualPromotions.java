@@ -1,11 +1,9 @@
 package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.election.state.ElectionRole;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.world.Postgres;
-import java.util.List;
 
 /**
  * Occasionally promotes a standby behind the agent's back. Its own commits have no guarantee, but
@@ -41,14 +39,17 @@ final class ManualPromotions {
 
   /** Not to a timeline that the record gave it: that looks like the agent's own promotion. */
   private boolean mayPromote(ElectionHost host) {
-    var history = host.disk.record().map(ClusterRecord::history).orElse(List.of());
     return host.postgres.phase == Postgres.Phase.STANDBY
         && !host.postgres.stopping
         && host.postgres.hasReplayed()
         && host.agent.isUp()
         && host.agent.state.role() instanceof ElectionRole.Idle
         && !TimelineOwnership.isAssigned(
-            host.id, host.postgres.timeline() + 1, host.postgres.promotedTo, history)
+            host.id,
+            host.postgres.wal.orElseThrow().systemIdentifier(),
+            host.postgres.timeline() + 1,
+            host.postgres.promotedTo,
+            host.disk.record())
         && world.remedies.mayLoseData(host);
   }
 }

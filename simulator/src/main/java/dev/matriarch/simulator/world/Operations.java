@@ -223,6 +223,7 @@ final class Operations {
     }
     postgres.tail.setAsideUnfinishedSegment();
     postgres.startStandby();
+    postgres.noteStandby();
     upstream.ifPresent(it -> rejoining.follow(it, name(node), node));
     if (upstream.isEmpty() && node.isSynchronous()) {
       fencing.measure();

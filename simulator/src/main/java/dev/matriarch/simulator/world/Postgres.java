@@ -7,6 +7,7 @@ import dev.matriarch.protocol.postgres.LoginFault;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.timeline.TimelineOwnership;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.util.Optional;
@@ -220,6 +221,13 @@ public final class Postgres {
   private void writeShutdownCheckpoint() {
     wal = wal.map(it -> it.grown(CHECKPOINT_BYTES));
     shutDown = true;
+  }
+
+  /** The agent notes in the data directory that it runs the data as a standby. */
+  void noteStandby() {
+    if (phase == Phase.STANDBY && promotedTo.isEmpty()) {
+      promotedTo = Optional.of(TimelineOwnership.NEVER_PROMOTED);
+    }
   }
 
   /** Starts without an upstream. */

@@ -133,8 +133,13 @@ final class Probe {
         world.mutation != Mutation.HAND_PROMOTED_DATA_COUNT
             && postgres
                 .primaryOnDisk
-                .filter(
-                    it -> !TimelineOwnership.isAssigned(host.id, it, postgres.promotedTo, record))
+                .filter(it ->
+                    !TimelineOwnership.isAssigned(
+                        host.id,
+                        postgres.wal.orElseThrow().systemIdentifier(),
+                        it,
+                        postgres.promotedTo,
+                        record))
                 .isPresent();
     return postgres.disowned;
   }

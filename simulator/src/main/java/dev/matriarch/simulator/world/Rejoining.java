@@ -35,6 +35,7 @@ final class Rejoining {
 
   /** Writing the settings renews the limit of {@code restore_command}. */
   void configure(NodeState node) {
+    postgres.noteStandby();
     postgres.replication.limit = limit(node);
     current.end(true);
   }
@@ -46,6 +47,7 @@ final class Rejoining {
   }
 
   void follow(NodeId upstream, String name, NodeState node) {
+    postgres.noteStandby();
     postgres.tail.abandonPartialRecord();
     var limit = limit(node);
     var parent = host.tags().replicateFrom().map(world::host);

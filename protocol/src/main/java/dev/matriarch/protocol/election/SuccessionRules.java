@@ -60,6 +60,9 @@ final class SuccessionRules {
     var switchover = turn.leaderContact.succession().orElseThrow();
     var walWaitIsOver = turn.reached(switchover.walDeadline(turn.timing()));
     if (maySkipPrepare(turn, switchover) && hasFinalWal(turn, switchover)) {
+      // This replaces the position in a promise: without it, a later loss of WAL would go
+      // unnoticed.
+      turn.voter = turn.voter.reporting(switchover.walEnd().filter(_ -> turn.isSynchronous()));
       WinRules.inherit(turn, switchover.from(), markStarted(turn, switchover));
     } else if (walWaitIsOver || !maySkipPrepare(turn, switchover)) {
       campaignOrDecline(turn, switchover, walWaitIsOver);

@@ -159,6 +159,18 @@ class SuccessionRulesTest {
   }
 
   @Test
+  void aSuccessorThatLosesInheritedWalNoLongerCountsAsACopy() {
+    var node = Bench.synchronous(set(2, A, B, C)).hears(beatAt(500)).hears(leaving(500));
+    node.reports(held(500, Optional.empty()));
+    var incarnation = node.state.voter().incarnation();
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Accepting.class);
+
+    node.reports(held(450, Optional.empty()));
+
+    assertThat(node.state.voter().incarnation()).isNotEqualTo(incarnation);
+  }
+
+  @Test
   void withoutAllWalItIsFencedAndStandsLikeAnybody() {
     var node = Bench.synchronous(set(2, A, B, C)).hears(beatAt(500)).hears(leaving(500));
     node.reports(held(499, Optional.empty())).ticksAfter(TIMING.rankStep().toMillis());

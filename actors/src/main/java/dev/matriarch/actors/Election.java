@@ -263,7 +263,8 @@ public final class Election {
               var took) ->
           new ElectionInput.StepDown(now(), successor, walEnd, because, occasion, took, jitter());
       case LeadershipRequest.Resign() -> new ElectionInput.Resign(now());
-      case LeadershipRequest.Force(var reason) -> new ElectionInput.Force(now(), reason);
+      case LeadershipRequest.Force(var reason, var fetches) ->
+          new ElectionInput.Force(now(), reason, fetches);
     };
   }
 

@@ -332,8 +332,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
           election.tell(new LeadershipRequest.Change(change, upgradeVerdicts));
       case NodeEffect.ProposeReplacement(var change) -> proposeReplacement(change);
       case NodeEffect.Resign() -> election.tell(new LeadershipRequest.Resign());
-      case NodeEffect.ForceElection(var reason) ->
-          election.tell(new LeadershipRequest.Force(reason));
+      case NodeEffect.ForceElection(var reason, var fetches) ->
+          election.tell(new LeadershipRequest.Force(reason, fetches));
     }
   }
 

@@ -38,5 +38,5 @@ public sealed interface LeadershipRequest {
   record Resign() implements LeadershipRequest {}
 
   /** Makes this member the leader even if commits are lost. Ignored while there is a leader. */
-  record Force(String reason) implements LeadershipRequest {}
+  record Force(String reason, boolean fetches) implements LeadershipRequest {}
 }

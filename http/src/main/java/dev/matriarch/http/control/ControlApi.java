@@ -282,6 +282,10 @@ public record ControlApi(AgentAccess sources) {
     if (scheduled.isPresent() && kind == Kind.FAILOVER) {
       return now(Answer.text(400, "Failover can't be scheduled"));
     }
+    var noFetch = json.path("no_fetch");
+    if (!noFetch.isMissingNode() && !noFetch.isBoolean()) {
+      return now(Answer.text(400, "no_fetch must be true or false"));
+    }
     var at = ScheduledTime.parse(scheduled.orElse("now"), Instant.now());
     if (at instanceof ScheduledTime.Invalid(var lacksZone, var why)) {
       return now(Answer.text(lacksZone ? 400 : 422, why));
@@ -303,7 +307,7 @@ public record ControlApi(AgentAccess sources) {
       LOG.warn("the failover request names a leader, so it is performed as a switchover");
     }
     return ask(
-        new SwitchoverRequest(switched, leader, candidate),
+        new SwitchoverRequest(switched, leader, candidate, noFetch.asBoolean()),
         it -> Answer.text(status(it.result()), it.text()));
   }
 

@@ -33,7 +33,10 @@ final class CandidateRules {
           prepare(turn, ElectionRole.Purpose.Lead.because(reason), Optional.empty());
         }
       }
-      case ElectionRole.Preparing preparing -> whenPreparing(turn, preparing);
+      case ElectionRole.Preparing preparing -> {
+        whenPreparing(turn, preparing);
+        ForceRules.tick(turn);
+      }
       case ElectionRole.Accepting accepting -> WinRules.whenAccepting(turn, accepting);
       case ElectionRole.Leading _ -> {}
     }
@@ -124,15 +127,6 @@ final class CandidateRules {
         .isPresent();
   }
 
-  /** Starts a forced failover: an operator wants this node even if others have more WAL. */
-  static void onForce(Transition turn, String reason) {
-    if (turn.hasLeader() || !turn.local.promotable()) {
-      return;
-    }
-    turn.becomeFollower(turn.now, "an operator forced an election"); // answers pending requests
-    prepare(turn, new ElectionRole.Purpose.Lead(reason, true), Optional.empty());
-  }
-
   static void prepare(
       Transition turn,
       ElectionRole.Purpose purpose,
@@ -221,12 +215,7 @@ final class CandidateRules {
   }
 
   private static void whenPreparing(Transition turn, ElectionRole.Preparing preparing) {
-    var round =
-        SuccessionRules.isCampaigningSuccessor(turn)
-            ? Succession.prepareTimeout(turn.timing())
-            : turn.timing().roundTimeout();
-    var wait = round.multipliedBy(WinRules.fetch(turn).isPresent() ? 10 : 1);
-    if (LatencyRules.isOver(turn, preparing.startedAt().plus(wait))) {
+    if (LatencyRules.isOver(turn, endOfRound(turn, preparing))) {
       RoundRules.timeOut(
           turn,
           preparing.purpose(),
@@ -253,6 +242,19 @@ final class CandidateRules {
             OrderedCopy.map(askAgain),
             preparing.fence(),
             preparing.previousLease());
+  }
+
+  private static Duration endOfRound(Transition turn, ElectionRole.Preparing preparing) {
+    if (preparing.purpose() instanceof ElectionRole.Purpose.Lead lead && lead.fetch().isPresent()) {
+      return ForceRules.deadline(turn, lead.fetch().get());
+    }
+    var round =
+        SuccessionRules.isCampaigningSuccessor(turn)
+            ? Succession.prepareTimeout(turn.timing())
+            : turn.timing().roundTimeout();
+    return preparing
+        .startedAt()
+        .plus(round.multipliedBy(WinRules.fetch(turn).isPresent() ? 10 : 1));
   }
 
   /**

@@ -137,7 +137,10 @@ final class DetectionRules {
             turn.self(),
             ElectionMessage.PreVote.INQUIRY,
             turn.highestTerm,
-            turn.role instanceof ElectionRole.Accepting);
+            turn.role instanceof ElectionRole.Accepting
+                || (turn.role instanceof ElectionRole.Preparing it
+                    && it.purpose() instanceof ElectionRole.Purpose.Lead lead
+                    && lead.fetch().isPresent()));
     turn.allNodes().stream()
         .filter(it -> !it.equals(turn.self()))
         .forEach(it -> turn.send(it, inquiry));

@@ -137,9 +137,9 @@ public record ElectionMachine(
         ProposalRules.onPropose(turn, new ElectionRole.Request(id, change, turn.now));
         yield turn.end();
       }
-      case ElectionInput.Force(var now, var reason) -> {
+      case ElectionInput.Force(var now, var reason, var fetches) -> {
         var turn = new Transition(this, state, now, Duration.ZERO);
-        CandidateRules.onForce(turn, reason);
+        ForceRules.onForce(turn, reason, fetches);
         yield turn.end();
       }
       case ElectionInput.StepDown stepDown -> {

@@ -14,6 +14,7 @@ import dev.matriarch.protocol.timeline.LastWritten;
 import dev.matriarch.protocol.timeline.WalLoss;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
@@ -30,9 +31,10 @@ final class FirstRecord {
   static WinCheck of(
       Transition turn,
       ClusterRecord adopted,
-      Collection<ElectionMessage.Promise> promises,
-      Ballot ballot,
+      ElectionRole.Preparing preparing,
       ElectionRole.Purpose.Lead purpose) {
+    var promises = preparing.promises().values();
+    var ballot = preparing.ballot();
     if (adopted.memberList().hasRemoved(turn.self())) {
       return new WinCheck.Ineligible("this member was removed");
     }
@@ -49,6 +51,15 @@ final class FirstRecord {
     }
     if (adopted.systemIdentifier().isEmpty() && BootstrapRules.mayDiscardWal(turn, promises)) {
       return new WinCheck.Ineligible("another member may have more WAL");
+    }
+    if (purpose.fetch().isPresent()
+        && !isIncumbent
+        && !adopted.awaitsFirstLeader()
+        && turn.local.hasDataOf(adopted)) {
+      var obstacle = ForceRules.obstacle(turn, adopted, preparing, purpose.fetch().get());
+      if (obstacle.isPresent()) {
+        return obstacle.get();
+      }
     }
     // New data has no commits yet that a winner could lack.
     var skipsComparison = purpose.acceptsLoss() || adopted.awaitsFirstLeader();
@@ -136,6 +147,21 @@ final class FirstRecord {
         .map(Lag::other)
         .filter(it -> it.able() && !adopted.memberList().hasRemoved(it.from()))
         .max(SynchronousWinRules.BY_POSITION);
+  }
+
+  /**
+   * The voter from which a forced candidate fetches. In asynchronous mode the highest position may
+   * be on a timeline that no client wrote to, so the one with the most written WAL is chosen.
+   */
+  static Optional<ElectionMessage.Promise> holderOfMostWal(
+      Transition turn, ClusterRecord adopted, Collection<ElectionMessage.Promise> promises) {
+    var covered = SynchronousWinRules.covered(turn, turn.position().orElseThrow());
+    return lags(turn, adopted, promises).stream()
+        .filter(it -> it.other().position().orElseThrow().compareTo(covered) > 0)
+        .max(
+            Comparator.comparingLong((Lag it) -> adopted.sync().isPresent() ? 0 : it.bytes())
+                .thenComparing(Lag::other, SynchronousWinRules.BY_POSITION))
+        .map(Lag::other);
   }
 
   private static List<Lag> lags(

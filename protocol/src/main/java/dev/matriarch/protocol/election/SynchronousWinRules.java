@@ -43,16 +43,20 @@ final class SynchronousWinRules {
     if (mine.isEmpty() || counted.size() < sync.readQuorum()) {
       return Optional.of(new WinCheck.Waits());
     }
-    var covered =
-        turn.local
-            .replication()
-            .covers()
-            .filter(it -> it.compareTo(mine.get()) > 0 && turn.position().equals(mine))
-            .orElse(mine.get());
+    var covered = covered(turn, mine.get());
     return counted.stream()
         .filter(it -> it.position().orElseThrow().compareTo(covered) > 0)
         .max(BY_POSITION)
         .map(WinCheck.Behind::new);
+  }
+
+  /** Up to where this node has every complete record, if its WAL ends at {@code mine}. */
+  static Position covered(Transition turn, Position mine) {
+    return turn.local
+        .replication()
+        .covers()
+        .filter(it -> it.compareTo(mine) > 0 && turn.position().equals(Optional.of(mine)))
+        .orElse(mine);
   }
 
   /** A running primary may be re-elected even if it is not promotable. */

@@ -37,8 +37,7 @@ final class WinRules {
    * The newest record among the promises; empty until they include this node's own and are a quorum
    * of that record's voters.
    */
-  private static Optional<ClusterRecord> adopted(
-      Transition turn, ElectionRole.Preparing preparing) {
+  static Optional<ClusterRecord> adopted(Transition turn, ElectionRole.Preparing preparing) {
     var promises = preparing.promises();
     if (!promises.containsKey(turn.self())) {
       return Optional.empty();
@@ -100,10 +99,10 @@ final class WinRules {
                               .change()
                               .apply(adopted.withoutLeader(preparing.ballot().term()))));
       case ElectionRole.Purpose.Lead lead -> {
-        switch (FirstRecord.of(turn, adopted, promises.values(), preparing.ballot(), lead)) {
+        switch (FirstRecord.of(turn, adopted, preparing, lead)) {
           case WinCheck.Wins(var record) -> propose(turn, preparing, record);
           case WinCheck.Waits() -> {}
-          case WinCheck.Behind(var better) when shouldYieldTo(turn, better) ->
+          case WinCheck.Behind(var better) when shouldYieldTo(turn, lead, better) ->
               yieldTo(turn, preparing, better);
           case WinCheck.Behind _ -> {} // the voter cannot win or did not: see fetch
           case WinCheck.Ineligible _ -> {
@@ -156,8 +155,9 @@ final class WinRules {
     }
   }
 
-  private static boolean shouldYieldTo(Transition turn, ElectionMessage.Promise better) {
-    return better.able() && !turn.leaderContact.hasYielded();
+  private static boolean shouldYieldTo(
+      Transition turn, ElectionRole.Purpose.Lead lead, ElectionMessage.Promise better) {
+    return !lead.acceptsLoss() && better.able() && !turn.leaderContact.hasYielded();
   }
 
   /**
@@ -202,12 +202,10 @@ final class WinRules {
             && turn.voter.promised().equals(preparing.ballot())
             && turn.local.primaryOn().isEmpty()
             && adopted(turn, preparing)
-                    .map(it ->
-                        FirstRecord.of(
-                            turn, it, preparing.promises().values(), preparing.ballot(), lead))
+                    .map(it -> FirstRecord.of(turn, it, preparing, lead))
                     .orElseGet(WinCheck.Waits::new)
                 instanceof WinCheck.Behind(var better)
-            && !shouldYieldTo(turn, better)
+            && !shouldYieldTo(turn, lead, better)
         ? better.position().map(it -> new ElectionOrders.Fetch(better.from(), it))
         : Optional.empty();
   }

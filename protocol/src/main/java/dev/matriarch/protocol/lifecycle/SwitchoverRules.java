@@ -98,7 +98,7 @@ final class SwitchoverRules {
             turn.node().term(),
             turn.now,
             asked.stopTimeout());
-    new SwitchoverRules(turn, new Switchover(plan, 0, turn.now, false)).begin();
+    new SwitchoverRules(turn, new Switchover(plan, turn.now)).begin();
   }
 
   static void checkpointEnded(NodeTurn turn, boolean done) {
@@ -149,7 +149,7 @@ final class SwitchoverRules {
       }
       case FORCE_ELECTION -> {
         turn.warn("manual failover: forcing this member to become the leader; commits may be lost");
-        turn.emit(new NodeEffect.ForceElection("manual failover"));
+        turn.emit(new NodeEffect.ForceElection("manual failover", !plan.request().skipsFetch()));
         proceed();
       }
       case AWAIT_PRIMARY, AWAIT_OTHER_AGENT -> {}
@@ -261,11 +261,18 @@ final class SwitchoverRules {
           current.elected() ? "was elected but not promoted" : "did not win the election in time";
       fail("%s %s; %s is the leader again".formatted(successor, why, self));
     } else if (leader.filter(this::isPrimary).isPresent()) {
-      end(OperatorAnswer.done(plan.request().kind(), successor, leader.get()));
-    } else if (hasLasted(timeout)) {
+      var done = OperatorAnswer.done(plan.request().kind(), successor, leader.get());
+      end(
+          current
+              .loss()
+              .map(it -> new OperatorAnswer(done.result(), done.text() + ". " + it))
+              .orElse(done));
+    } else if (turn.node().orders().fetch().isEmpty() && hasLasted(timeout)) {
       fail("no member was promoted in time");
-    } else if (leader.equals(Optional.of(successor))) {
-      turn.switchover = Optional.of(current.withSuccessorElected());
+    } else if (leader.equals(Optional.of(successor)) && !current.elected()) {
+      var loss = self.equals(successor) ? ForcedLoss.of(turn.node()) : Optional.<String>empty();
+      loss.ifPresent(it -> turn.warn("manual failover: " + it));
+      turn.switchover = Optional.of(current.withSuccessorElected(loss));
     }
   }
 

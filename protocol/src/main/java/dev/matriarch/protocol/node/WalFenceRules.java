@@ -57,8 +57,7 @@ public final class WalFenceRules {
     }
     return view.orders()
         .fetch()
-        .<Decision>map(
-            it -> new Decision.Fetch(it, it.from() + " has more WAL but cannot become the leader"))
+        .<Decision>map(it -> new Decision.Fetch(it, it.from() + " has more WAL"))
         // A fence lasts until there is a leader, and a member cannot campaign while its data
         // directory has no ID.
         .or(() -> incarnation(view))

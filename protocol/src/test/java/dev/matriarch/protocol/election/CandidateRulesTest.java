@@ -133,7 +133,7 @@ class CandidateRulesTest {
     assertThat(node.state.role())
         .isInstanceOfSatisfying(
             ElectionRole.Preparing.class,
-            it -> assertThat(it.purpose()).isEqualTo(new ElectionRole.Purpose.Lead(reason, false)));
+            it -> assertThat(it.purpose()).isEqualTo(ElectionRole.Purpose.Lead.because(reason)));
   }
 
   @Test

@@ -158,7 +158,7 @@ class LeaderRulesTest {
         new ElectionInput.Propose(
             leader.now, 2, new RecordChange.Configure(Map.of("n", 2), TTL_MS)));
     leader.now = leader.leader().lease().until(); // no tick has noticed the expiry yet
-    leader.takes(new ElectionInput.Force(leader.now, "by hand"));
+    leader.takes(new ElectionInput.Force(leader.now, "by hand", false));
     assertThat(leader.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(leader.decided())
         .satisfiesExactly(

@@ -80,7 +80,7 @@ class LettingGoFirstTest {
 
   @Test
   void anOperatorsNodeLetsNobodyGoFirst() {
-    node.takes(new ElectionInput.Force(node.now, "by hand")).hears(promise(101, true));
+    node.takes(new ElectionInput.Force(node.now, "by hand", false)).hears(promise(101, true));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Accepting.class);
   }
 

@@ -45,7 +45,7 @@ class PauseRulesTest {
       node.ticksAfter(100);
       assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     }
-    node.takes(new ElectionInput.Force(node.now, "an operator"));
+    node.takes(new ElectionInput.Force(node.now, "an operator", false));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(node.sent(B, ElectionMessage.Prepare.class)).allMatch(it -> it.ordered());
   }

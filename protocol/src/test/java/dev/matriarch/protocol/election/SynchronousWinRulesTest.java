@@ -132,7 +132,7 @@ class SynchronousWinRulesTest {
   @Test
   void anOperatorMayAcceptLoss() {
     node.reports(held(100, Optional.empty()));
-    node.takes(new ElectionInput.Force(node.now, "by hand"));
+    node.takes(new ElectionInput.Force(node.now, "by hand", false));
     node.reports(held(100, Optional.of(node.ballot())));
     node.hears(unknownPosition(C));
     assertThat(accepting().sync()).contains(set(1, A));

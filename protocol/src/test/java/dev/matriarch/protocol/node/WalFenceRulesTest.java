@@ -118,7 +118,7 @@ class WalFenceRulesTest extends HaPolicySpace {
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
     view.fenceState = FenceState.MEASURED;
     assertThat(HaPolicy.decide(view.build()))
-        .isEqualTo(new Decision.Fetch(fetch, "b has more WAL but cannot become the leader"));
+        .isEqualTo(new Decision.Fetch(fetch, "b has more WAL"));
   }
 
   @Test

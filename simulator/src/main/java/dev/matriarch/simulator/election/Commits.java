@@ -27,6 +27,9 @@ final class Commits {
   private Optional<Winner> newest = Optional.empty();
   private long count;
 
+  /** Set while every commit is on a healthy voter, so that even a forced failover loses none. */
+  boolean areAllOnVoters;
+
   Commits(ElectionWorld world) {
     this.world = world;
   }
@@ -39,6 +42,12 @@ final class Commits {
 
   /** Gives up the commits that a forced or asynchronous leader does not have, and no others. */
   void keepThoseOf(ElectionHost leader) {
+    if (areAllOnVoters) {
+      lackedBy(leader)
+          .ifPresent(it -> {
+            throw new Violation("a forced failover discards commits that a voter has: " + it);
+          });
+    }
     acknowledged.forEach((timeline, byTerm) -> {
       long has = leader.postgres.wal.map(it -> it.reaches(timeline)).orElse(-1L);
       byTerm.replaceAll((_, end) -> Math.min(end, has));

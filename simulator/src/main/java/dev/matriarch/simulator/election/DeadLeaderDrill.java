@@ -1,9 +1,11 @@
 package dev.matriarch.simulator.election;
 
+import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
+import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.world.Host;
 import java.util.ArrayList;
 import java.util.Optional;
@@ -28,9 +30,16 @@ record DeadLeaderDrill(ElectionWorld world, Recovery recovery, Dice dice) {
     }
     var other = dice.of(standbys);
     var tags = other.fileTags;
-    var dying = dice.hits(0.5) ? duringBulkLoad(leader, other) : afterSwitchover(leader);
+    var isForced = world.mutation == Mutation.FORCED_WITHOUT_FETCH || dice.hits(0.25);
+    var dying =
+        isForced
+            ? inPause(leader, other)
+            : dice.hits(0.5) ? duringBulkLoad(leader, other) : afterSwitchover(leader);
     world.faults.note(dying, "loses power, and stays down");
     dying.crash(2 * WITHIN_US);
+    if (isForced) {
+      force(other);
+    }
     recovery
         .await(
             WITHIN_US,
@@ -42,6 +51,8 @@ record DeadLeaderDrill(ElectionWorld world, Recovery recovery, Dice dice) {
           throw new LivenessFailure(it);
         });
     other.fileTags = tags;
+    world.commits.areAllOnVoters = false;
+    world.pauses.areWanted = false;
     dying.crash(1); // ends the outage
     recovery.awaitHealthy("the return of the dead leader");
     world
@@ -59,6 +70,38 @@ record DeadLeaderDrill(ElectionWorld world, Recovery recovery, Dice dice) {
     slow.postgres.tail.delayReplay(2_000_000);
     leader.postgres.tail.beginLargeRecord();
     return leader;
+  }
+
+  /** The cluster is paused, and one standby misses the last commits. */
+  private ElectionHost inPause(ElectionHost leader, ElectionHost lagging) {
+    pass(SyncRecovery.AFTERMATH_US);
+    world.pauses.areWanted = true;
+    world.pauses.toggle(leader);
+    pass(300_000);
+    lagging.postgres.faults.receiverHangs = true;
+    pass(100_000);
+    return leader;
+  }
+
+  private void force(ElectionHost lagging) {
+    lagging.postgres.faults.receiverHangs = false;
+    var _ =
+        recovery.await(
+            WITHIN_US,
+            () ->
+                world.hosts().stream()
+                    .filter(it -> it.agent.isUp() && it.agent.view() instanceof LeaseView.Theirs)
+                    .findAny()
+                    .map(it -> it.id + " still has a leader"));
+    world.commits.areAllOnVoters = true;
+    world.faults.note(lagging, "an operator forces a failover");
+    lagging
+        .agent
+        .supervisor()
+        .switchOver(
+            new SwitchoverRequest(
+                SwitchoverRequest.Kind.FAILOVER, Optional.empty(), Optional.of(lagging.id)),
+            _ -> {});
   }
 
   /** No standby has received the whole first segment of the new timeline. */

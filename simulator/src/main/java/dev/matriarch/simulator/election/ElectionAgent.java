@@ -25,6 +25,7 @@ import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.MutantRules;
 import dev.matriarch.simulator.mutation.MutantState;
+import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.world.Gossip;
 import dev.matriarch.simulator.world.Leadership;
 import dev.matriarch.simulator.world.Supervisor;
@@ -204,8 +205,10 @@ final class ElectionAgent extends Program implements Leadership {
   }
 
   @Override
-  public void force(String reason) {
-    handle(now -> new ElectionInput.Force(now, reason));
+  public void force(String reason, boolean fetches) {
+    handle(now ->
+        new ElectionInput.Force(
+            now, reason, fetches && world.mutation != Mutation.FORCED_WITHOUT_FETCH));
   }
 
   @Override

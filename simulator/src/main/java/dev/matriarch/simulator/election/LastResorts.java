@@ -45,7 +45,7 @@ final class LastResorts {
         && !host.agent.paused()
         && !world.pauses.mayHavePrimary(host)) {
       host.note(() -> "*** an operator makes it lead, whatever is lost");
-      host.agent.handle(now -> new ElectionInput.Force(now, "forced"));
+      host.agent.force("forced", world.dice.stream("forced fetches").hits(0.5));
     }
   }
 }

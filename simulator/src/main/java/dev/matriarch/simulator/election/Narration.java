@@ -199,7 +199,7 @@ public final class Narration {
 
   private static String purpose(ElectionRole.Purpose purpose) {
     return switch (purpose) {
-      case ElectionRole.Purpose.Lead(var reason, var acceptsLoss) ->
+      case ElectionRole.Purpose.Lead(var reason, var acceptsLoss, _) ->
           reason + (acceptsLoss ? ", whatever is lost" : "");
       case ElectionRole.Purpose.Inherit(var reason) -> reason;
       case ElectionRole.Purpose.Caretaker _ -> "to apply a change while nobody leads";

@@ -87,7 +87,7 @@ public final class Remedies {
     } else {
       world.marks.reached(RemedyMark.REPAIRED_BY_FAILOVER);
       world.faults.note(host, "an operator accepts the data loss with a manual failover");
-      host.agent.force("manual failover");
+      host.agent.force("manual failover", true);
     }
   }
 }

@@ -226,8 +226,8 @@ final class EtcdAgent extends EtcdMember implements Leadership {
   }
 
   @Override
-  public void force(String reason) {
-    ask(EtcdInput.Force::new, now -> new ElectionInput.Force(now, reason));
+  public void force(String reason, boolean fetches) {
+    ask(EtcdInput.Force::new, now -> new ElectionInput.Force(now, reason, fetches));
   }
 
   private void ask(

@@ -172,7 +172,7 @@ final class EtcdFaults {
       case 0 -> {
         if (!hasPrimaryBeside(host)) {
           world.marks.reached(EtcdMark.FORCED);
-          agent.force("an operator");
+          agent.force("an operator", true);
         }
       }
       case 1 -> agent.resign();

@@ -297,6 +297,11 @@ public enum Mutation {
       Shows.VIOLATION,
       "elected-wal",
       "a winner is promoted only with the WAL that it was elected with"),
+  FORCED_WITHOUT_FETCH(
+      Needs.WAL_FAULTS,
+      Shows.NOT_WELL,
+      "forced-fetch",
+      "a forced candidate first fetches the WAL of the voters that answer"),
   UNFINISHED_SEGMENT_KEPT(
       Needs.WAL_FAULTS,
       Shows.NOT_WELL,

@@ -18,7 +18,7 @@ public interface Leadership {
 
   void resign();
 
-  void force(String reason);
+  void force(String reason, boolean fetches);
 
   void publish(MemberStatus status);
 

@@ -358,7 +358,8 @@ public final class Supervisor {
       case NodeEffect.ProposeReplacement(var change) ->
           toElection.send(() -> replacements.put(leadership.propose(change), change));
       case NodeEffect.Resign() -> toElection.send(leadership::resign);
-      case NodeEffect.ForceElection(var reason) -> toElection.send(() -> leadership.force(reason));
+      case NodeEffect.ForceElection(var reason, var fetches) ->
+          toElection.send(() -> leadership.force(reason, fetches));
     }
   }
 

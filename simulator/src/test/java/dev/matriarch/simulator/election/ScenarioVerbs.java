@@ -180,6 +180,6 @@ final class ScenarioVerbs {
   /** Forces a failover. That may lose commits, so the earlier ones are no longer checked. */
   private void force(ElectionHost host, String reason) {
     world.commits.forget();
-    host.agent.handle(now -> new ElectionInput.Force(now, reason));
+    host.agent.handle(now -> new ElectionInput.Force(now, reason, true));
   }
 }

@@ -24,11 +24,19 @@ public final class FailoverCommand extends ChangeCommand {
   @Option(names = "--candidate", paramLabel = "MEMBER", description = "The member to promote.")
   private Optional<String> candidate = Optional.empty();
 
+  @Option(
+      names = "--no-fetch",
+      description =
+          "If there is no leader, promote the member without first fetching the WAL that other"
+              + " members have. Their additional commits are lost.")
+  private boolean skipsFetch;
+
   @Override
   public Integer call() {
     try (var agents = agents()) {
       new SwitchoverDialog(SwitchoverDialog.Action.FAILOVER, agents, dialect(), out(), consent)
-          .run(clusterName.scopes(), Optional.empty(), candidate, _ -> Optional.empty());
+          .run(
+              clusterName.scopes(), Optional.empty(), candidate, _ -> Optional.empty(), skipsFetch);
     }
     return 0;
   }

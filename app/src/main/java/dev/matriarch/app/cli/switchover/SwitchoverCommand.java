@@ -46,7 +46,7 @@ public final class SwitchoverCommand extends ChangeCommand {
                 : given;
     try (var agents = agents()) {
       new SwitchoverDialog(SwitchoverDialog.Action.SWITCHOVER, agents, dialect(), out(), consent)
-          .run(clusterName.scopes(), leader.or(() -> master), candidate, later);
+          .run(clusterName.scopes(), leader.or(() -> master), candidate, later, false);
     }
     return 0;
   }

@@ -51,13 +51,17 @@ record SwitchoverDialog(
       List<String> scopes,
       Optional<String> leader,
       Optional<String> candidate,
-      Function<ClusterReport, Optional<String>> time) {
+      Function<ClusterReport, Optional<String>> time,
+      boolean skipsFetch) {
     var cluster = TargetCluster.cluster(agents, scopes);
     out.println("Current cluster topology");
     MemberListing.print(cluster, dialect, out);
     var leading = cluster.leader();
     var present = leading.map(ClusterReport.Member::name);
-    var body = new LinkedHashMap<String, String>();
+    var body = new LinkedHashMap<String, Object>();
+    if (skipsFetch) {
+      body.put("no_fetch", true);
+    }
     if (action == Action.SWITCHOVER) {
       body.put("leader", leader(cluster, leader, present));
     }
@@ -71,7 +75,7 @@ record SwitchoverDialog(
             .or(() -> chosen.flatMap(cluster::member))
             .flatMap(ClusterReport.Member::knownApiUrl)
             .map(Connection::address);
-    if (!send(executor, body)) {
+    if (!send(executor, chosen, body)) {
       return;
     }
     var after = TargetCluster.cluster(agents, scopes);
@@ -89,12 +93,12 @@ record SwitchoverDialog(
     }
   }
 
-  private boolean send(Optional<URI> executor, Map<String, String> body) {
+  private boolean send(
+      Optional<URI> executor, Optional<String> candidate, Map<String, Object> body) {
     Supplier<AgentClient.Reply> request = () -> agents.post(executor, "/" + action, body);
     var reply =
         action == Action.SWITCHOVER && !dialect.isPatroni()
-            ? new PrewarmProgress(agents, Optional.ofNullable(body.get("candidate")), out)
-                .during(request)
+            ? new PrewarmProgress(agents, candidate, out).during(request)
             : request.get();
     if (reply.status() != 200 && reply.status() != 202) {
       var title = action == Action.SWITCHOVER ? "Switchover" : "Failover";

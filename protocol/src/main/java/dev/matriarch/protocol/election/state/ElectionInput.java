@@ -30,8 +30,9 @@ public sealed interface ElectionInput {
    * ignored while there is a leader.
    *
    * @param reason for the history
+   * @param fetches whether the node first fetches the WAL of the voters that answer
    */
-  record Force(Duration now, String reason) implements ElectionInput {}
+  record Force(Duration now, String reason, boolean fetches) implements ElectionInput {}
 
   /**
    * The local PostgreSQL has stopped, and the leader is to release its lease.

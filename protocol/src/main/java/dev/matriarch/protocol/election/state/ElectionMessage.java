@@ -88,7 +88,8 @@ public sealed interface ElectionMessage {
   /**
    * Asks whether the receiver has also lost the leader. The reply binds no voter.
    *
-   * @param proposing whether the sender has its votes, and is proposing its first record
+   * @param proposing whether the sender is proposing its first record, or fetching WAL in a forced
+   *     failover; its voters then start no election
    */
   record PreVote(
       NodeId from,

@@ -52,7 +52,11 @@ public sealed interface ElectionRole {
       Map<NodeId, Duration> askAgainAt,
       boolean fence,
       Optional<PreviousLease> previousLease)
-      implements ElectionRole {}
+      implements ElectionRole {
+    public Preparing withPurpose(Purpose next) {
+      return new Preparing(ballot, next, startedAt, promises, askAgainAt, fence, previousLease);
+    }
+  }
 
   /** Waiting for a quorum to store the first record of this node's term (Paxos phase 2). */
   record Accepting(Proposal proposal, Purpose purpose, Optional<PreviousLease> previousLease)
@@ -103,10 +107,16 @@ public sealed interface ElectionRole {
      *
      * @param reason for the history
      * @param acceptsLoss whether an operator has accepted that acknowledged commits may be lost
+     * @param fetch present if the candidate fetches what it can before it accepts that loss
      */
-    record Lead(String reason, boolean acceptsLoss) implements Purpose {
+    record Lead(String reason, boolean acceptsLoss, Optional<ForcedFetch> fetch)
+        implements Purpose {
       public static Lead because(String reason) {
-        return new Lead(reason, false);
+        return new Lead(reason, false, Optional.empty());
+      }
+
+      public Lead withFetch(Optional<ForcedFetch> next) {
+        return new Lead(reason, acceptsLoss, next);
       }
     }
 

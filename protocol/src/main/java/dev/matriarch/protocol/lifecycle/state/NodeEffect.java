@@ -76,7 +76,7 @@ public sealed interface NodeEffect {
 
   record Resign() implements OnElection {}
 
-  record ForceElection(String reason) implements OnElection {}
+  record ForceElection(String reason, boolean fetches) implements OnElection {}
 
   /** An effect on operations, of which one runs at a time. */
   sealed interface OnOperation extends NodeEffect {}

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.operator.request;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.model.NodeId;
 import java.util.Optional;
 
@@ -8,9 +9,18 @@ import java.util.Optional;
  *
  * @param leader the expected current leader; empty to accept any leader, or none
  * @param candidate the successor; empty to choose the best candidate
+ * @param skipsFetch whether a {@link #forced} member is promoted without the WAL of other members
  */
-public record SwitchoverRequest(Kind kind, Optional<NodeId> leader, Optional<NodeId> candidate)
+public record SwitchoverRequest(
+    Kind kind,
+    Optional<NodeId> leader,
+    Optional<NodeId> candidate,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean skipsFetch)
     implements OperatorRequest {
+  public SwitchoverRequest(Kind kind, Optional<NodeId> leader, Optional<NodeId> candidate) {
+    this(kind, leader, candidate, false);
+  }
+
   /** The member that a manual failover makes the leader if the cluster has none. */
   public Optional<NodeId> forced() {
     return candidate.filter(_ -> kind == Kind.FAILOVER && leader.isEmpty());

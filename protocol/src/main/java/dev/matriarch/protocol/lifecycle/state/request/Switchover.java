@@ -4,6 +4,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A switchover or manual failover in progress.
@@ -11,8 +12,14 @@ import java.util.List;
  * @param index of the current step in the plan
  * @param since when the current step began
  * @param elected the successor has held the lease, though perhaps not been promoted
+ * @param loss for the operator, the WAL that a forced failover has left behind
  */
-public record Switchover(Plan plan, int index, Duration since, boolean elected) {
+public record Switchover(
+    Plan plan, int index, Duration since, boolean elected, Optional<String> loss) {
+  public Switchover(Plan plan, Duration now) {
+    this(plan, 0, now, false, Optional.empty());
+  }
+
   /**
    * What was decided at the request.
    *
@@ -34,10 +41,10 @@ public record Switchover(Plan plan, int index, Duration since, boolean elected) 
   }
 
   public Switchover next(Duration now) {
-    return new Switchover(plan, index + 1, now, elected);
+    return new Switchover(plan, index + 1, now, elected, loss);
   }
 
-  public Switchover withSuccessorElected() {
-    return new Switchover(plan, index, since, true);
+  public Switchover withSuccessorElected(Optional<String> lost) {
+    return new Switchover(plan, index, since, true, lost);
   }
 }

@@ -1,0 +1,113 @@
+package dev.matriarch.protocol.election;
+
+import static dev.matriarch.protocol.election.Bench.A;
+import static dev.matriarch.protocol.election.Bench.B;
+import static dev.matriarch.protocol.election.Bench.C;
+import static dev.matriarch.protocol.election.Bench.held;
+import static dev.matriarch.protocol.election.Bench.set;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.protocol.election.state.ElectionInput;
+import dev.matriarch.protocol.election.state.ElectionMessage;
+import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.record.Incarnation;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** What a forced candidate fetches, and how long it waits. */
+class ForceRulesTest {
+  private Bench node = Bench.synchronous(set(2, A, B, C));
+
+  @Test
+  void theCandidateFetchesInsteadOfYielding() {
+    force(true).hears(promise(C, 200));
+    assertThat(node.orders().fetch()).contains(new ElectionOrders.Fetch(C, at(200)));
+
+    fencedAt(200);
+
+    assertThat(fork()).isEqualTo(200);
+  }
+
+  @Test
+  void theCandidateWinsAfterTenSecondsWithoutProgress() {
+    force(true).hears(promise(C, 200)).ticksAfter(1).ticksAfter(9_900);
+    assertThat(node.orders().fetch()).isPresent();
+
+    node.ticksAfter(100);
+
+    assertThat(fork()).isEqualTo(100);
+  }
+
+  @Test
+  void aFetchThatTurnsOutToHaveAdvancedContinues() {
+    force(true).hears(promise(C, 200)).ticksAfter(1);
+    node.reports(held(100, Optional.empty())).ticksAfter(10_000);
+    assertThat(node.orders().fetch()).as("ended, to measure it").isEmpty();
+
+    fencedAt(150).ticksAfter(1).ticksAfter(9_900);
+
+    assertThat(node.orders().fetch()).isPresent();
+    fencedAt(200);
+    assertThat(fork()).isEqualTo(200);
+  }
+
+  @Test
+  void withoutAProofTheCandidateWaitsBrieflyForFurtherVoters() {
+    node = Bench.synchronous(set(1, B));
+    force(true).hears(promise(C, 90)).ticksAfter(1_900);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
+
+    node.ticksAfter(100);
+
+    assertThat(fork()).isEqualTo(100);
+  }
+
+  @Test
+  void theVotersAreKeptFromStartingAnElection() {
+    force(true).hears(promise(C, 200)).ticksAfter(1);
+    assertThat(node.sent(C, ElectionMessage.PreVote.class))
+        .singleElement()
+        .matches(ElectionMessage.PreVote::proposing);
+  }
+
+  @Test
+  void anOperatorCanSkipTheFetch() {
+    force(false).hears(promise(C, 200));
+    assertThat(fork()).isEqualTo(100);
+  }
+
+  private Bench force(boolean fetches) {
+    node.reports(held(100, Optional.empty()));
+    node.takes(new ElectionInput.Force(node.now, "by hand", fetches));
+    return fencedAt(100);
+  }
+
+  private Bench fencedAt(long lsn) {
+    return node.reports(held(lsn, Optional.of(node.ballot())));
+  }
+
+  private long fork() {
+    var proposal = ((ElectionRole.Accepting) node.state.role()).proposal();
+    return proposal.value().record().history().getLast().fork().bytes();
+  }
+
+  private ElectionMessage.Promise promise(NodeId from, long lsn) {
+    return new ElectionMessage.Promise(
+        from,
+        Bench.store(from),
+        node.ballot(),
+        new Incarnation(from, 1),
+        Optional.empty(),
+        Optional.of(at(lsn)),
+        true,
+        true);
+  }
+
+  private static Position at(long lsn) {
+    return new Position(3, new Lsn(lsn));
+  }
+}

@@ -14,6 +14,7 @@ import dev.matriarch.actors.recovery.RecoveryNote;
 import dev.matriarch.actors.replacement.NewData;
 import dev.matriarch.actors.upgrade.UpgradedDataSwitch;
 import dev.matriarch.actors.upkeep.ArchiveWatch;
+import dev.matriarch.actors.upkeep.CommitSettingsWatch;
 import dev.matriarch.actors.upkeep.ConfigurationWatch;
 import dev.matriarch.actors.upkeep.ForeignTimelines;
 import dev.matriarch.actors.upkeep.GuardianKeeper;
@@ -94,6 +95,7 @@ public final class LocalServer {
   private final PrimaryChores chores;
   private final RehearsalWatch rehearsals;
   private final RewindLoginWatch rewindLogin;
+  private final CommitSettingsWatch commitSettings;
   private final StreamTlsWatch streamTls;
   private final Problems problems;
   private final ConfigurationBackup configurationBackup;
@@ -133,6 +135,7 @@ public final class LocalServer {
     operations = new Operations(host, inbox, guardian::started, current::mayFollow, walOf);
     rehearsals = new RehearsalWatch(host, reports, operations::fenceWith);
     rewindLogin = new RewindLoginWatch(host, problems);
+    commitSettings = new CommitSettingsWatch(host, problems);
     streamTls = new StreamTlsWatch(host, problems);
     sync = new SyncKeeper(host, reports);
     writes = new WriteAttempts(host, inbox);
@@ -300,6 +303,7 @@ public final class LocalServer {
     guardian.decided(node);
     chores.look(node, now);
     rewindLogin.look(node, now);
+    commitSettings.look(node, now);
     streamTls.look(node, now);
     stalls.look(node, now);
     operations.turn(node, now);

@@ -118,8 +118,7 @@ public record HostChecks(
   }
 
   private List<Finding> server(PostgresSettings local, Account account) {
-    var findings = new ArrayList<>(CommitChecks.of(local, dynamic.synchronous().mode()));
-    findings.addAll(new ServiceChecks(Path.of("/etc")).run(local));
+    var findings = new ArrayList<>(new ServiceChecks(Path.of("/etc")).run(local));
     findings.add(watchdog(account));
     CertificateChecks.served(local).ifPresent(findings::add);
     findings.addAll(new ArchiveChecks(account).run(local, dynamic, settings.scope()));

@@ -17,7 +17,6 @@ import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.response.ClusterReport.Member;
-import dev.matriarch.protocol.sync.SyncMode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -105,39 +104,6 @@ final class ClientChecksTest {
     assertThat(CertificateChecks.served(postgres).map(Finding::status)).contains(Status.OK);
     certify();
     assertThat(CertificateChecks.served(postgres).orElseThrow().text()).contains("has not loaded");
-  }
-
-  @Test
-  void rolesAndDatabasesThatLowerSynchronousCommitAreNamed() throws Exception {
-    try (var connection = PgConnection.local(postgres).open("test", Duration.ofMinutes(1));
-        var statement = connection.createStatement()) {
-      statement.execute(
-          """
-          CREATE ROLE "Bulk load";
-          ALTER ROLE "Bulk load" SET synchronous_commit = off;
-          ALTER ROLE weak IN DATABASE postgres SET synchronous_commit = remote_write;
-          ALTER DATABASE template1 SET synchronous_commit = local;
-          ALTER ROLE ALL SET synchronous_commit = 0;
-          ALTER ROLE weak SET synchronous_commit = 'TRUE';
-          ALTER ROLE lookup SET synchronous_commit = remote_apply;
-          ALTER ROLE lookup SET jit = off
-          """);
-
-      var findings = CommitChecks.of(postgres, SyncMode.QUORUM);
-
-      assertThat(findings)
-          .map(it -> it.text().replaceAll("synchronous_commit is |, so .*", ""))
-          .containsExactly(
-              "off for role \"Bulk load\"",
-              "remote_write for role weak in database postgres",
-              "local for all roles in database template1",
-              "0 for all roles");
-      assertThat(CommitChecks.of(postgres, SyncMode.OFF)).isEmpty();
-      for (var finding : findings) {
-        statement.execute(finding.hint().replaceFirst(".*run: ", ""));
-      }
-      assertThat(CommitChecks.of(postgres, SyncMode.QUORUM)).isEmpty();
-    }
   }
 
   @ParameterizedTest

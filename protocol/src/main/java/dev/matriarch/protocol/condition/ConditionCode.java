@@ -52,6 +52,7 @@ public enum ConditionCode {
   QUORUM_AT_RISK(Severity.WARNING),
   NO_FAILOVER_CANDIDATE(Severity.WARNING),
   OLDER_PATRONI(Severity.WARNING),
+  COMMITS_UNPROTECTED(Severity.WARNING),
 
   // Failures of other services, often as a consequence.
   VIRTUAL_IP_FAILING(Severity.WARNING),

@@ -85,7 +85,10 @@ record ExplanationFacts(
   Optional<String> tooFewReachable() {
     return record()
         .filter(ClusterRecord::isElected)
-        .flatMap(it -> tooFewVotes(it.voters()).or(() -> it.sync().flatMap(this::tooFewCopies)));
+        .flatMap(it ->
+            tooFewVotes(it.voters())
+                .or(() -> it.outgoing().flatMap(this::tooFewPreviousVotes))
+                .or(() -> it.sync().flatMap(this::tooFewCopies)));
   }
 
   /** The reachable voters other than the leader. */
@@ -112,6 +115,22 @@ record ExplanationFacts(
         : Optional.of(
             "no quorum%s (%d of %d members reachable, %d required)"
                 .formatted(withoutLeader(), votes, voters.stores().size(), voters.majority()));
+  }
+
+  /** During a member change, an election needs a majority of the previous voters too. */
+  private Optional<String> tooFewPreviousVotes(VoterSet previous) {
+    var current = record().orElseThrow().voters().stores();
+    var votes =
+        previous.stores().entrySet().stream()
+            .filter(it -> isLeft(it.getKey()) && status(it.getKey()).isPresent())
+            // A replaced member has a new voter state file, which is not a previous voter.
+            .filter(it -> current.getOrDefault(it.getKey(), it.getValue()).equals(it.getValue()))
+            .count();
+    return votes >= previous.majority()
+        ? Optional.empty()
+        : Optional.of(
+            "no quorum%s among the voters before an unfinished member change (%d of %d reachable, %d required)"
+                .formatted(withoutLeader(), votes, previous.stores().size(), previous.majority()));
   }
 
   private Optional<String> tooFewCopies(SyncSet set) {

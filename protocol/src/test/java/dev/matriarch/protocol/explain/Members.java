@@ -90,6 +90,7 @@ public final class Members {
   Optional<SyncSet> set = Optional.empty();
   List<HistoryEntry> history = List.of();
   VoterSet voters = voters(A, B, C);
+  Optional<VoterSet> outgoing = Optional.empty();
   boolean founded = true;
   One self = new One(A).primary();
   Duration leaseUntil = NOW.plusSeconds(2);
@@ -170,7 +171,7 @@ public final class Members {
             Optional.of(A),
             3,
             voters,
-            Optional.empty(),
+            outgoing,
             set,
             history,
             5_000,

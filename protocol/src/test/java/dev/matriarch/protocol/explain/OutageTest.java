@@ -27,6 +27,16 @@ class OutageTest {
   }
 
   @Test
+  void aMemberChangeNeedsAMajorityOfThePreviousVoters() {
+    var changing = healthy().silent(A);
+    changing.outgoing = Optional.of(Members.voters(A, B));
+    assertThat(reason(changing))
+        .isEqualTo(
+            "no quorum among the voters before an unfinished member change (1 of 3 reachable, 2"
+                + " required); unreachable: a");
+  }
+
+  @Test
   void theReasonWhyNobodyLeadsIsOneLine() {
     assertThat(reason(healthy().silent(B).silent(C)))
         .isEqualTo("no quorum (1 of 3 members reachable, 2 required); unreachable: b, c");

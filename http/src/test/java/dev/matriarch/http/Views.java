@@ -513,7 +513,8 @@ public final class Views {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            access);
+            access,
+            Optional.empty());
     return this;
   }
 }

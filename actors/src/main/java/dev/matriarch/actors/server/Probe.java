@@ -12,6 +12,7 @@ import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.IdleReplay;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.sql.StatusQuery;
+import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
@@ -19,7 +20,6 @@ import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Generation;
-import dev.matriarch.protocol.status.ReplayLead;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -222,7 +222,7 @@ public final class Probe {
     if (status.role() instanceof InstanceStatus.Standby standby) {
       if (Files.exists(host.dataDir().resolve("promote"))) {
         return new Seen.Promoting(
-            Optional.of(standby).filter(it -> it.toReplay() > ReplayLead.BACKLOG_BYTES));
+            Optional.of(standby).filter(it -> it.toReplay() > Ranking.BACKLOG_BYTES));
       }
       consistent();
     }

@@ -7,9 +7,9 @@ import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.sql.MemberSlots;
 import dev.matriarch.postgres.sql.RecoveryConflicts;
 import dev.matriarch.postgres.sql.ReplicationProtocol;
+import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.status.ReplayLead;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -99,7 +99,7 @@ final class FenceSessions implements AutoCloseable {
 
     boolean hasBacklog() {
       return received.flatMap(end -> replayed.map(it -> it.bytesBehind(end))).orElse(0L)
-          > ReplayLead.BACKLOG_BYTES;
+          > Ranking.BACKLOG_BYTES;
     }
 
     /** Replay waits for a delay or for the archive, which a fence cannot end. */

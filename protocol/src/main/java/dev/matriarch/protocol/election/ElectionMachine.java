@@ -16,6 +16,7 @@ import dev.matriarch.protocol.election.state.Latency;
 import dev.matriarch.protocol.election.state.LeaderContact;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.election.state.Succession;
 import dev.matriarch.protocol.election.state.Suspicion;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.BootstrapConfig;
@@ -234,7 +235,11 @@ public record ElectionMachine(
 
   private Optional<Departure> departure(ElectionState state, Duration now) {
     return state.leaderContact().released()
-        ? Optional.of(new Departure(true, state.leaderContact().releaseReason()))
+        ? Optional.of(
+            new Departure(
+                true,
+                state.leaderContact().releaseReason(),
+                state.leaderContact().succession().map(Succession::successor)))
         : evidence(state, now).map(it -> new Departure(false, Optional.of(it.text())));
   }
 

@@ -35,6 +35,9 @@ final class CandidateCheck {
   /** A successor has no position while it is being fenced, and cannot lead until then. */
   private static final Duration SUCCESSOR_TIMEOUT = Duration.ofSeconds(2);
 
+  /** The first of two equal members needs about as long for its checks as the other one. */
+  private static final Duration NAME_PREFERENCE_TIMEOUT = Duration.ofSeconds(2);
+
   private static final Position NOTHING = new Position(0, Lsn.ZERO);
 
   private static final String LAGS = "the replication lag exceeds maximum_lag_on_failover";
@@ -288,11 +291,15 @@ final class CandidateCheck {
       if (canLead && ahead == 0 && theirs.tags().failoverPriority() > view.local().priority()) {
         return new RaceVerdict.Defer(node + " has a higher priority");
       }
-      if (canLead
-          && ahead == 0
-          && theirs.tags().failoverPriority() == view.local().priority()
-          && isNearerToLastLeader(node)) {
-        return new RaceVerdict.Defer(node + " is on the site of the last leader");
+      if (canLead && ahead == 0 && theirs.tags().failoverPriority() == view.local().priority()) {
+        if (isNearerToLastLeader(node, view.self()) && isWithin(SITE_PREFERENCE_TIMEOUT)) {
+          return new RaceVerdict.Defer(node + " is on the site of the last leader");
+        }
+        if (precedesByName(node) && isWithin(NAME_PREFERENCE_TIMEOUT)) {
+          return new RaceVerdict.Wait(
+              view.now().plus(RECHECK_INTERVAL),
+              node + " is an equal candidate, and goes first by name");
+        }
       }
     }
     return new RaceVerdict.Campaign(reason());
@@ -303,15 +310,26 @@ final class CandidateCheck {
         && view.now().compareTo(view.memory().leaderSeenAt().plus(SUCCESSOR_TIMEOUT)) < 0;
   }
 
-  /** Only briefly: members that remember different leaders would wait for each other. */
-  private boolean isNearerToLastLeader(NodeId other) {
-    var memory = view.memory();
-    var site = memory.lastLeader().map(it -> it.name()).flatMap(it -> siteOf(new NodeId(it)));
-    return site.isPresent()
-        && siteOf(other).equals(site)
-        && !siteOf(view.self()).equals(site)
-        && view.now().compareTo(memory.leaseExpiry(Duration.ZERO).plus(SITE_PREFERENCE_TIMEOUT))
-            < 0;
+  /** Ties are broken only briefly: members with different views would wait for each other. */
+  private boolean isWithin(Duration timeout) {
+    return view.now().compareTo(view.memory().leaseExpiry(Duration.ZERO).plus(timeout)) < 0;
+  }
+
+  private boolean isNearerToLastLeader(NodeId one, NodeId other) {
+    var site =
+        view.memory().lastLeader().map(it -> it.name()).flatMap(it -> siteOf(new NodeId(it)));
+    return site.isPresent() && siteOf(one).equals(site) && !siteOf(other).equals(site);
+  }
+
+  /** The last tie-break of the forecast. Patroni has none. */
+  private boolean precedesByName(NodeId other) {
+    var member = keys.members().get(other);
+    return other.compareTo(view.self()) < 0
+        && member != null
+        && member.runsMatriarch()
+        && hadLeader()
+        && !runsAsPrimary()
+        && !isNearerToLastLeader(view.self(), other);
   }
 
   private Optional<String> siteOf(NodeId member) {

@@ -202,7 +202,13 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
     var released = memory.released();
     return new Departure(
         released,
-        released ? memory.releaseReason() : Optional.of("its leader key in etcd has expired"));
+        released ? memory.releaseReason() : Optional.of("its leader key in etcd has expired"),
+        memory
+            .keys()
+            .failover()
+            .value()
+            .filter(it -> it.scheduledAt().isEmpty())
+            .flatMap(FailoverKey::member));
   }
 
   /** Whether other candidates should defer to this member if it has more WAL. */

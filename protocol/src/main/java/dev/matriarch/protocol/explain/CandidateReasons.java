@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.explain;
 
+import dev.matriarch.protocol.candidate.Bar;
+import dev.matriarch.protocol.candidate.Candidate;
 import dev.matriarch.protocol.explain.Explanation.Verdict;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
@@ -28,12 +30,11 @@ final class CandidateReasons {
       return Verdict.no("its agent is unreachable");
     }
     var status = heard.get();
-    if (status.postgres().isEmpty()) {
-      return Verdict.no("it is a witness, which votes but does not run PostgreSQL");
+    var bars = Candidate.of(status).bars();
+    if (bars.contains(new Bar.Witness())) {
+      return Verdict.no(bars.getFirst().text());
     }
-    var obstacles = new ArrayList<String>();
-    tags(status).ifPresent(obstacles::add);
-    status.ability().map(Ability::reasons).ifPresent(obstacles::addAll);
+    var obstacles = new ArrayList<>(bars.stream().map(Bar::text).toList());
     data(cluster, status)
         .ifPresent(it -> {
           obstacles.removeIf(it::startsWith); // the same reason, with less detail
@@ -42,7 +43,10 @@ final class CandidateReasons {
     lag(cluster, status).ifPresent(obstacles::add);
     divergence(cluster, status).ifPresent(obstacles::add);
     cluster.storeObstacle().filter(_ -> cluster.isSelf(node)).ifPresent(obstacles::add);
-    onlyCopyElsewhere(cluster, node).or(cluster::tooFewReachable).ifPresent(obstacles::add);
+    onlyCopyElsewhere(cluster, node)
+        .or(() -> outsideSet(cluster, status))
+        .or(cluster::tooFewReachable)
+        .ifPresent(obstacles::add);
     RehearsalReasons.own(cluster, status)
         .map(it -> "it " + it)
         .or(() -> RehearsalReasons.fences(cluster))
@@ -60,6 +64,8 @@ final class CandidateReasons {
       ExplanationFacts cluster, List<String> reasons, MemberStatus status) {
     return Stream.of(
             reasons.stream(),
+            Candidate.of(status).faults().stream()
+                .map("%s, so a failover prefers other candidates"::formatted),
             status.rebuilding().stream()
                 .map(it -> "%s from %s: %s".formatted(it.state(), it.source(), it.because())),
             status.trouble().stream(),
@@ -70,19 +76,6 @@ final class CandidateReasons {
                         .formatted(it, OlderPatroni.ADVICE)))
         .flatMap(it -> it)
         .collect(Collectors.joining("; "));
-  }
-
-  private static Optional<String> tags(MemberStatus status) {
-    if (status.tags().mayLead()) {
-      return Optional.empty();
-    }
-    if (status.tags().imposedBecause().isPresent()) {
-      return status.tags().imposedBecause();
-    }
-    return Optional.of(
-        Boolean.TRUE.equals(status.tags().values().get("nofailover"))
-            ? "its nofailover tag is set"
-            : "its failover_priority tag is %d".formatted(status.tags().failoverPriority()));
   }
 
   private static Optional<String> data(ExplanationFacts cluster, MemberStatus status) {
@@ -165,6 +158,13 @@ final class CandidateReasons {
         .map(it ->
             "%s has no synchronous standby, so no other member can be elected without it"
                 .formatted(ExplanationFacts.names(it.members())));
+  }
+
+  private static Optional<String> outsideSet(ExplanationFacts cluster, MemberStatus status) {
+    return cluster.ranking().admits(status)
+        ? Optional.empty()
+        : Optional.of(
+            "it is not a synchronous standby, which synchronous_mode on requires with etcd");
   }
 
   private static List<String> facts(ExplanationFacts cluster, MemberStatus status) {

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.explain;
 
+import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
@@ -55,6 +56,10 @@ record ExplanationFacts(
 
   Optional<SyncSet> set() {
     return record().flatMap(ClusterRecord::sync);
+  }
+
+  Ranking ranking() {
+    return Ranking.of(record(), limits.synchronous().mode());
   }
 
   /** The configured policy, with the sites as the leader sees them. */

@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.explain;
 
+import dev.matriarch.protocol.candidate.Candidate;
+import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -7,8 +9,6 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.ReplayLead;
-import dev.matriarch.protocol.status.SuccessorRules;
 import dev.matriarch.protocol.timeline.WalLoss;
 import java.time.Duration;
 import java.util.Comparator;
@@ -49,15 +49,13 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
       return noSuccessor(
           leader, "a failover might not succeed: etcd is unreachable or rejects writes");
     }
-    var able =
-        cluster.view().members().values().stream()
-            .filter(
-                it -> cluster.leads(it.node()) || CandidateReasons.of(cluster, it.node()).holds())
-            .toList();
-    var lead =
-        new ReplayLead(
-            cluster.set(), cluster.record().filter(ClusterRecord::isElected).isPresent());
-    return SuccessorRules.soonest(leader, able, _ -> true, lead, byWal(cluster))
+    return cluster
+        .ranking()
+        .best(
+            leader,
+            cluster.view().members().values(),
+            it -> CandidateReasons.of(cluster, it.node()).holds(),
+            byWal(cluster))
         .flatMap(cluster::status)
         .map(it -> withSuccessor(cluster, leader, it))
         .orElseGet(
@@ -89,7 +87,7 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     var bytes = isSafe ? 0 : lostBytes(cluster, leader, successor);
     var lost = isSafe ? "no acknowledged commit would be lost" : lost(bytes);
     var promoted =
-        successor.toReplay() > ReplayLead.BACKLOG_BYTES
+        successor.toReplay() > Ranking.BACKLOG_BYTES
             ? "promoted after replaying %s of WAL".formatted(amount(successor.toReplay()))
             : "promoted";
     var outcome =
@@ -101,6 +99,7 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
         Optional.of(successor.node()),
         bytes,
         "%s%s %s".formatted(begin(leader), successor.node(), outcome)
+            + Candidate.of(successor).outage().map("; however, "::concat).orElse("")
             + successor
                 .warmth()
                 .map(it -> "; its cache is %d%% warm".formatted(it.percent()))
@@ -123,7 +122,7 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
                 .sorted(Comparator.comparingLong(MemberStatus::toReplay))
                 .skip(set.copies() - 2L)
                 .findFirst())
-        .filter(it -> it.toReplay() > ReplayLead.BACKLOG_BYTES)
+        .filter(it -> it.toReplay() > Ranking.BACKLOG_BYTES)
         .map(it ->
             "; commits could then wait for %s, which has %s of WAL to replay"
                 .formatted(it.node(), amount(it.toReplay())))

@@ -13,9 +13,9 @@ import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.status.PoolerReport;
-import dev.matriarch.protocol.status.SuccessorRules;
 import dev.matriarch.protocol.sync.SyncSetExit;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
 
 /** The shutdown of the agent: leave the synchronous set, stop PostgreSQL, release the lease. */
@@ -83,8 +83,10 @@ final class AgentStopRules {
 
   /** The best candidate to take over from this member. */
   static Optional<NodeId> successor(NodeState node) {
-    return SuccessorRules.atShutdown(
-        node.self(), node.members().all().values(), node.stop().streamed(), node.syncSet());
+    // With etcd, a standby's own report that it streams can be many seconds late.
+    var streamed = new HashSet<>(node.stop().streamed());
+    node.writes().tenure().ifPresent(it -> streamed.addAll(it.standbys().nodes()));
+    return node.ranking().atShutdown(node.self(), node.members().all().values(), streamed);
   }
 
   /** The agent may exit once PostgreSQL is down, the lease is gone and PgBouncer is resumed. */

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle;
 
+import dev.matriarch.protocol.candidate.Candidate;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.PinnedData;
@@ -43,15 +44,9 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
     var position = rebuilding || isUnfenced() ? Optional.<Position>empty() : position();
     // Data with an unknown end may be ahead of the other members or behind them.
     var able =
-        tags.mayLead()
-            && (instance instanceof Instance.Empty || (position.isPresent() && !instance.isDown()))
-            && !node.stop().asked()
-            && node.postgres().shuttingDownSince().isEmpty()
-            && !rebuilding
-            && !node.eligibility().isBackingOff(now)
-            && obstacle(node, now).isEmpty()
-            && node.replay().faster().isEmpty()
-            && !SlotRules.yields(node, now);
+        (instance instanceof Instance.Empty || (position.isPresent() && !instance.isDown()))
+            && Candidate.isEligibleOnceMeasured(tags, MemberReport.ability(node, now))
+            && node.yielding().to().isEmpty();
     var primaryOn = primaryOn();
     return new LocalPostgres(
         able,

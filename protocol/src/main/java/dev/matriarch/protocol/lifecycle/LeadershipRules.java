@@ -130,6 +130,7 @@ final class LeadershipRules {
     if (backsOff) {
       turn.eligibility = turn.eligibility.backOff(turn.endOfBackOff());
     }
+    YieldRules.stepDown(turn);
     turn.report();
     turn.emit(request);
     // The election receives the new count after the request, and shows it in its view.

@@ -194,7 +194,7 @@ public final class MemberReport {
     return leavesSlotsToPatroni ? own.asBystander("slots") : own;
   }
 
-  /** Why this node could not lead, as far as other members cannot see it. */
+  /** What speaks against this node as the leader, as far as other members cannot see it. */
   static Ability ability(NodeState node, Duration now) {
     var instance = node.instance(now);
     var hindrances = EnumSet.noneOf(Hindrance.class);
@@ -222,13 +222,12 @@ public final class MemberReport {
         hindrances,
         node.orders().fenceFor().map(Ballot::toString),
         node.writes().disk().hasAmpleSpace(),
-        ElectionReport.obstacle(node, now)
-            .or(() -> LoginRules.outage(node))
-            .or(() -> ReachRules.obstacle(node, now)),
+        ElectionReport.obstacle(node, now).or(node.yielding()::outage),
         Optional.of(DutyRules.of(node)).filter(it -> !it.equals(PrimaryDuties.NONE)),
         node.election().view().store(),
         Optional.of(DynamicSettings.VERSION),
-        LoginRules.access(node, now));
+        LoginRules.access(node, now),
+        node.yielding().outage());
   }
 
   /** Why the server is down, or why the standby does not stream. */

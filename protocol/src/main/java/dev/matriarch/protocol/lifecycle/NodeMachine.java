@@ -153,7 +153,7 @@ public record NodeMachine(
     WriteRules.judge(turn);
     FeedRules.advance(turn);
     SlotRules.advance(turn);
-    ReplayRules.advance(turn);
+    YieldRules.advance(turn);
 
     PromotionRules.advance(turn);
     var view = PolicyView.of(turn);

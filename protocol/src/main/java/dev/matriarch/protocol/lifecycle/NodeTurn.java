@@ -27,12 +27,12 @@ import dev.matriarch.protocol.lifecycle.state.server.Failures;
 import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
 import dev.matriarch.protocol.lifecycle.state.server.Health;
 import dev.matriarch.protocol.lifecycle.state.server.Rejoining;
-import dev.matriarch.protocol.lifecycle.state.server.ReplayWatch;
 import dev.matriarch.protocol.lifecycle.state.server.Retries;
 import dev.matriarch.protocol.lifecycle.state.server.SeenPostgres;
 import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
 import dev.matriarch.protocol.lifecycle.state.server.WalFence;
 import dev.matriarch.protocol.lifecycle.state.server.Work;
+import dev.matriarch.protocol.lifecycle.state.server.Yielding;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.time.Duration;
@@ -46,7 +46,7 @@ import java.util.Optional;
  * nothing outside the step sees it.
  */
 final class NodeTurn {
-  /** Added to the lease, so that another member is elected before this one is a candidate again. */
+  /** Added to the lease, so that another member is elected while this one counts as failed. */
   private static final Duration BACK_OFF = Duration.ofSeconds(5);
 
   final NodeMachine machine;
@@ -78,7 +78,7 @@ final class NodeTurn {
   Health health;
   Cures cures;
   SlotWatch slots;
-  ReplayWatch replay;
+  Yielding yielding;
   ClientRoutes clients;
   ElectionRequests requests;
   Reported reported;
@@ -116,7 +116,7 @@ final class NodeTurn {
     health = state.health();
     cures = state.cures();
     slots = state.slots();
-    replay = state.replay();
+    yielding = state.yielding();
     clients = state.clients();
     requests = state.requests();
     reported = state.reported();
@@ -152,7 +152,7 @@ final class NodeTurn {
         health,
         cures,
         slots,
-        replay,
+        yielding,
         clients,
         requests,
         reported);

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle;
 
+import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -10,7 +11,6 @@ import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.SuccessorRules;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
 import java.util.Optional;
@@ -111,18 +111,21 @@ public final class ReachRules {
         .primary()
         .filter(_ -> isDue)
         .flatMap(primary ->
-            SuccessorRules.best(
-                node.self(),
-                node.members().all().values(),
-                it -> servesBetter(node, it, now) && getsAllCommits(node, it, primary.flushed()),
-                SuccessorRules.BY_REPLAY.thenComparing(SuccessorRules.BY_REPORTED_POSITION)))
+            node.ranking()
+                .best(
+                    node.self(),
+                    node.members().all().values(),
+                    it ->
+                        it.wouldServe()
+                            && servesBetter(node, it.status(), now)
+                            && getsAllCommits(node, it.status(), primary.flushed()),
+                    Ranking.BY_REPORTED_POSITION))
         .<WritePathVerdict>map(it -> new WritePathVerdict.StepDown(it, CUT_OFF, false))
         .orElseGet(WritePathVerdict.Fine::new);
   }
 
   private static boolean servesBetter(NodeState node, MemberStatus member, Duration now) {
     return member.runsOn(node.timeline())
-        && member.inability().isEmpty()
         && !node.isLost(member.node(), now)
         && Access.of(member).filter(Access::admits).isPresent()
         && others(node).anyMatch(it -> Access.works(it, member.node()));

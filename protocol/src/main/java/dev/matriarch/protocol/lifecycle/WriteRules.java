@@ -145,7 +145,7 @@ public final class WriteRules {
             node.syncSet(),
             node.dynamic().maximumLagOnFailoverBytes(),
             needsRoom),
-        node.replayLead().isElected());
+        node.ranking());
   }
 
   private static WritePath path(NodeState node, Duration now) {

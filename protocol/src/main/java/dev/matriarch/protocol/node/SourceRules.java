@@ -1,9 +1,9 @@
 package dev.matriarch.protocol.node;
 
+import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.SuccessorRules;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -53,7 +53,7 @@ public final class SourceRules {
         .max(
             Comparator.comparing(isLocal::test)
                 .thenComparing(isTagged::test)
-                .thenComparing(SuccessorRules.BY_REPORTED_POSITION)
+                .thenComparing(Ranking.BY_REPORTED_POSITION)
                 .thenComparing(MemberStatus::node))
         .map(MemberStatus::node);
   }

@@ -1,5 +1,8 @@
 package dev.matriarch.protocol.operator;
 
+import dev.matriarch.protocol.candidate.Bar;
+import dev.matriarch.protocol.candidate.Candidate;
+import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
@@ -7,7 +10,6 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.SuccessorRules;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Comparator;
 import java.util.Optional;
@@ -105,11 +107,12 @@ public final class SwitchoverPolicy {
     if (synchronous && considered.isEmpty()) {
       return refuse(kind.noun() + " is not possible: can not find sync_standby");
     }
-    return SuccessorRules.best(
+    return Ranking.forSwitchover(view.sync())
+        .best(
             view.self(),
             considered,
-            it -> objection(kind, it, view).isEmpty(),
-            SuccessorRules.BY_REPLAY.thenComparing(view::lagBytes, Comparator.reverseOrder()))
+            it -> objection(kind, it.status(), view).isEmpty(),
+            Comparator.comparing(view::lagBytes, Comparator.reverseOrder()))
         .<Verdict>map(Verdict.HandOver::new)
         .orElseGet(() ->
             refuse(
@@ -171,14 +174,13 @@ public final class SwitchoverPolicy {
   /** Why a member would not become the leader. */
   private static Optional<String> inability(Kind kind, MemberStatus member, SwitchoverView view) {
     var node = member.node();
-    if (!member.tags().mayLead()) {
-      return Optional.of(barred(node, member.tags()));
-    }
-    if (member.postgres().isEmpty()) {
-      return Optional.of("%s is a witness".formatted(node));
-    }
-    if (member.inability().isPresent()) {
-      return Optional.of("%s cannot be promoted: %s".formatted(node, member.inability().get()));
+    var candidate = Candidate.of(member);
+    if (!candidate.wouldServe()) {
+      return Optional.of(
+          candidate.bars().stream()
+              .findFirst()
+              .map(it -> barred(node, it))
+              .orElseGet(() -> cannotBePromoted(node, candidate.outage().orElseThrow())));
     }
     if (!member.streams() && !view.confirmed().containsKey(node)) {
       if (!Access.fails(member, view.self())) {
@@ -208,6 +210,18 @@ public final class SwitchoverPolicy {
                 : "%s lags by %d bytes, and maximum_lag_on_failover is %d"
                     .formatted(node, lag, view.lagMaxBytes()))
         : Optional.empty();
+  }
+
+  private static String barred(NodeId member, Bar bar) {
+    return switch (bar) {
+      case Bar.Witness() -> "%s is a witness".formatted(member);
+      case Bar.Tagged(var tags) -> barred(member, tags);
+      case Bar.Hindered _, Bar.Obstructed _ -> cannotBePromoted(member, bar.text());
+    };
+  }
+
+  private static String cannotBePromoted(NodeId member, String why) {
+    return "%s cannot be promoted: %s".formatted(member, why);
   }
 
   private static String barred(NodeId member, Tags tags) {

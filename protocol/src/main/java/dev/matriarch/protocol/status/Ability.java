@@ -1,12 +1,9 @@
 package dev.matriarch.protocol.status;
 
-import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.record.StoreId;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * A member's own report on whether it could become the leader.
@@ -14,10 +11,12 @@ import java.util.stream.Stream;
  * @param hindrances reasons against it, other than its tags, data and position
  * @param fencedFor the ballot, {@code term/candidate}, for which it neither receives nor writes WAL
  * @param roomForWal its WAL disk has ample free space; false if unknown
- * @param obstacle describes a problem of its host, such as a required watchdog that cannot be used
+ * @param obstacle describes a problem of its host, such as a required watchdog that cannot be used.
+ *     Without one, it repeats the {@code outage} for older agents
  * @param duties empty if there is nothing to report
  * @param store the ID of its voter state file
  * @param configVersion which keys of the dynamic configuration its agent understands
+ * @param outage why clients cannot use its server
  */
 public record Ability(
     Set<Hindrance> hindrances,
@@ -27,7 +26,8 @@ public record Ability(
     Optional<PrimaryDuties> duties,
     Optional<StoreId> store,
     Optional<Integer> configVersion,
-    Optional<Access> access) {
+    Optional<Access> access,
+    Optional<String> outage) {
   public static final Ability FREE = new Ability(Set.of(), Optional.empty(), true);
 
   public Ability {
@@ -51,6 +51,7 @@ public record Ability(
         duties,
         store,
         configVersion,
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -67,19 +68,11 @@ public record Ability(
         obstacle,
         Optional.empty(),
         Optional.empty(),
-        Optional.empty(),
         Optional.empty());
   }
 
   /** A report without a host problem. */
   public Ability(Set<Hindrance> hindrances, Optional<String> fencedFor, boolean roomForWal) {
     this(hindrances, fencedFor, roomForWal, Optional.empty());
-  }
-
-  /** All known reasons why the member cannot become the leader, as text for operators. */
-  @JsonIgnore
-  public List<String> reasons() {
-    return Stream.concat(hindrances.stream().sorted().map(Hindrance::text), obstacle.stream())
-        .toList();
   }
 }

@@ -1,12 +1,12 @@
 package dev.matriarch.protocol.status;
 
-/** A reason, other than its tags, why a member cannot become the leader at the moment. */
+/** A passing state that speaks against a member's promotion. All but {@link #CRASHED} bar it. */
 public enum Hindrance {
   STOPPING("its agent or its PostgreSQL is stopping"),
   REBUILDING("its data directory is being cloned or rewound"),
   UNREADABLE("its data directory cannot be read"),
   UNKNOWN_POSITION("its WAL position is unknown"),
-  CRASHED("its PostgreSQL has failed recently, so it is temporarily excluded from elections"),
+  CRASHED("its PostgreSQL has failed recently"),
   MUTE("its voter state file cannot be used, so it does not vote");
 
   private final String text;

@@ -189,12 +189,6 @@ public record MemberStatus(
         || (state.equals(FROM_ARCHIVE) && mayUseOnlyArchive);
   }
 
-  /** The first reason that the member reports against becoming the leader, if any. */
-  @JsonIgnore
-  public Optional<String> inability() {
-    return ability.flatMap(it -> it.reasons().stream().findFirst());
-  }
-
   /** Bytes of WAL that a replica has received and not replayed. */
   @JsonIgnore
   public long toReplay() {
@@ -218,31 +212,8 @@ public record MemberStatus(
     return slots.map(SlotReport::ready).orElse(Set.of());
   }
 
-  /** Whether it could be promoted, and would keep these logical slots and at least one more. */
-  public boolean couldKeepMoreSlots(Set<String> than) {
-    var ready = readySlots();
-    return ready.size() > than.size()
-        && ready.containsAll(than)
-        && tags.mayLead()
-        && inability().isEmpty();
-  }
-
   @JsonIgnore
   public PrimaryDuties duties() {
     return ability.flatMap(Ability::duties).orElse(PrimaryDuties.NONE);
-  }
-
-  /**
-   * Whether this standby should be promoted rather than one with these logical slots and duties.
-   * Slots come first, because their loss cannot be repaired. The relation has no cycle, so some
-   * candidate is always left.
-   */
-  public boolean isPreferredTo(Set<String> otherSlots, PrimaryDuties otherDuties) {
-    return couldKeepMoreSlots(otherSlots)
-        || (duties().areBetterThan(otherDuties)
-            && readySlots().containsAll(otherSlots)
-            && role == PgRole.REPLICA
-            && tags.mayLead()
-            && inability().isEmpty());
   }
 }

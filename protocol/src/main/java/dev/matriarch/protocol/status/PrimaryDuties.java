@@ -43,11 +43,4 @@ public record PrimaryDuties(
             archiveFailure.filter(_ -> other.archiveFailure.isEmpty()).stream())
         .toList();
   }
-
-  /** The address comes first, because clients cannot connect without it. */
-  boolean areBetterThan(PrimaryDuties other) {
-    return addressFailure.isEmpty() == other.addressFailure.isEmpty()
-        ? archiveFailure.isEmpty() && other.archiveFailure.isPresent()
-        : addressFailure.isEmpty();
-  }
 }

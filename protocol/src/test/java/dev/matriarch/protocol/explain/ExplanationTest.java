@@ -20,6 +20,7 @@ import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -155,6 +156,15 @@ class ExplanationTest {
   }
 
   @Test
+  void aRecentFailureIsMentionedButExcludesNoMember() {
+    var failed = new Ability(Set.of(Hindrance.CRASHED), Optional.empty(), true);
+    var verdict = candidate(new One(B).ability(Optional.of(failed)));
+    assertThat(verdict.holds()).isTrue();
+    assertThat(verdict.because())
+        .endsWith("has failed recently, so a failover prefers other candidates");
+  }
+
+  @Test
   void whatKeepsAMemberFromLeadingIsSaid() {
     assertThat(candidate(new One(B).tags(Map.of("nofailover", true))).because())
         .isEqualTo("its nofailover tag is set");
@@ -173,7 +183,7 @@ class ExplanationTest {
         .isEqualTo("it is on timeline 4, which no elected leader created");
     assertThat(candidate(new One(B).end(899)).because())
         .isEqualTo("it is 101 bytes behind a; maximum_lag_on_failover is 100");
-    for (var it : Hindrance.values()) {
+    for (var it : EnumSet.complementOf(EnumSet.of(Hindrance.CRASHED))) {
       var told = new Ability(Set.of(it), Optional.empty(), true);
       assertThat(candidate(new One(B).ability(Optional.of(told))))
           .isEqualTo(

@@ -5,6 +5,7 @@ import static dev.matriarch.protocol.lifecycle.DrivenNode.B;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
@@ -13,7 +14,6 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.SlotReport;
 import dev.matriarch.protocol.status.StatusBuilder;
-import dev.matriarch.protocol.status.SuccessorRules;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,7 +46,8 @@ class DutyRulesTest {
   }
 
   private static Optional<NodeId> best(MemberStatus... members) {
-    return SuccessorRules.best(A, List.of(members), _ -> true, SuccessorRules.BY_REPORTED_POSITION);
+    return Ranking.forSwitchover(Optional.empty())
+        .best(A, List.of(members), _ -> true, Ranking.BY_REPORTED_POSITION);
   }
 
   @Test

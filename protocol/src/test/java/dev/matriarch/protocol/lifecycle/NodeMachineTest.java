@@ -71,7 +71,7 @@ class NodeMachineTest {
       node.see(primary());
       node.now = node.now.plus(SECOND);
     }
-    assertThat(node.report().promotable()).as("others go first").isFalse();
+    assertThat(node.state.eligibility().isBackingOff(node.now)).as("others go first").isTrue();
   }
 
   @Test

@@ -178,7 +178,7 @@ class SwitchoverPolicyTest {
 
   @Test
   void aStandbyWithMuchWalToReplayIsPassedOverOrHasToCatchUp() {
-    streaming(C, 9_500);
+    streaming(C, 100 << 20);
     others.put(
         B, StatusBuilder.standby(B, 100 << 20).replayed(0).streaming().postgres(ADDRESS).build());
     assertThat(judge(Kind.SWITCHOVER)).isEqualTo(new Verdict.HandOver(C));

@@ -15,12 +15,12 @@ import static dev.matriarch.protocol.slot.SlotScene.status;
 import static dev.matriarch.protocol.slot.SlotScene.with;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.settings.SlotSettings.Copying;
 import dev.matriarch.protocol.slot.LogicalPlan.Step;
-import dev.matriarch.protocol.status.SuccessorRules;
 import dev.matriarch.protocol.sync.StandbyNames;
 import java.time.Duration;
 import java.util.List;
@@ -193,18 +193,20 @@ class LogicalSlotsTest {
   @Test
   void aStandbyWithMoreSlotsIsPreferredAsSuccessor() {
     assertThat(
-            SuccessorRules.best(
-                A,
-                List.of(holder(B, "x"), holder(C, "x", "y")),
-                _ -> true,
-                SuccessorRules.BY_REPORTED_POSITION))
+            Ranking.forSwitchover(Optional.empty())
+                .best(
+                    A,
+                    List.of(holder(B, "x"), holder(C, "x", "y")),
+                    _ -> true,
+                    Ranking.BY_REPORTED_POSITION))
         .contains(C);
     assertThat(
-            SuccessorRules.best(
-                A,
-                List.of(holder(B, "z"), holder(C, "x", "y")),
-                _ -> true,
-                SuccessorRules.BY_REPORTED_POSITION))
+            Ranking.forSwitchover(Optional.empty())
+                .best(
+                    A,
+                    List.of(holder(B, "z"), holder(C, "x", "y")),
+                    _ -> true,
+                    Ranking.BY_REPORTED_POSITION))
         .contains(B);
   }
 

@@ -40,6 +40,7 @@ public final class StatusBuilder {
   /** A standby on timeline 1 that has replayed all its WAL and is not streaming. */
   public static StatusBuilder standby(NodeId node, long end) {
     return new StatusBuilder(node)
+        .postgres(Optional.of(new Endpoint(node.value(), 5432)))
         .running(PgRole.REPLICA, 1)
         .incarnation(1)
         .received(end)

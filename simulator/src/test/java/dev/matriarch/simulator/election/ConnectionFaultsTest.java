@@ -85,6 +85,26 @@ class ConnectionFaultsTest {
     assertLeftAlone(40);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"off", "quorum", "on"})
+  void anUnreachableStandbyIsPromotedOnlyIfNoOtherCanBe(String mode) {
+    var leader = start(mode);
+    var unreachable = standby();
+    var other = cluster.others(leader, unreachable).getFirst();
+    unreachable.tag("failover_priority", 2);
+    unreachable.postgres.faults.portBlocked = true;
+    cluster.await(_ -> codes(unreachable).contains("standby_unreachable"));
+    pass(2);
+    leader.crash(20_000_000);
+    assertThat(primary()).isSameAs(other);
+
+    cluster.await(_ -> Recovery.follows(leader, other));
+    leader.tag("nofailover", true);
+    pass(20);
+    other.crash(600_000_000);
+    assertThat(primary()).isSameAs(unreachable);
+  }
+
   @Test
   void nothingIsRepairedInAPause() {
     var leader = start("quorum");

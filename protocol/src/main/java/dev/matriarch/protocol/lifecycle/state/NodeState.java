@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle.state;
 
+import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.client.ClientRoutes;
@@ -23,12 +24,12 @@ import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
 import dev.matriarch.protocol.lifecycle.state.server.Health;
 import dev.matriarch.protocol.lifecycle.state.server.KnownData;
 import dev.matriarch.protocol.lifecycle.state.server.Rejoining;
-import dev.matriarch.protocol.lifecycle.state.server.ReplayWatch;
 import dev.matriarch.protocol.lifecycle.state.server.Retries;
 import dev.matriarch.protocol.lifecycle.state.server.SeenPostgres;
 import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
 import dev.matriarch.protocol.lifecycle.state.server.WalFence;
 import dev.matriarch.protocol.lifecycle.state.server.Work;
+import dev.matriarch.protocol.lifecycle.state.server.Yielding;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.node.state.HaView;
@@ -41,7 +42,6 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.Hold;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.ReplayLead;
 import dev.matriarch.protocol.sync.CrossSite;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
@@ -85,7 +85,7 @@ public record NodeState(
     Health health,
     Cures cures,
     SlotWatch slots,
-    ReplayWatch replay,
+    Yielding yielding,
     ClientRoutes clients,
     ElectionRequests requests,
     Reported reported) {
@@ -120,7 +120,7 @@ public record NodeState(
         Health.UNKNOWN,
         Cures.NONE,
         SlotWatch.NONE,
-        ReplayWatch.NONE,
+        Yielding.NONE,
         ClientRoutes.NONE,
         ElectionRequests.NONE,
         Reported.NOTHING);
@@ -191,8 +191,8 @@ public record NodeState(
     return syncSet().isPresent();
   }
 
-  public ReplayLead replayLead() {
-    return new ReplayLead(syncSet(), record().filter(ClusterRecord::isElected).isPresent());
+  public Ranking ranking() {
+    return Ranking.of(record(), dynamic.synchronous().mode());
   }
 
   /** The configured policy, with the sites as {@code leader} would see them. */

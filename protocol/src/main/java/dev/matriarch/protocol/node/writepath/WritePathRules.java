@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.node.writepath;
 
+import dev.matriarch.protocol.candidate.Candidate;
+import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -18,10 +20,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.Ability;
-import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.ReplayLead;
-import dev.matriarch.protocol.status.SuccessorRules;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -367,16 +366,16 @@ public final class WritePathRules {
 
   /** The best failover candidate among the eligible standbys that were streaming. */
   public static Optional<NodeId> successor(
-      Collection<MemberStatus> members, Requirements requirements, boolean isElected) {
-    return SuccessorRules.soonest(
+      Collection<MemberStatus> members, Requirements requirements, Ranking ranking) {
+    return ranking.best(
         requirements.self(),
         members,
         it ->
-            mayHaveStreamed(it, requirements)
-                && it.inability().isEmpty()
-                && (!requirements.room() || it.ability().filter(Ability::roomForWal).isPresent())
-                && holdsEnough(it, requirements),
-        new ReplayLead(requirements.sync(), isElected),
+            it.wouldServe()
+                && mayHaveStreamed(it.status(), requirements)
+                && (!requirements.room()
+                    || it.status().ability().filter(Ability::roomForWal).isPresent())
+                && holdsEnough(it.status(), requirements),
         Comparator.comparing(it -> requirements.heldBy(it).orElse(Lsn.ZERO)));
   }
 
@@ -395,12 +394,10 @@ public final class WritePathRules {
    * WAL position may still be unknown, because it has just been shut down.
    */
   public static boolean takesBack(MemberStatus predecessor) {
-    var known = Set.of(Hindrance.UNKNOWN_POSITION);
-    return predecessor.tags().mayLead()
-        && predecessor
-            .ability()
-            .filter(it -> known.containsAll(it.hindrances()) && it.obstacle().isEmpty())
-            .isPresent();
+    var candidate = Candidate.of(predecessor);
+    return predecessor.ability().isPresent()
+        && candidate.isEligibleOnceMeasured()
+        && candidate.faults().isEmpty();
   }
 
   private static boolean holdsEnough(MemberStatus member, Requirements requirements) {

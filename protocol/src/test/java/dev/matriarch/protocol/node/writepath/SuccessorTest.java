@@ -2,6 +2,7 @@ package dev.matriarch.protocol.node.writepath;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 /** Which standby can succeed a leader that must step down. */
 class SuccessorTest extends HaPolicySpace {
   private static final NodeId THIRD = new NodeId("c");
+  private static final Ranking RANKING = new Ranking(Optional.empty(), false, false);
 
   @Test
   void theStandbyWithTheMostWalIsTheSuccessor() {
@@ -42,7 +44,8 @@ class SuccessorTest extends HaPolicySpace {
     var requirements =
         new WritePathRules.Requirements(
             ME, Optional.of(new Lsn(1000)), Set.of(OTHER), Map.of(), Optional.empty(), 100, false);
-    assertThat(WritePathRules.successor(List.of(silent(OTHER), silent(THIRD)), requirements, true))
+    assertThat(
+            WritePathRules.successor(List.of(silent(OTHER), silent(THIRD)), requirements, RANKING))
         .contains(OTHER);
   }
 
@@ -70,7 +73,7 @@ class SuccessorTest extends HaPolicySpace {
             ME, Optional.of(new Lsn(1000)), Set.of(), Map.of(), Optional.of(set), 100, false);
     assertThat(
             WritePathRules.successor(
-                List.of(member(OTHER, 990), member(THIRD, 10)), requirements, true))
+                List.of(member(OTHER, 990), member(THIRD, 10)), requirements, RANKING))
         .contains(THIRD);
   }
 
@@ -78,12 +81,12 @@ class SuccessorTest extends HaPolicySpace {
   void theSynchronousSetQualifiesIfNoStandbyHasStreamedFromANewLeader() {
     var set = new SyncSet(Set.of(new Incarnation(ME, 1), new Incarnation(OTHER, 1)), 2);
     var members = List.of(silent(OTHER), silent(THIRD));
-    assertThat(WritePathRules.successor(members, after(Set.of(), Optional.of(set)), true))
+    assertThat(WritePathRules.successor(members, after(Set.of(), Optional.of(set)), RANKING))
         .contains(OTHER);
-    assertThat(WritePathRules.successor(members, after(Set.of(THIRD), Optional.of(set)), true))
+    assertThat(WritePathRules.successor(members, after(Set.of(THIRD), Optional.of(set)), RANKING))
         .as("it had lost the stream before")
         .isEmpty();
-    assertThat(WritePathRules.successor(members, after(Set.of(), Optional.empty()), true))
+    assertThat(WritePathRules.successor(members, after(Set.of(), Optional.empty()), RANKING))
         .isEmpty();
   }
 
@@ -97,7 +100,7 @@ class SuccessorTest extends HaPolicySpace {
         List.of(members),
         new WritePathRules.Requirements(
             ME, Optional.of(new Lsn(1000)), Set.of(), Map.of(), Optional.empty(), 100, room),
-        true);
+        RANKING);
   }
 
   private static MemberStatus member(NodeId node, long end) {

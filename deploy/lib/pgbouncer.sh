@@ -1,6 +1,7 @@
 #!/bin/bash
 # pgbouncer.sh VERSION prints the path of PgBouncer 1.18 (Debian 12), 1.24 (Debian 13) or "newest" (Debian unstable): the installed program
 # if it has that version, otherwise one that it unpacks for the tests. Nothing is installed. Exit status: 2 if it cannot be obtained.
+# An absolute path stands for itself, so that a test can use a version that Debian does not have.
 set -euo pipefail
 # shellcheck source=deploy/lib/unpack.sh
 source "$(dirname -- "${BASH_SOURCE[0]}")/unpack.sh"
@@ -10,7 +11,8 @@ case $version in
   1.18) release=bookworm ;;
   1.24) release=trixie ;;
   newest) release=sid ;;
-  *) echo 'usage: pgbouncer.sh 1.18|1.24|newest' >&2 && exit 2 ;;
+  /*) echo "$version" && exit ;;
+  *) echo 'usage: pgbouncer.sh 1.18|1.24|newest|/PATH' >&2 && exit 2 ;;
 esac
 
 from_debian() {

@@ -51,6 +51,11 @@ final class ConsoleWork implements AutoCloseable {
   private boolean isNewLogin;
   private boolean isOutdated;
   private boolean includesLogins;
+  private StatementIsolation isolation = StatementIsolation.NONE;
+
+  /** Whether idle server connections can have statements from before the isolation began. */
+  private boolean hasSharedStatements;
+
   private Optional<Duration> reloadBy = Optional.empty();
   private Optional<Endpoint> routedTo = Optional.empty();
 
@@ -170,26 +175,43 @@ final class ConsoleWork implements AutoCloseable {
       reloadBy = Optional.empty();
       open.ask("RELOAD").error().ifPresent(it -> LOG.warn("PgBouncer could not reload: {}", it));
       loaded = Optional.of(text);
+      if (!isolation.isIn(includesLogins ? written.values() : Map.of())) {
+        isolation.set(open);
+        hasSharedStatements |= canWait; // another primary has only new connections
+      }
     }
   }
 
   /**
    * A PgBouncer that has started, or whose file has gained the include, may lack the login
-   * settings.
+   * settings. Without the include, each reload also ends the {@link StatementIsolation}.
    */
   private void observeLogins(Optional<Endpoint> primary) throws IOException {
-    var config = console().settings();
+    var seen = logins.observe(socket, console(), databases.options());
     var isNew = isNewLogin || !includesLogins;
-    includesLogins = logins.observe(socket, config);
+    includesLogins = seen.file().includesLogins();
+    isolation = seen.isolation();
+    if (!isolation.isIn(seen.config())) {
+      LOG.info(
+          "setting {} in PgBouncer, so that its clients share no prepared statements",
+          isolation.text());
+      isolation.set(console());
+      hasSharedStatements = true;
+    }
     if (isNew && includesLogins) {
       if (loginFiles.written().text().isEmpty()) {
         logins.refresh();
       }
-      if (!loginFiles.written().notLoaded(config).isEmpty()) {
+      if (!loginFiles.written().notLoaded(seen.config()).isEmpty()) {
         loaded = Optional.of("");
         load(primary, true);
-        var _ = logins.observe(socket, console().settings());
+        var _ = logins.observe(socket, console(), databases.options());
       }
+    }
+    // Like RELOAD, it fails the logins to the server that it interrupts.
+    if (hasSharedStatements && countLogins() == 0) {
+      var _ = console().run("RECONNECT");
+      hasSharedStatements = false;
     }
   }
 

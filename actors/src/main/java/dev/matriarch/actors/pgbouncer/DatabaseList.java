@@ -4,6 +4,7 @@ import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.condition.ConditionCode;
 import java.io.IOException;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -29,6 +30,11 @@ final class DatabaseList {
     this.host = host;
     this.problems = problems;
     this.configured = configured;
+  }
+
+  /** The options of the configured entries. */
+  Collection<String> options() {
+    return configured.get().values();
   }
 
   /** The entries that are to replace the file with this text. It blocks only after a change. */

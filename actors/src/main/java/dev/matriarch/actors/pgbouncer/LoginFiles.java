@@ -31,7 +31,7 @@ import java.util.zip.CRC32;
 
 /**
  * The files in the agent's directory that tell PgBouncer how to authenticate clients and the
- * primary.
+ * primary. The settings also carry the {@link StatementIsolation}.
  */
 public record LoginFiles(Path directory) {
   private static final String HEAD = "Written by Matriarch. Do not edit.";
@@ -103,9 +103,11 @@ public record LoginFiles(Path directory) {
       DynamicSettings dynamic,
       boolean hasFunction,
       OperatorFile own,
+      StatementIsolation isolation,
       OsUser user)
       throws IOException {
     var values = tls(agent, dynamic, own);
+    values.putAll(isolation.required());
     var gaps = List.<PoolerHba.Gap>of();
     if (dynamic.security().pgbouncerHba()) {
       gaps = writeHba(new EffectiveHba(agent, dynamic), user);

@@ -14,6 +14,7 @@ import dev.matriarch.protocol.status.PoolerReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,7 +51,8 @@ final class LoginUpkeep {
     }
   }
 
-  private record Seen(Map<String, String> config, OperatorFile file) {}
+  /** What is known of one PgBouncer process. */
+  record Seen(Map<String, String> config, OperatorFile file, StatementIsolation isolation) {}
 
   private final PostgresHost host;
   private final Problems problems;
@@ -64,13 +66,14 @@ final class LoginUpkeep {
     this.cluster = cluster;
   }
 
-  /**
-   * Takes the {@code SHOW CONFIG} of a process, and returns whether its file includes the agent's.
-   */
-  boolean observe(Path socket, Map<String, String> config) {
+  /** Reads the settings of a process, and its file. */
+  Seen observe(Path socket, Console console, Collection<String> databaseOptions)
+      throws IOException {
+    var config = console.settings();
     var file = OperatorFile.read(config.getOrDefault("conffile", ""), LoginFiles.of(host.agent()));
-    seen.put(socket, new Seen(config, file));
-    return file.includesLogins();
+    var found = new Seen(config, file, StatementIsolation.of(console, file, databaseOptions));
+    seen.put(socket, found);
+    return found;
   }
 
   boolean usesLookupRole() {
@@ -106,8 +109,11 @@ final class LoginUpkeep {
 
   /** It can block on PostgreSQL's disk. */
   synchronized void refresh() {
+    // During an upgrade of PgBouncer, the file must suit the oldest process.
     var own =
-        seen.values().stream().map(Seen::file).filter(OperatorFile::includesLogins).findFirst();
+        seen.values().stream()
+            .filter(it -> it.file().includesLogins())
+            .max(Comparator.comparingInt(it -> it.isolation().required().size()));
     var known = cluster.get();
     if (own.isEmpty()
         || known.isEmpty()
@@ -122,7 +128,8 @@ final class LoginUpkeep {
                   host.agent(),
                   known.get().dynamic(),
                   known.get().hasFunction(),
-                  own.get(),
+                  own.get().file(),
+                  own.get().isolation(),
                   tools.user());
       gaps.stream().filter(it -> !logged.contains(it)).forEach(it -> LOG.warn("{}", it.text()));
       logged = gaps;

@@ -16,13 +16,16 @@ import java.util.stream.Stream;
  *
  * @param settings those of the section {@code [pgbouncer]}
  * @param includesLogins whether it includes {@link LoginFiles#settings}
+ * @param hasSessionPools whether a database or user of its other sections is in session mode
  */
-public record OperatorFile(Map<String, String> settings, boolean includesLogins) {
+public record OperatorFile(
+    Map<String, String> settings, boolean includesLogins, boolean hasSessionPools) {
   /** PgBouncer's limit. */
   private static final int DEPTH_MAX = 10;
 
   private static final Pattern INCLUDE = Pattern.compile("%include\\s+(.+)");
   private static final Pattern SETTING = Pattern.compile("(\\w+)\\s*=\\s*(.*)");
+  private static final Pattern SESSION_MODE = Pattern.compile("(?i)\\bpool_mode\\s*=\\s*'?session");
 
   /** Follows includes. A file that cannot be read, or has a relative path, counts as empty. */
   public static OperatorFile read(String path, LoginFiles agents) {
@@ -32,6 +35,7 @@ public record OperatorFile(Map<String, String> settings, boolean includesLogins)
   public static OperatorFile parse(List<String> lines, LoginFiles agents) {
     var settings = new HashMap<String, String>();
     var includesLogins = false;
+    var hasSessionPools = false;
     var isMain = false;
     for (var line : lines.stream().map(String::strip).toList()) {
       var setting = SETTING.matcher(line);
@@ -41,9 +45,15 @@ public record OperatorFile(Map<String, String> settings, boolean includesLogins)
         settings.put(setting.group(1), setting.group(2));
       } else {
         includesLogins |= isMain && included(line).filter(it -> isLogins(it, agents)).isPresent();
+        hasSessionPools |= !line.matches("[;#].*") && setsSessionMode(line);
       }
     }
-    return new OperatorFile(Map.copyOf(settings), includesLogins);
+    return new OperatorFile(Map.copyOf(settings), includesLogins, hasSessionPools);
+  }
+
+  /** For the options of a database or user. */
+  static boolean setsSessionMode(String options) {
+    return SESSION_MODE.matcher(options).find();
   }
 
   public String get(String key) {

@@ -48,7 +48,13 @@ class LoginFilesTest {
     var files = LoginFiles.of(agent);
     var found = (PostgresInstallation.Search.Found) host.postgres.resources().tools().find();
     var _ =
-        files.write(agent, dynamic, true, new OperatorFile(Map.of(), true), found.tools().user());
+        files.write(
+            agent,
+            dynamic,
+            true,
+            new OperatorFile(Map.of(), true, false),
+            StatementIsolation.NONE,
+            found.tools().user());
     return files.written();
   }
 }

@@ -5,7 +5,10 @@ import static dev.matriarch.app.doctor.Check.PGBOUNCER;
 import dev.matriarch.actors.pgbouncer.AuthQuery;
 import dev.matriarch.actors.pgbouncer.Console;
 import dev.matriarch.actors.pgbouncer.DatabasesFile;
+import dev.matriarch.actors.pgbouncer.LoginFiles;
+import dev.matriarch.actors.pgbouncer.OperatorFile;
 import dev.matriarch.actors.pgbouncer.PgBouncerAdvice;
+import dev.matriarch.actors.pgbouncer.StatementIsolation;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.connection.PgConnection;
@@ -73,6 +76,7 @@ record PgBouncerChecks(AgentSettings settings, DynamicSettings dynamic, List<Mem
       }
       if (target.status() == Finding.Status.OK) {
         findings.addAll(new PgBouncerSecurity(name, settings, dynamic).run(console));
+        sharedStatements(name, console).ifPresent(findings::add);
       }
       PgBouncerAdvice.of(console.settings())
           .forEach(it -> findings.add(PGBOUNCER.warning(name + ": " + it.finding(), it.hint())));
@@ -89,6 +93,27 @@ record PgBouncerChecks(AgentSettings settings, DynamicSettings dynamic, List<Mem
                   "Start PgBouncer as PostgreSQL's user, and compare pgbouncer.socket with its"
                       + " unix_socket_dir and listen_port."));
     }
+  }
+
+  private Optional<Finding> sharedStatements(String name, Console console) throws IOException {
+    var config = console.settings();
+    var own = OperatorFile.read(config.getOrDefault("conffile", ""), LoginFiles.of(settings));
+    var isolation = StatementIsolation.of(console, own, settings.pgBouncer().databases().values());
+    var hint = "Add %s to its section [pgbouncer], and reload it.".formatted(isolation.text());
+    if (!isolation.isIn(config)) {
+      return Optional.of(
+          PGBOUNCER.error(
+              "a client of %s can execute another client's prepared statement".formatted(name),
+              hint));
+    }
+    if (!own.includesLogins() && !isolation.required().isEmpty()) {
+      return Optional.of(
+          PGBOUNCER.warning(
+              "after each start or reload of %s, a client can execute another client's prepared statement until the agent has changed its settings"
+                  .formatted(name),
+              hint));
+    }
+    return Optional.empty();
   }
 
   static Optional<Finding> authQuery(String name, AuthQuery query, boolean isExposed) {
@@ -175,6 +200,15 @@ record PgBouncerChecks(AgentSettings settings, DynamicSettings dynamic, List<Mem
     var release = Integer.parseInt(found.group(1)) * 1000 + Integer.parseInt(found.group(2));
     if (release < 1018) {
       return PGBOUNCER.error(text + ", which is not supported", hint);
+    }
+    if (release < 1021) {
+      return PGBOUNCER.warning(
+          text
+              + ", which has published authentication bypasses, and cannot keep named prepared"
+              + " statements",
+          hint
+              + " Until then, turn those statements off in the driver, as the JDBC URL of"
+              + " `matriarch dsn --pgbouncer` does.");
     }
     var patch = Integer.parseInt(found.group(3));
     if (release == 1025 && patch <= 2) {

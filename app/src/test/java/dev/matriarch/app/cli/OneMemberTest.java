@@ -46,6 +46,7 @@ final class OneMemberTest {
         "dsn --for libpq --dbname o'b | 0 | 5433 dbname='o\\'b' target",
         "dsn --for jdbc -r replica --dbname a?b | 0 | :5433/a%3Fb?targetServerType=secondary&",
         "dsn --for jdbc --pgbouncer 6432 | 0 | //10.0.0.1:6432,10.0.0.2:6432/?connectTimeout=1&",
+        "dsn --for jdbc --pgbouncer 6432 | 0 | &prepareThreshold=0",
         "dsn --for jdbc -m db2 | 1 | --for and --member cannot be used together",
         "dsn --for jdbc -r standby_leader | 1 | Use --role any.",
         "dsn --for jdbc --pgbouncer 6432 -r replica | 1 | every PgBouncer routes to the primary",

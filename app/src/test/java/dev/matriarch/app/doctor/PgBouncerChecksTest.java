@@ -55,6 +55,7 @@ final class PgBouncerChecksTest {
         Files.readString(Path.of("../deploy/src/main/dist/conf/pgbouncer.ini"))
             .replaceAll("(?m)^(listen_addr|logfile|pidfile).*", "")
             .replaceAll("/var/run/postgresql|/etc/pgbouncer|/var/lib/matriarch", folder.toString())
+            .replace("\npool_mode", "\nserver_reset_query_always = 1\npool_mode")
             .replaceFirst(regex, replacement);
     var file = Files.writeString(folder.resolve("own.ini"), text);
     var process = new ProcessBuilder("" + PROGRAM, "--user=" + user, "" + file).start();
@@ -131,6 +132,15 @@ final class PgBouncerChecksTest {
     start(user, regex, replacement);
 
     assertFinds(CLUSTER, status, text);
+  }
+
+  @Test
+  void sharedPreparedStatementsAreAnError() throws Exception {
+    var version = new ProcessBuilder("" + PROGRAM, "--version").start().inputReader().readLine();
+    var untracked = version.contains(" 1.18.") ? "" : "max_prepared_statements = 0";
+    start("postgres", "server_reset_query_always.*", untracked);
+
+    assertFinds(CLUSTER, Status.ERROR, "can execute another client's prepared statement");
   }
 
   @ParameterizedTest

@@ -167,8 +167,7 @@ public final class PgBouncers {
 
   public Target target(JvmNode node, String role) {
     var from = node.place().namespace().map(_ -> cluster.network().clients());
-    return () ->
-        new Target.Link(node.name(), place(node).connect(from, "prepareThreshold=0&user=" + role));
+    return () -> new Target.Link(node.name(), place(node).connect(from, "user=" + role));
   }
 
   /** Runs a command on the console as an operator, and returns its output or error. */

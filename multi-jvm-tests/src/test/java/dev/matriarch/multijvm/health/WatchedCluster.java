@@ -92,8 +92,7 @@ record WatchedCluster(
     return () ->
         new Target.Link(
             node.name(),
-            place.connect(
-                clientsHost(), "PGDBNAME=%s&user=%s&prepareThreshold=0".formatted(database, role)));
+            place.connect(clientsHost(), "PGDBNAME=%s&user=%s".formatted(database, role)));
   }
 
   /** The REST API as a load balancer on the clients' host sees it. */

@@ -26,6 +26,10 @@ public final class DsnCommand extends ClusterCommand {
           + " session on a dead host waits for the operating system's TCP timeouts, 15 minutes or"
           + " more.";
 
+  private static final String NAMED_STATEMENTS =
+      "hint: with PgBouncer before 1.21, turn off the driver's named prepared statements, or they"
+          + " fail: prepare_threshold=None in psycopg 3, PDO::ATTR_EMULATE_PREPARES in PHP.";
+
   private enum Driver {
     LIBPQ,
     JDBC
@@ -61,6 +65,8 @@ public final class DsnCommand extends ClusterCommand {
     }
     if (driver.equals(Optional.of(Driver.JDBC))) {
       err().println(SOCKET_TIMEOUT);
+    } else if (pgbouncer.isPresent()) {
+      err().println(NAMED_STATEMENTS);
     }
     return 0;
   }
@@ -110,7 +116,8 @@ public final class DsnCommand extends ClusterCommand {
           "no member of cluster %s has a known PostgreSQL address".formatted(cluster.scope()));
     }
     var role = pgbouncer.isPresent() ? Role.ANY : server.role(Role.LEADER);
-    var list = new HostList(servers, role, database, cluster.verifiesServers());
+    var list =
+        new HostList(servers, role, database, cluster.verifiesServers(), pgbouncer.isPresent());
     warn(cluster);
     return switch (syntax) {
       case LIBPQ -> list.libpq();

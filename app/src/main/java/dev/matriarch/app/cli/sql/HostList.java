@@ -13,8 +13,15 @@ import java.util.stream.Collectors;
 /**
  * A multi-host connection string: the driver finds a server with the role, and timeouts skip a dead
  * host.
+ *
+ * @param isPooled the servers are PgBouncers, which before 1.21 keep no named prepared statements
  */
-record HostList(List<Endpoint> servers, Role role, Optional<String> database, boolean verifies) {
+record HostList(
+    List<Endpoint> servers,
+    Role role,
+    Optional<String> database,
+    boolean verifies,
+    boolean isPooled) {
   /** Keepalives cover a session that waits for an answer, tcp_user_timeout one that sends. */
   private static final String LIBPQ_TIMEOUTS =
       "connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3"
@@ -40,7 +47,9 @@ record HostList(List<Endpoint> servers, Role role, Optional<String> database, bo
             URLEncoder.encode(database.orElse(""), StandardCharsets.UTF_8),
             byRole(
                 "targetServerType=primary&", "targetServerType=secondary&loadBalanceHosts=true&"),
-            (verifies ? "sslmode=verify-full&" : "") + JDBC_TIMEOUTS);
+            (verifies ? "sslmode=verify-full&" : "")
+                + JDBC_TIMEOUTS
+                + (isPooled ? "&prepareThreshold=0" : ""));
   }
 
   private String byRole(String primary, String replica) {

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Applies the events to one cluster of each system, with a writer on every route at once. */
 public final class ClientsBench {
@@ -45,6 +46,7 @@ public final class ClientsBench {
   private final JsonLines lines;
   private final String libpq;
   private final String jdbc;
+  private final String pooled;
 
   private ClientsBench(
       Product product,
@@ -59,12 +61,14 @@ public final class ClientsBench {
     this.results = results;
     this.lines = lines;
     var primary = installation.awaitReady();
-    libpq = dsn(primary, "libpq", "host=");
-    jdbc = dsn(primary, "jdbc", "jdbc:");
+    libpq = dsn(primary, "host=", "--for=libpq");
+    jdbc = dsn(primary, "jdbc:", "--for=jdbc");
+    pooled = dsn(primary, "jdbc:", "--for=jdbc", "--pgbouncer=6432");
   }
 
-  private static String dsn(JvmNode node, String driver, String prefix) {
-    var output = node.operate("dsn", "--for", driver, "--dbname", "postgres");
+  private static String dsn(JvmNode node, String prefix, String... options) {
+    var words = Stream.concat(Stream.of(options), Stream.of("--dbname=postgres"));
+    var output = node.operate("dsn", words.toArray(String[]::new));
     return output.lines().filter(it -> it.startsWith(prefix)).findFirst().orElseThrow();
   }
 
@@ -162,7 +166,7 @@ public final class ClientsBench {
     writers.addJdbc(Route.PGJDBC, jdbc);
     writers.addJdbc(Route.HAPROXY, url(router.primary().postgres()));
     var pgbouncer = installation.pgbouncer(hosts.others(primary).getFirst());
-    writers.addJdbc(Route.PGBOUNCER, url(pgbouncer.postgres()) + "&prepareThreshold=0");
+    writers.addJdbc(Route.PGBOUNCER, pooled.replaceFirst("//[^/]+", "//" + pgbouncer.postgres()));
     installation.virtualIp().ifPresent(_ -> writers.addJdbc(Route.VIRTUAL_IP, url(VirtualIp.IPV4)));
     writers.awaitCommits();
     Await.pause(MARGIN);
@@ -194,8 +198,7 @@ public final class ClientsBench {
 
   private void switchOverInVain(JvmNode primary) {
     var from = Optional.of(hosts.network().clients());
-    try (var connection =
-            installation.pgbouncer(primary).connect(from, "user=postgres&prepareThreshold=0");
+    try (var connection = installation.pgbouncer(primary).connect(from, "user=postgres");
         var statement = connection.createStatement()) {
       statement.execute("BEGIN");
       var answer = primary.rest().post("/switchover", request(primary), REFUSAL_GOAL);

@@ -147,12 +147,7 @@ final class SwitchoverRules {
         stepDown();
         proceed();
       }
-      case FORCE_ELECTION -> {
-        turn.warn("manual failover: forcing this member to become the leader; commits may be lost");
-        turn.emit(new NodeEffect.ForceElection("manual failover", !plan.request().skipsFetch()));
-        proceed();
-      }
-      case AWAIT_PRIMARY, AWAIT_OTHER_AGENT -> {}
+      case FORCE_ELECTION, AWAIT_PRIMARY, AWAIT_OTHER_AGENT -> {}
     }
   }
 
@@ -160,7 +155,14 @@ final class SwitchoverRules {
   private void check() {
     var patience = OperatorAnswer.timeout(turn.dynamic.loopWait());
     switch (current.step()) {
-      case CHECKPOINT, STEP_DOWN, FORCE_ELECTION -> {}
+      case CHECKPOINT, STEP_DOWN -> {}
+      case FORCE_ELECTION -> {
+        turn.warn("manual failover: forcing this member to become the leader; commits may be lost");
+        // Last, so that the election first learns that this member yields to no other.
+        turn.emitLast(
+            new NodeEffect.ForceElection("manual failover", !plan.request().skipsFetch()));
+        proceed();
+      }
       case CHECK_SUCCESSOR -> proceedUnlessRefused();
       case AWAIT_PREWARM -> {
         if (risingWarmth().isEmpty()) {

@@ -168,6 +168,7 @@ final class YieldRules {
   private static boolean isExempt(NodeState node) {
     var named = node.election().view().departure().flatMap(Departure::successor);
     return node.isNamedSuccessor()
+        || node.switchover().filter(it -> it.plan().successor().equals(node.self())).isPresent()
         || named.equals(Optional.of(node.self()))
         || node.record().flatMap(ClusterRecord::systemIdentifier).isEmpty()
         || node.record().filter(ClusterRecord::awaitsFirstLeader).isPresent();

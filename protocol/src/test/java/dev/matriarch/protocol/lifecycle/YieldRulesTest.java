@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.LoginAnswer;
 import dev.matriarch.protocol.postgres.LoginFault;
 import dev.matriarch.protocol.postgres.PgRole;
@@ -76,6 +78,22 @@ class YieldRulesTest {
     node.now = node.now.plusSeconds(1);
     node.decide();
     assertThat(node.report().promotable()).isTrue();
+  }
+
+  @Test
+  void aMemberThatAnOperatorForcesYieldsToNoOther() {
+    var node = following();
+    hear(node, holder().build());
+    node.lease(VACANT);
+    assertThat(node.report().promotable()).isFalse();
+    var request =
+        new SwitchoverRequest(
+            SwitchoverRequest.Kind.FAILOVER, Optional.empty(), Optional.of(DrivenNode.A));
+
+    node.take(new NodeInput.SwitchoverAsked(node.now, 1, request, false, Duration.ZERO));
+
+    assertThat(node.report().promotable()).isTrue();
+    assertThat(node.drain(NodeEffect.ForceElection.class)).hasSize(1);
   }
 
   @Test

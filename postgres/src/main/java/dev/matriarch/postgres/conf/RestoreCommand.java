@@ -1,15 +1,20 @@
 package dev.matriarch.postgres.conf;
 
 import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.postgres.file.TimelineFiles;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.timeline.RestoreLimit;
+import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -41,10 +46,14 @@ public final class RestoreCommand {
   public static String within(
       String command, RestoreLimit limit, int own, long segmentBytes, Path dataDir)
       throws IOException {
-    if (command.isBlank() || limit.timeline() == 0) {
+    if (command.isBlank()) {
       return command;
     }
-    var ends = limit.endsFrom(own);
+    var ends = forksToReplay(dataDir, own);
+    if (limit.timeline() == 0) {
+      return ends.isEmpty() ? command : limited(command, ends, segmentBytes);
+    }
+    ends.putAll(limit.endsFrom(own));
     var head =
         "case %%f in *.history) [ %%f \\< %08X ] || exit 1"
             .formatted(Math.max(own, limit.timeline()) + 1);
@@ -58,6 +67,26 @@ public final class RestoreCommand {
       tail = ";; esac; /bin/sh %s %%f || exit 1; %s".formatted(LIMIT_SCRIPT, command);
     }
     return fits(head + gap + tail) ? head + gap + tail : head + tail;
+  }
+
+  /**
+   * Rewound data is on the leader's timeline by its control file, but recovery begins before the
+   * fork. If one request for the new timeline's segment fails, PostgreSQL asks for the old
+   * timeline's, and would replay what the rewind has undone. The history file has the exact forks,
+   * so this applies in every mode.
+   */
+  private static SortedMap<Integer, Lsn> forksToReplay(Path dataDir, int own) {
+    var forks = new TreeMap<Integer, Lsn>();
+    if (ControlFile.awaitsBackupEnd(dataDir)) {
+      var start =
+          ControlFile.backupStart(dataDir)
+              .or(() -> ControlFile.read(dataDir).map(ControlData::checkpointRedo))
+              .orElse(Lsn.ZERO);
+      TimelineFiles.history(dataDir, own).orElse(TimelineHistory.EMPTY).ancestors().stream()
+          .filter(it -> it.forkLsn().compareTo(start) >= 0)
+          .forEach(it -> forks.put(it.timeline(), it.forkLsn()));
+    }
+    return forks;
   }
 
   private static String gapCheck(String command, RestoreLimit.Gap gap) {

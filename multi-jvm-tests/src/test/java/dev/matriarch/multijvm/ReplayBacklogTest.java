@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.OsProcess;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -49,7 +48,7 @@ class ReplayBacklogTest {
                 .matches(
                     "(?s).*%s would[a-z ]+promoted, .*could then wait for %s.*"
                         .formatted(fast, slow)));
-    try (var _ = new SlowReplay(slow)) {
+    try (var _ = new SlowWalReads(slow)) {
       if (!staysPaused) {
         slow.execute("SELECT pg_wal_replay_resume()");
       }
@@ -89,7 +88,7 @@ class ReplayBacklogTest {
         "the forecast",
         TestCluster.TIMEOUT,
         () -> slow.rest().get("/cluster").body().contains("promoted after replaying"));
-    try (var _ = new SlowReplay(slow)) {
+    try (var _ = new SlowWalReads(slow)) {
       old.crash();
       cluster.await(
           "the progress",
@@ -117,35 +116,5 @@ class ReplayBacklogTest {
         "the promotion of " + node,
         TestCluster.TIMEOUT,
         () -> node.tryQuery("SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent());
-  }
-
-  /** Delays each read of the startup process, like a slow disk. */
-  private static final class SlowReplay implements AutoCloseable {
-
-    private final Process tracer;
-
-    SlowReplay(JvmNode standby) throws IOException {
-      var startup =
-          standby.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'");
-      tracer =
-          new ProcessBuilder(
-                  "strace",
-                  "-o",
-                  "/dev/null",
-                  "-e",
-                  "trace=pread64",
-                  "-e",
-                  "inject=pread64:delay_enter=20000",
-                  "-p",
-                  startup.getFirst())
-              .start();
-      assertThat(tracer.errorReader().readLine()).contains("attached");
-    }
-
-    @Override
-    public void close() {
-      tracer.destroy();
-      tracer.onExit().join();
-    }
   }
 }

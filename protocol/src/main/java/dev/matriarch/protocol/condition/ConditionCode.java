@@ -37,6 +37,7 @@ public enum ConditionCode {
   SLOT_RETAINS_WAL(Severity.WARNING),
   DISK_LOW(Severity.WARNING),
   VOTER_DISK_SLOW(Severity.WARNING),
+  REBUILD_WAITING(Severity.WARNING),
   REBUILDING(Severity.WARNING),
   NOT_REPLICATING(Severity.WARNING),
   REPLICATION_LAG(Severity.WARNING),

@@ -111,6 +111,9 @@ final class MemberConditions {
   }
 
   private void follower() {
+    if (status.awaitsRebuild().isPresent()) {
+      return; // its own condition says why PostgreSQL is stopped
+    }
     var details = "For details, run: matriarch explain " + status.node();
     if (status.rebuilding().isPresent()) {
       rebuilding(status.rebuilding().get());

@@ -57,15 +57,19 @@ final class SynchronousReasons {
 
   private static String inSet(
       ExplanationFacts cluster, SyncSet set, Optional<MemberStatus> status) {
-    var doubt =
-        status
-            .map(it -> ExplanationFacts.streams(it) ? "" : "; it is not streaming at the moment")
-            .orElse("; " + SILENT);
+    var doubt = status.map(SynchronousReasons::doubt).orElse("; " + SILENT);
     var ends =
         cluster.limits().synchronous().mode() == SyncMode.OFF
             ? "; synchronous_mode is being turned off"
             : "";
     return copies(set) + doubt + ends;
+  }
+
+  private static String doubt(MemberStatus status) {
+    return status
+        .awaitsRebuild()
+        .map("; it is "::concat)
+        .orElse(ExplanationFacts.streams(status) ? "" : "; it is not streaming at the moment");
   }
 
   private static String outside(ExplanationFacts cluster, SyncSet set, MemberStatus status) {

@@ -75,8 +75,12 @@ final class CatchUpRules {
   }
 
   private static boolean isEligible(NodeState node, MemberStatus member) {
-    return member.rebuilding().isEmpty()
-        && node.record().filter(it -> isOutsider(member, it)).isEmpty()
+    return member.rebuilding().isEmpty() && mayConfirm(node, member);
+  }
+
+  /** Whether the member could be a synchronous standby once it streams. */
+  static boolean mayConfirm(NodeState node, MemberStatus member) {
+    return node.record().filter(it -> isOutsider(member, it)).isEmpty()
         && StandbyRules.tags(node, member.node()).syncPriority() > 0;
   }
 
@@ -110,7 +114,7 @@ final class CatchUpRules {
   }
 
   /** In etcd, a member may publish its position only once per {@code loop_wait}. */
-  private static Duration stallsAfter(NodeState node) {
+  static Duration stallsAfter(NodeState node) {
     return node.record().filter(ClusterRecord::isElected).isPresent()
         ? STALLS_AFTER
         : STALLS_AFTER.plus(node.dynamic().loopWait());

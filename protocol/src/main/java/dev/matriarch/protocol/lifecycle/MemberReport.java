@@ -153,6 +153,7 @@ public final class MemberReport {
             LoginRules.condition(node).stream(),
             ReachRules.condition(node, now).stream(),
             CureRules.condition(node).stream(),
+            RebuildRules.condition(node).stream(),
             FeedRules.problem(node).map(ConditionCode.UPSTREAM_UNUSABLE::of).stream(),
             new PinnedData(node).problem().map(ConditionCode.DATA_REJECTED::of).stream(),
             WriteRules.diskProblem(node).map(ConditionCode.DISK_FULL::of).stream(),

@@ -145,6 +145,7 @@ public record NodeMachine(
     AgentStopRules.advance(turn);
     SwitchoverRules.advance(turn);
     RestartRules.begin(turn);
+    RebuildRules.cancelOnLeader(turn);
 
     // The policy's other inputs: whether the primary can commit, where a standby gets its WAL, and
     // the settings that logical slots need. Test commits end once a switchover, above, has given
@@ -169,7 +170,8 @@ public record NodeMachine(
     // the only operation allowed is a stop.
     var policy = CureRules.amend(turn, view, HaPolicy.decide(view));
     var intended = ProcedureRules.restrict(turn, PromotionRules.restrict(turn, view, policy));
-    var decision = AdoptionRules.restrict(turn, OutageRules.restrict(turn, intended));
+    var allowed = AdoptionRules.restrict(turn, OutageRules.restrict(turn, intended));
+    var decision = RebuildRules.restrict(turn, view.instance(), allowed);
 
     // The election must know which standbys commits wait for before it is asked, below, to change
     // the synchronous set.

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.status;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -168,6 +169,15 @@ public record MemberStatus(
   @JsonIgnore
   public String stateText() {
     return rebuilding.map(Rebuilding::state).orElse(state.text());
+  }
+
+  /** Why its rewind or clone has not begun, if the synchronous set still counts on its data. */
+  @JsonIgnore
+  public Optional<String> awaitsRebuild() {
+    return conditions.orElse(List.of()).stream()
+        .filter(it -> it.has(ConditionCode.REBUILD_WAITING))
+        .map(Condition::text)
+        .findFirst();
   }
 
   /** Whether its standby receives WAL from another server right now. */

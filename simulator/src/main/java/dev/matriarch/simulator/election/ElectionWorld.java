@@ -69,6 +69,9 @@ public final class ElectionWorld extends World<ElectionHost> {
   /** Whether the next change of the configuration contains {@code standby_cluster}. */
   boolean isStandby;
 
+  /** Whether an interrupted rewind destroys even data that the cluster cannot spare. */
+  boolean rewindsDestroyData;
+
   /** A set with this many copies on any incarnations of these nodes; 0 for asynchronous mode. */
   record WantedSet(int copies, Set<NodeId> nodes) {}
 
@@ -131,6 +134,7 @@ public final class ElectionWorld extends World<ElectionHost> {
       upgrades.drill(new Recovery(this));
     }
     walFaults.drill(new Recovery(this));
+    new RewindDrill(this).run();
   }
 
   /** A randomly chosen synchronous set may never have enough members for a demotion. */
@@ -240,7 +244,7 @@ public final class ElectionWorld extends World<ElectionHost> {
 
   @Override
   protected boolean canSpareData(Host host) {
-    return tolerance.canSpareData(host(host.id));
+    return rewindsDestroyData || tolerance.canSpareData(host(host.id));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.sync.Placement;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.mark.Mark;
@@ -70,9 +71,17 @@ final class SyncConfig {
         : it;
   }
 
+  /** A script need not remove a member that waits for its rewind, so that wait is disabled. */
   private SyncPolicy scripted() {
     var mode = world.setup.synchronous() ? SyncMode.QUORUM : SyncMode.OFF;
-    return new SyncPolicy(mode, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD);
+    return new SyncPolicy(
+        mode,
+        false,
+        1,
+        OptionalLong.empty(),
+        SyncPolicy.GRACE_PERIOD,
+        Placement.ANYWHERE,
+        Duration.ZERO);
   }
 
   /** The current policy; empty if the run does not use the planner. */

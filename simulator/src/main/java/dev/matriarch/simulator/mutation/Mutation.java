@@ -275,6 +275,11 @@ public enum Mutation {
       Shows.NOT_WELL,
       "slow-standby",
       "the primary does not commit alone while a standby is catching up"),
+  REWOUND_WHILE_COUNTED_ON(
+      Needs.SYNCHRONOUS,
+      Shows.NOT_WELL,
+      "rewind-waits",
+      "a member of the synchronous set is not rewound while another standby is catching up"),
   NAMED_WITHOUT_A_PROOF(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,

@@ -1,16 +1,26 @@
 package dev.matriarch.simulator.mutation;
 
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.lifecycle.NodeMachine;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
+import dev.matriarch.protocol.lifecycle.state.server.RebuildWait;
 import dev.matriarch.protocol.record.Ballot;
 import java.util.List;
 import java.util.Optional;
 
-/** Rules of the node machine that are switched off by changing what it tells the election. */
+/** Rules of the node machine that are switched off by changing its waits or its reports. */
 public final class NodeMutant {
   private NodeMutant() {}
+
+  /** A rebuild's wait ends at once in a machine whose waits take no time. */
+  public static NodeMachine machine(Mutation mutation, NodeMachine machine, NodeState node) {
+    var waits = node.cures().rebuild().flatMap(RebuildWait::reason).isPresent();
+    return mutation == Mutation.REWOUND_WHILE_COUNTED_ON && waits
+        ? new NodeMachine(machine.settings(), 0)
+        : machine;
+  }
 
   public static LocalPostgres report(Mutation mutation, NodeState node, LocalPostgres local) {
     if (mutation == Mutation.UNFENCED_PROMISE_COUNTS

@@ -198,7 +198,8 @@ public final class Supervisor {
     if (hangs) {
       backlog.add(input);
     } else if (!stopped) {
-      var step = world.machine.step(node, input.apply(host.now()));
+      var machine = NodeMutant.machine(world.mutation, world.machine, node);
+      var step = machine.step(node, input.apply(host.now()));
       node = step.state();
       pooler.ifPresent(it -> it.look(node));
       step.effects().forEach(this::perform);

@@ -21,6 +21,10 @@ public record Tasks(
         : new Tasks(Optional.of(task), restarting, written);
   }
 
+  public Tasks canceled() {
+    return new Tasks(Optional.empty(), restarting, written);
+  }
+
   /**
    * The task to do next.
    *

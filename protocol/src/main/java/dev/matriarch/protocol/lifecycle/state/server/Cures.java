@@ -11,10 +11,16 @@ import java.util.Optional;
  * @param needed why a background job needs a restart of the standby
  */
 public record Cures(
-    Streak reconnects, Streak stops, Streak starts, Optional<String> needed, Check check) {
+    Streak reconnects,
+    Streak stops,
+    Streak starts,
+    Optional<String> needed,
+    Check check,
+    Optional<RebuildWait> rebuild) {
 
   public static final Cures NONE =
-      new Cures(Streak.NONE, Streak.NONE, Streak.NONE, Optional.empty(), Check.NONE);
+      new Cures(
+          Streak.NONE, Streak.NONE, Streak.NONE, Optional.empty(), Check.NONE, Optional.empty());
 
   /** Whether PostgreSQL would start again. The result holds {@code until} that time. */
   public record Check(boolean running, Optional<String> failure, Duration until) {
@@ -22,22 +28,26 @@ public record Cures(
   }
 
   public Cures withReconnects(Streak next) {
-    return new Cures(next, stops, starts, needed, check);
+    return new Cures(next, stops, starts, needed, check, rebuild);
   }
 
   public Cures withStops(Streak next) {
-    return new Cures(reconnects, next, starts, needed, check);
+    return new Cures(reconnects, next, starts, needed, check, rebuild);
   }
 
   public Cures withStarts(Streak next) {
-    return new Cures(reconnects, stops, next, needed, check);
+    return new Cures(reconnects, stops, next, needed, check, rebuild);
   }
 
   public Cures needing(Optional<String> why) {
-    return new Cures(reconnects, stops, starts, why, check);
+    return new Cures(reconnects, stops, starts, why, check, rebuild);
   }
 
   public Cures with(Check next) {
-    return new Cures(reconnects, stops, starts, needed, next);
+    return new Cures(reconnects, stops, starts, needed, next, rebuild);
+  }
+
+  public Cures withRebuild(Optional<RebuildWait> next) {
+    return new Cures(reconnects, stops, starts, needed, check, next);
   }
 }

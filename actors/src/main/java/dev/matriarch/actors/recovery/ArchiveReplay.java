@@ -144,8 +144,6 @@ final class ArchiveReplay {
     var parameters =
         new TreeMap<>(
             Map.of(
-                "cron.launch_active_jobs", "off",
-                "max_logical_replication_workers", "0",
                 "lc_messages", "C",
                 "log_min_messages", "warning",
                 "timezone", "UTC"));

@@ -47,8 +47,8 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
- * The PostgreSQL in the directory of a restore. It has no network, archives nothing, and keeps
- * running while the agent restarts. All calls block.
+ * The PostgreSQL in the directory of a restore. It has no network and no background workers,
+ * archives nothing, and keeps running while the agent restarts. All calls block.
  *
  * <p>The recovery ends at the target instead of pausing there: a paused standby would still hold
  * the lock of the DROP TABLE that the operator wants to undo.
@@ -76,7 +76,6 @@ final class PrivateServer {
           "max_prepared_transactions",
           "max_replication_slots",
           "max_wal_senders",
-          "max_worker_processes",
           "shared_preload_libraries",
           "track_commit_timestamp",
           "wal_level",
@@ -276,11 +275,16 @@ final class PrivateServer {
     }
     settings.put("archive_mode", "on");
     settings.put("cluster_name", "restore");
+    if (plan.major() >= 17) {
+      settings.put("event_triggers", "off"); // they can fire on a login
+    }
     settings.put("hba_file", directory.resolve(HBA).toString());
     settings.put("huge_pages", "off");
     settings.put("ident_file", "/dev/null");
     settings.put("listen_addresses", "");
     settings.put("max_logical_replication_workers", "0");
+    // An extension's scheduler would run its jobs here, or connect to the member's own server.
+    settings.put("max_worker_processes", "0");
     settings.put("port", Integer.toString(PORT));
     settings.put("unix_socket_directories", ".");
     settings.put("unix_socket_permissions", "0700");

@@ -113,11 +113,6 @@ record TestCopy(PostgresHost host, RestorePlan plan) {
     settings.put("archive_mode", "off");
     settings.put("autovacuum", "off");
     settings.put("fsync", "off");
-    // No extension's scheduler or replication may act on the copy.
-    settings.put("max_worker_processes", "0");
-    if (plan.major() >= 17) {
-      settings.put("event_triggers", "off"); // they can fire on a login
-    }
     settings.put("restart_after_crash", "off");
     settings.put("shared_buffers", buffers(HostMemory.OWN));
     return settings;

@@ -38,7 +38,8 @@ public record TargetRecovery(
 
   /**
    * With {@code hot_standby} off, recovery also works if the WAL was written with higher limits.
-   * Archiving waits until the data runs as the cluster's primary.
+   * Archiving, subscriptions and the jobs of extensions wait until the data runs as the cluster's
+   * primary.
    */
   private static final Map<String, String> ALONE =
       Map.of(
@@ -47,6 +48,7 @@ public record TargetRecovery(
           "listen_addresses", "",
           "log_destination", "stderr",
           "logging_collector", "off",
+          "max_worker_processes", "0",
           "recovery_target_action", "promote",
           "restart_after_crash", "off",
           "synchronous_standby_names", "",

@@ -66,7 +66,7 @@ prerequisites_no_java25() {
 
 # prerequisites_install NAME... installs what is absent of: postgresql (any supported version), postgresql-NN, haproxy, iproute2,
 # procps, nftables, faketime, strace, wirefilter, maven, java (any, which Maven runs on), debootstrap, passt, etcd, patroni, pgbackrest, chromium,
-# promtool, pgbouncer, curl, openssl, rpm, jq, ansible, ansible-lint.
+# promtool, pgbouncer, pg_cron, curl, openssl, rpm, jq, ansible, ansible-lint.
 prerequisites_install() {
   local name packages=()
   for name in "$@"; do
@@ -93,6 +93,13 @@ prerequisites_install() {
       etcd) prerequisites_on_path etcd || packages+=(etcd-server) ;;
       patroni) prerequisites_on_path patroni || packages+=(patroni python3-etcd) ;;
       pgbackrest) prerequisites_on_path pgbackrest || packages+=(pgbackrest) ;;
+      pg_cron) # for the newest PostgreSQL, if the release has it
+        name=$(server_programs) || continue
+        name=${name%/bin}
+        if [[ ! -e $name/lib/pg_cron.so ]] && prerequisites_has_package "postgresql-${name##*/}-cron"; then
+          packages+=("postgresql-${name##*/}-cron")
+        fi
+        ;;
       chromium) prerequisites_on_path chromium || packages+=(chromium fonts-liberation) ;;
       promtool) prerequisites_on_path promtool || packages+=(prometheus) ;;
       shellcheck) prerequisites_on_path shellcheck || packages+=(shellcheck) ;;

@@ -47,6 +47,8 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
   private static final Pattern WAL_FILE =
       Pattern.compile("^(?:[0-9A-F]{24}(?=-)|[0-9A-F]{8}\\.history$)", Pattern.MULTILINE);
 
+  private static final Pattern WAL_DIRECTORY = Pattern.compile("(?m)^[0-9A-F]{16}$");
+
   private static final Pattern TABLESPACE = Pattern.compile("(?m)^ +.* \\((\\d+)\\) => (/.*)$");
 
   private static final Pattern TABLESPACE_FILE =
@@ -98,10 +100,19 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
 
   /** The names of the WAL files in one directory of the archive. */
   public Set<String> archived(Stanza.Database database, String directory) {
+    return list(database, directory, WAL_FILE);
+  }
+
+  /** The directories of the archive's segments. */
+  public Set<String> directories(Stanza.Database database) {
+    return list(database, "", WAL_DIRECTORY);
+  }
+
+  private Set<String> list(Stanza.Database database, String directory, Pattern wanted) {
     var path = "archive/%s/%s/%s".formatted(stanza, database.archiveId(), directory);
     var listing =
         read(List.of(), "repo-ls", "--repo=" + database.repository(), path.replaceFirst("/$", ""));
-    return WAL_FILE.matcher(listing).results().map(it -> it.group()).collect(Collectors.toSet());
+    return wanted.matcher(listing).results().map(it -> it.group()).collect(Collectors.toSet());
   }
 
   /** Reads a timeline history file of the archive. */

@@ -25,12 +25,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -108,16 +105,9 @@ public record BackupListing(PostgresHost host, NodeView view) {
   /** For each generation of the data, by the epoch second from which it served. */
   private SortedMap<Long, ArchiveCoverage> coverages(PgBackRest pgBackRest, Stanza stanza) {
     var record = view.record().orElseThrow();
-    var databases =
-        stanza.databases().stream()
-            .filter(it -> record.systemIdentifier().equals(Optional.of(it.systemIdentifier())))
-            .toList();
-    // A recovery takes each segment from any repository that has it.
-    Function<String, Set<String>> archived =
-        directory ->
-            databases.stream()
-                .flatMap(it -> pgBackRest.archived(it, directory).stream())
-                .collect(Collectors.toSet());
+    var planner = new RestorePlanner(host, view);
+    var databases = planner.databases(stanza);
+    var archived = planner.archived(pgBackRest, stanza);
     var coverages = new TreeMap<Long, ArchiveCoverage>();
     RestoreRules.generations(record)
         .forEach((since, timelines) -> {
@@ -125,7 +115,7 @@ public record BackupListing(PostgresHost host, NodeView view) {
               RestoreTestRules.firstUnarchived(view).filter(_ -> timelines.isCurrent());
           databases.stream()
               .findFirst()
-              .flatMap(it -> new RestorePlanner(host, view).lineage(pgBackRest, it, timelines))
+              .flatMap(it -> planner.lineage(pgBackRest, it, timelines))
               .ifPresent(it ->
                   coverages.put(since, new ArchiveCoverage(stanza, it, firstUnarchived, archived)));
         });

@@ -29,6 +29,7 @@ import dev.matriarch.postgres.sql.Roles;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.restore.RestorePlan;
+import dev.matriarch.protocol.restore.RestoreTestRules;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -128,6 +129,9 @@ final class PrivateServer {
       }
       stop();
       requireTimeline();
+      requireWalUntil(
+          RequiredWal.endOf(host, plan),
+          "To accept the loss of all later commits, begin again with --stop-at-hole.");
       var drop = suspectsDrop ? replayedDrop() : Optional.<Lsn>empty();
       if (drop.isPresent()) {
         return drop;
@@ -191,6 +195,25 @@ final class PrivateServer {
       throw new StepFailure(
           "the restored data is on timeline %d instead of %d. It was promoted manually, or another cluster archives into the stanza."
               .formatted(timeline, plan.newTimeline()));
+    }
+  }
+
+  /**
+   * After the recovery. PostgreSQL takes a missing or invalid segment for the end of the WAL.
+   *
+   * @param end the first segment that the replay need not have reached
+   */
+  void requireWalUntil(Optional<String> end, String hint) throws IOException {
+    if (end.isEmpty()) {
+      return;
+    }
+    var reached =
+        lastInLog("redo done at (\\p{XDigit}+/\\p{XDigit}+)").map(Lsn::parse).orElse(Lsn.ZERO);
+    var segmentBytes = ControlFile.read(directory).orElseThrow().walSegmentBytes();
+    if (!RestoreTestRules.isComplete(reached, end.get(), segmentBytes)) {
+      throw new StepFailure(
+          "the replay ended early, at %s: a WAL segment is missing or damaged. %s"
+              .formatted(reached, hint));
     }
   }
 

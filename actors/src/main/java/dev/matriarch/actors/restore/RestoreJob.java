@@ -69,6 +69,7 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
     runner.endAt(RestoreSteps.of(state().halted(RestoreState.Step.FAILED, ABORTED)));
     server().stop();
     directory.delete();
+    RequiredWal.file(host).delete();
     file.delete();
   }
 
@@ -114,6 +115,7 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
   public void completeNewData(RestoreSteps steps) throws IOException {
     if (Files.exists(path())) {
       server().cleanUp();
+      RequiredWal.file(host).delete();
       directory.adoptConfiguration();
       directory.releaseTimelines(steps.state().pause().orElseThrow().timeline());
     }

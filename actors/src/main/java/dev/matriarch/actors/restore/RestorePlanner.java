@@ -7,45 +7,55 @@ import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.protocol.backup.ArchiveCoverage;
 import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.backup.StanzaMismatch;
 import dev.matriarch.protocol.model.WalName;
+import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.restore.RestorePlan;
 import dev.matriarch.protocol.restore.RestoreRules;
+import dev.matriarch.protocol.restore.RestoreTestRules;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Finds the backup and the timeline for a target, and checks this host. It changes nothing. */
 record RestorePlanner(PostgresHost host, NodeView view) {
   private static final int DEFAULT_SEGMENT_BYTES = 16 << 20;
 
+  /** {@code required} is present if only the planner can tell that the replay has ended early. */
+  record Planned(RestorePlan plan, Optional<RequiredWal> required) {}
+
   /**
    * Blocks while it reads the repository.
    *
    * @throws StepFailure with one line for each problem
    */
-  RestorePlan plan(RestoreTarget target) throws IOException {
+  Planned plan(RestoreRequest.Begin request) throws IOException {
     require(RestoreRules.obstacle(view));
-    return plan(target, "restore");
+    // A recovery to a time fails by itself if it does not get there.
+    var needsAllWal = request.target() instanceof RestoreTarget.Latest && !request.stopsAtHole();
+    return plan(request.target(), "restore", needsAllWal);
   }
 
-  /** As {@link #plan(RestoreTarget)}, for a copy that replaces nothing. */
+  /** As {@link #plan(RestoreRequest.Begin)}, for a copy that replaces nothing. */
   RestorePlan planTest() throws IOException {
-    return plan(new RestoreTarget.Latest(), RestorePlan.TEST);
+    return plan(new RestoreTarget.Latest(), RestorePlan.TEST, false).plan();
   }
 
-  private RestorePlan plan(RestoreTarget target, String purpose) throws IOException {
+  private Planned plan(RestoreTarget target, String purpose, boolean needsAllWal)
+      throws IOException {
     if (target instanceof RestoreTarget.At && target.isAfter(Instant.now())) {
       throw new StepFailure("%s is in the future".formatted(target.text()));
     }
@@ -55,7 +65,7 @@ record RestorePlanner(PostgresHost host, NodeView view) {
     require(BackupRules.unavailable(stanza));
     var timelines =
         RestoreRules.timelines(record, target).orElseThrow(() -> noBackup(stanza, target));
-    var data = lineage(pgBackRest, database(stanza, record), timelines);
+    var data = lineage(pgBackRest, database(stanza), timelines);
     var backup =
         data.flatMap(it -> RestoreRules.backup(stanza, it, target))
             .orElseThrow(() -> noBackup(stanza, target));
@@ -81,12 +91,58 @@ record RestorePlanner(PostgresHost host, NodeView view) {
       problems.add(reason);
     }
     require(Optional.of(String.join("\n", problems)).filter(it -> !it.isEmpty()));
-    return plan;
+    var end =
+        needsAllWal
+            ? endOfWal(pgBackRest, stanza, backup, data.orElseThrow(), timelines)
+            : Optional.<String>empty();
+    return new Planned(plan, end.map(it -> new RequiredWal(plan.suffix(), it)));
   }
 
-  private static Stanza.Database database(Stanza stanza, ClusterRecord record) {
+  /** The first segment that is not archived. Fails if the archive has later ones. */
+  private Optional<String> endOfWal(
+      PgBackRest pgBackRest,
+      Stanza stanza,
+      Stanza.Backup backup,
+      Lineage data,
+      RestoreRules.Timelines timelines) {
+    var directories =
+        databases(stanza).stream()
+            .flatMap(it -> pgBackRest.directories(it).stream())
+            .collect(Collectors.toSet());
+    var span =
+        RestoreRules.span(
+            backup,
+            data,
+            timelines,
+            RestoreTestRules.firstUnarchived(view),
+            directories,
+            archived(pgBackRest, stanza));
+    require(
+        span.flatMap(ArchiveCoverage.Span::hole)
+            .map(it ->
+                "the WAL archive has a hole: %s is missing, so later commits cannot be recovered. `matriarch backup --list` shows what can be restored. To accept their loss, add --stop-at-hole."
+                    .formatted(it)));
+    return span.map(it -> data.segment(it.end()));
+  }
+
+  /** This cluster's data in each repository. */
+  List<Stanza.Database> databases(Stanza stanza) {
+    var identifier = view.record().orElseThrow().systemIdentifier();
     return stanza.databases().stream()
-        .filter(it -> record.systemIdentifier().equals(Optional.of(it.systemIdentifier())))
+        .filter(it -> identifier.equals(Optional.of(it.systemIdentifier())))
+        .toList();
+  }
+
+  /** Lists a directory of the archive. A recovery takes each segment from any repository. */
+  Function<String, Set<String>> archived(PgBackRest pgBackRest, Stanza stanza) {
+    return directory ->
+        databases(stanza).stream()
+            .flatMap(it -> pgBackRest.archived(it, directory).stream())
+            .collect(Collectors.toSet());
+  }
+
+  private Stanza.Database database(Stanza stanza) {
+    return databases(stanza).stream()
         .findFirst()
         .orElseThrow(() ->
             new StepFailure(

@@ -134,7 +134,13 @@ public final class Restores {
     if (job.filter(it -> it.state().step() != Step.DONE).isPresent()) {
       throw new StepFailure("a restore exists on this member. Confirm or abort it first.");
     }
-    var plan = new RestorePlanner(host, cluster.view()).plan(request.target());
+    var planned = new RestorePlanner(host, cluster.view()).plan(request);
+    var plan = planned.plan();
+    if (planned.required().isPresent()) {
+      RequiredWal.file(host).write(planned.required().get());
+    } else {
+      RequiredWal.file(host).delete();
+    }
     var consent = new RestoreState.Consent(request.ignoresUnreachable());
     start(RestoreState.begun(plan, Optional.of(consent).filter(_ -> request.isConfirmed())), true);
   }

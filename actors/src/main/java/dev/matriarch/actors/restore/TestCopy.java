@@ -9,10 +9,8 @@ import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.PostgresInstallation;
-import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.restore.RestorePlan;
-import dev.matriarch.protocol.restore.RestoreTestRules;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -86,18 +84,8 @@ record TestCopy(PostgresHost host, RestorePlan plan) {
     directory.guard(() -> {
       server.start(settings(server, dynamic), it -> progress.accept("replaying WAL segment " + it));
       var control = control(server.tools(), directory.path());
-      var end =
-          server
-              .lastInLog("redo done at (\\p{XDigit}+/\\p{XDigit}+)")
-              .map(Lsn::parse)
-              .orElse(Lsn.ZERO);
-      if (firstUnarchived
-          .filter(it -> !RestoreTestRules.isComplete(end, it, control.walSegmentBytes()))
-          .isPresent()) {
-        throw new StepFailure(
-            "the replay ended early, at %s: a WAL segment is missing or damaged. See `matriarch backup --list`, and take a new backup."
-                .formatted(end));
-      }
+      server.requireWalUntil(
+          firstUnarchived, "See `matriarch backup --list`, and take a new backup.");
       checkDatabases(directory.path(), !control.dataChecksums(), progress);
       server.stop();
       if (control.dataChecksums()) {

@@ -12,7 +12,7 @@ sealed interface RestoreBody {
   record Wrong(String why) implements RestoreBody {}
 
   static RestoreBody read(JsonNode json) {
-    for (var flag : List.of("confirm", "ignore_unreachable")) {
+    for (var flag : List.of("confirm", "ignore_unreachable", "stop_at_hole")) {
       if (json.has(flag) && !json.path(flag).isBoolean()) {
         return new Wrong("the field %s must be true or false".formatted(flag));
       }
@@ -45,7 +45,11 @@ sealed interface RestoreBody {
     try {
       var target = RestoreTarget.parse(json.path("to").asText());
       return new Read(
-          new RestoreRequest.Begin(target, json.path("confirm").asBoolean(), ignoresUnreachable));
+          new RestoreRequest.Begin(
+              target,
+              json.path("confirm").asBoolean(),
+              ignoresUnreachable,
+              json.path("stop_at_hole").asBoolean()));
     } catch (IllegalArgumentException e) {
       return new Wrong("the field to: " + e.getMessage());
     }

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 /** Decides whether a stanza could restore the primary's present state. */
 public final class BackupRules {
   /** pgBackRest stores a segment in a directory named after its first digits. */
-  static final int DIRECTORY_DIGITS = 16;
+  public static final int DIRECTORY_DIGITS = 16;
 
   private BackupRules() {}
 

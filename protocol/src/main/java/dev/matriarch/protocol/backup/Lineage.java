@@ -25,7 +25,7 @@ public record Lineage(
     return WalName.start(segment, segmentBytes) / segmentBytes;
   }
 
-  boolean contains(String segment) {
+  public boolean contains(String segment) {
     return segment(number(segment)).equals(segment);
   }
 

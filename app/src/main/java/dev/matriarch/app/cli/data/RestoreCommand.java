@@ -24,9 +24,10 @@ import picocli.CommandLine.ParameterException;
     name = "restore",
     description = {
       "Restore the cluster to a point in time with pgBackRest.",
-      "One member recovers a backup beside the running cluster. You can query the result, and"
-          + " nothing is replaced without --replace-data. Without options, the command follows the"
-          + " current restore."
+      "One member recovers a backup beside the running cluster. You can query the result. The"
+          + " cluster's data is replaced only with --replace-data, or with --to and --force"
+          + " together, which is deprecated. Without options, the command follows the current"
+          + " restore."
     })
 public final class RestoreCommand extends ChangeCommand {
   @Option(
@@ -54,6 +55,11 @@ public final class RestoreCommand extends ChangeCommand {
   @Option(names = "--confirm", hidden = true)
   private boolean confirms;
 
+  @Option(
+      names = "--stop-at-hole",
+      description = "With --to latest: accept the loss of all commits after a missing WAL segment.")
+  private boolean stopsAtHole;
+
   @Option(names = "--abort", description = "End the restore, and delete the restored data.")
   private boolean aborts;
 
@@ -79,6 +85,9 @@ public final class RestoreCommand extends ChangeCommand {
           "of --to, --replace-data, --abort and --finish, only the first two can be combined");
     }
     var target = to.map(this::target);
+    if (stopsAtHole && !target.equals(Optional.of(new RestoreTarget.Latest()))) {
+      throw new ParameterException(spec.commandLine(), "--stop-at-hole requires --to latest");
+    }
     var isImplied = target.isPresent() && consent.isForced() && !replaces;
     if (isImplied) {
       err()
@@ -147,7 +156,14 @@ public final class RestoreCommand extends ChangeCommand {
     var isConfirmed = replaces && consent.isForced();
     var body =
         Map.of(
-            "to", target.text(), "confirm", isConfirmed, "ignore_unreachable", ignoresUnreachable);
+            "to",
+            target.text(),
+            "confirm",
+            isConfirmed,
+            "ignore_unreachable",
+            ignoresUnreachable,
+            "stop_at_hole",
+            stopsAtHole);
     var status =
         client
             .steps()

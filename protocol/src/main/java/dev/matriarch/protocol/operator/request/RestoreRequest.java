@@ -12,8 +12,10 @@ public sealed interface RestoreRequest extends OperatorRequest {
    * Begins to restore beside the data directory.
    *
    * @param isConfirmed the data is replaced as soon as the target is reached
+   * @param stopsAtHole the operator accepts the loss of all WAL after a missing segment
    */
-  record Begin(RestoreTarget target, boolean isConfirmed, boolean ignoresUnreachable)
+  record Begin(
+      RestoreTarget target, boolean isConfirmed, boolean ignoresUnreachable, boolean stopsAtHole)
       implements RestoreRequest {}
 
   /** Describes this member's restore. */

@@ -2,6 +2,7 @@ package dev.matriarch.actors.backup;
 
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.backup.BackupRules;
+import dev.matriarch.protocol.backup.ExpiryRules;
 import dev.matriarch.protocol.backup.FirstBackup;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.operator.request.BackupRequest;
@@ -9,15 +10,17 @@ import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.BackupReport.Result;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One backup, on a thread of its own. It succeeds if it becomes the last good backup. */
 final class BackupJob {
   private static final Logger LOG = LoggerFactory.getLogger(BackupJob.class);
+  private static final int FILES_SHOWN = 5;
 
   private final long id = System.currentTimeMillis();
   private final BackupRequest request;
@@ -107,25 +110,75 @@ final class BackupJob {
     if (obstacle.isPresent()) {
       throw new PgBackRest.Failure(obstacle.get());
     }
-    var options = request.type().map(it -> List.of("--type=" + it)).orElse(List.of());
+    var options = new ArrayList<>(List.of("--no-expire-auto"));
     if (mismatch.isPresent()) {
       pgBackRest.write("stanza-upgrade", List.of(), _ -> {});
-      // The backups of the former data are the way back from the upgrade.
-      options = List.of("--type=full", "--no-expire-auto");
-    } else if (isAutomatic) {
-      options = List.of(options.getFirst(), "--no-expire-auto");
+      options.add("--type=full");
+    } else {
+      request.type().ifPresent(it -> options.add("--type=" + it));
     }
-    var chosen = request.repository().map(it -> "--repo=" + it);
-    pgBackRest.write(
-        "backup", Stream.concat(options.stream(), chosen.stream()).toList(), it -> percent = it);
-    var after = repository.check();
-    return after
-        .last()
-        .filter(it -> stanza.backups().stream().noneMatch(old -> old.summary().equals(it)))
-        .orElseThrow(() ->
-            new PgBackRest.Failure(
-                "pgBackRest finished, but no new good backup was found: "
-                    + after.error().orElse("check the agent's log for invalid page checksums")))
-        .label();
+    request.repository().ifPresent(it -> options.add("--repo=" + it));
+    pgBackRest.write("backup", options, it -> percent = it);
+
+    var after = pgBackRest.info();
+    var taken =
+        after.backups().stream()
+            .filter(it -> !stanza.backups().contains(it))
+            .reduce((_, last) -> last);
+    // The backups of the former data are the way back from an upgrade.
+    var expiryFailure =
+        taken.isPresent() && mismatch.isEmpty() && !isAutomatic
+            ? expire(new ExpiryRules(after, repository.lineage(), taken.get()))
+            : Optional.<String>empty();
+    var checked = repository.check();
+    if (taken.isPresent() && taken.get().hasErrors()) {
+      throw damaged(taken.get());
+    }
+    var label =
+        checked
+            .last()
+            .filter(it -> stanza.backups().stream().noneMatch(old -> old.summary().equals(it)))
+            .orElseThrow(() ->
+                new PgBackRest.Failure(
+                    "pgBackRest finished, but no new good backup was found: "
+                        + checked.error().orElse("see `matriarch backup --list`")))
+            .label();
+    if (expiryFailure.isPresent()) {
+      throw new PgBackRest.Failure(
+          "backup %s is good, but older ones could not be expired: %s"
+              .formatted(label, expiryFailure.get()));
+    }
+    return label;
+  }
+
+  /** Returns why it has failed. */
+  private Optional<String> expire(ExpiryRules rules) throws IOException {
+    try {
+      if (pgBackRest.expiresAutomatically()) {
+        for (var backup : rules.superseded()) {
+          LOG.info(
+              "expiring backup {}, which has invalid page checksums", backup.summary().label());
+          pgBackRest.expireOnly(backup);
+        }
+        if (rules.appliesRetention()) {
+          pgBackRest.expire(rules.taken().database().repository());
+        }
+      }
+      return Optional.empty();
+    } catch (PgBackRest.Failure e) {
+      return Optional.of(RepositoryWatch.reason(e));
+    }
+  }
+
+  private PgBackRest.Failure damaged(Stanza.Backup backup) {
+    var files = pgBackRest.damagedFiles(backup);
+    return new PgBackRest.Failure(
+        "backup %s has pages with invalid checksums in %s%s. Earlier good backups and their WAL are kept until the next good one. Repair or drop these relations, or switch over to an undamaged member and reinitialize this one"
+            .formatted(
+                backup.summary().label(),
+                files.stream().limit(FILES_SHOWN).collect(Collectors.joining(", ")),
+                files.size() > FILES_SHOWN
+                    ? " and %d more files".formatted(files.size() - FILES_SHOWN)
+                    : ""));
   }
 }

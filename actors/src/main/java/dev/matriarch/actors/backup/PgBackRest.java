@@ -18,10 +18,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,6 +57,9 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
 
   private static final Pattern TABLESPACE_FILE =
       Pattern.compile("pg_tblspc/(\\d+)/.*[{,]\"size\":(\\d+)");
+
+  private static final Pattern DAMAGED_FILE =
+      Pattern.compile("^(?:pg_data/)?([\\w./]+)=\\{.*\"checksum-page\":false");
 
   /** A command failed; the message is public, so it never quotes pgBackRest. */
   public static final class Failure extends RuntimeException {
@@ -134,7 +141,30 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
   /** The size of each tablespace in a backup, by OID. Only its manifest has that. */
   public Map<String, Long> tablespaceBytes(int repository, String label) {
     var bytes = new ConcurrentHashMap<String, Long>();
-    var sum =
+    readManifest(
+        repository,
+        label,
+        line -> {
+          var file = TABLESPACE_FILE.matcher(line);
+          if (file.lookingAt()) {
+            bytes.merge(file.group(1), Long.parseLong(file.group(2)), Long::sum);
+          }
+        });
+    return bytes;
+  }
+
+  /** The files of a backup that have invalid page checksums, relative to the data directory. */
+  SortedSet<String> damagedFiles(Stanza.Backup backup) {
+    var files = new ConcurrentSkipListSet<String>();
+    readManifest(
+        backup.database().repository(),
+        backup.summary().label(),
+        line -> DAMAGED_FILE.matcher(line).results().forEach(it -> files.add(it.group(1))));
+    return files;
+  }
+
+  private void readManifest(int repository, String label, Consumer<String> lines) {
+    var listener =
         new PgCommand.Listener() {
           @Override
           public boolean consumeProgress(String line) {
@@ -143,16 +173,46 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
 
           @Override
           public void printed(String line) {
-            var file = TABLESPACE_FILE.matcher(line);
-            if (file.lookingAt()) {
-              bytes.merge(file.group(1), Long.parseLong(file.group(2)), Long::sum);
-            }
+            lines.accept(line);
           }
         };
     var options =
         List.of("--repo=" + repository, "backup/%s/%s/backup.manifest".formatted(stanza, label));
-    var _ = run(List.of(), "repo-get", options, "error", IDLE_TIMEOUT, sum);
-    return bytes;
+    var _ = run(List.of(), "repo-get", options, "error", IDLE_TIMEOUT, listener);
+  }
+
+  /**
+   * Whether the operator has left {@code expire-auto} on. Only the help shows an option's value.
+   */
+  boolean expiresAutomatically() {
+    return read(List.of(), "help", "backup", "expire-auto")
+        .lines()
+        .noneMatch(it -> it.matches("current: (false|n)"));
+  }
+
+  /** Applies the configured retention. */
+  void expire(int repository) throws IOException {
+    write("expire", List.of("--repo=" + repository), _ -> {});
+  }
+
+  /**
+   * Deletes one backup with its dependents. pgBackRest would also apply the retention, and delete
+   * the WAL of older backups.
+   */
+  void expireOnly(Stanza.Backup backup) throws IOException {
+    var options =
+        Stream.of(
+                "--repo=%d",
+                "--repo%d-retention-full=9999999",
+                "--reset-repo%d-retention-full-type",
+                "--reset-repo%d-retention-diff",
+                "--reset-repo%d-retention-archive",
+                "--reset-repo%d-retention-archive-type")
+            .map(it -> it.formatted(backup.database().repository()));
+    write(
+        "expire",
+        Stream.concat(options, Stream.of("--set=" + backup.summary().label())).toList(),
+        _ -> {});
   }
 
   /**

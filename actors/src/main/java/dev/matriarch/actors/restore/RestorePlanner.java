@@ -46,22 +46,23 @@ record RestorePlanner(PostgresHost host, NodeView view) {
     require(RestoreRules.obstacle(view));
     // A recovery to a time fails by itself if it does not get there.
     var needsAllWal = request.target() instanceof RestoreTarget.Latest && !request.stopsAtHole();
-    return plan(request.target(), "restore", needsAllWal);
+    return plan(request.target(), "restore", needsAllWal, request.allowsDamage());
   }
 
   /** As {@link #plan(RestoreRequest.Begin)}, for a copy that replaces nothing. */
   RestorePlan planTest() throws IOException {
-    return plan(new RestoreTarget.Latest(), RestorePlan.TEST, false).plan();
+    return plan(new RestoreTarget.Latest(), RestorePlan.TEST, false, false).plan();
   }
 
-  private Planned plan(RestoreTarget target, String purpose, boolean needsAllWal)
+  private Planned plan(
+      RestoreTarget target, String purpose, boolean needsAllWal, boolean allowsDamage)
       throws IOException {
     if (target instanceof RestoreTarget.At && target.isAfter(Instant.now())) {
       throw new StepFailure("%s is in the future".formatted(target.text()));
     }
     var record = view.record().orElseThrow();
     var pgBackRest = new PgBackRest(host, view.settings().backup().orElseThrow().stanza());
-    var stanza = pgBackRest.info();
+    var stanza = allowsDamage ? pgBackRest.info().allowingDamage() : pgBackRest.info();
     require(BackupRules.unavailable(stanza));
     var timelines =
         RestoreRules.timelines(record, target).orElseThrow(() -> noBackup(stanza, target));
@@ -174,13 +175,7 @@ record RestorePlanner(PostgresHost host, NodeView view) {
   }
 
   private static StepFailure noBackup(Stanza stanza, RestoreTarget target) {
-    var oldest =
-        stanza.backups().stream().mapToLong(it -> it.summary().finishedAt()).min().stream()
-            .mapToObj(it -> " The oldest backup ended at %s.".formatted(Instant.ofEpochSecond(it)))
-            .findFirst();
-    return new StepFailure(
-        "stanza %s has no good backup from which a recovery reaches %s.%s"
-            .formatted(stanza.name(), target.text(), oldest.orElse(" Take one first.")));
+    return new StepFailure(BackupRules.noneReaches(stanza, target));
   }
 
   private Set<String> tablespacesInUse() throws IOException {

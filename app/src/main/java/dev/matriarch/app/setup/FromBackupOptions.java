@@ -62,6 +62,11 @@ final class FromBackupOptions {
   private boolean stopsAtHole;
 
   @Option(
+      names = "--allow-damaged",
+      description = "With --from-backup: also use a backup that has pages with invalid checksums.")
+  private boolean allowsDamage;
+
+  @Option(
       names = "--original-is-gone",
       description =
           "With --from-backup: continue although the original has archived within the last 3"
@@ -81,10 +86,11 @@ final class FromBackupOptions {
           || stanza.isPresent()
           || timeline.isPresent()
           || stopsAtHole
+          || allowsDamage
           || isOriginalGone) {
         throw new CliFailure(
-            "--to, --stanza, --timeline, --stop-at-hole and --original-is-gone require"
-                + " --from-backup.");
+            "--to, --stanza, --timeline, --stop-at-hole, --allow-damaged and --original-is-gone"
+                + " require --from-backup.");
       }
       return Optional.empty();
     }
@@ -94,7 +100,7 @@ final class FromBackupOptions {
               + " s3://BUCKET/PATH.");
     }
 
-    var request = new RecoveryRequest(target(), timeline, stopsAtHole);
+    var request = new RecoveryRequest(target(), timeline, stopsAtHole, allowsDamage);
     var name = stanza.orElse(scope);
     options.useExistingStanza(name);
     var typed = options.dynamic(scope, members);
@@ -110,6 +116,9 @@ final class FromBackupOptions {
     keys.put("to", request.target().text());
     timeline.ifPresent(it -> keys.put("timeline", it));
     keys.put("stop_at_hole", stopsAtHole);
+    if (allowsDamage) {
+      keys.put("allow_damaged", true);
+    }
     if (!isCopy) {
       keys.put("last_write", plan.lastWrite().toString());
     }

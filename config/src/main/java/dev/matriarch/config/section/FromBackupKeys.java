@@ -36,15 +36,17 @@ final class FromBackupKeys {
         new RecoveryRequest(
             time(section, "to"),
             Optional.of(section.integer("timeline", 0, 1, Integer.MAX_VALUE)).filter(it -> it > 0),
-            section.flag("stop_at_hole").orElse(false));
+            section.flag("stop_at_hole").orElse(false),
+            section.flag("allow_damaged").orElse(false));
     var lastWrite =
         time(section, "last_write") instanceof RestoreTarget.At(var time)
             ? Optional.of(time.toInstant())
             : Optional.<Instant>empty();
     section.keys().stream()
-        .filter(it -> !it.matches("backup|to|timeline|stop_at_hole|last_write"))
+        .filter(it -> !it.matches("backup|to|timeline|stop_at_hole|allow_damaged|last_write"))
         .forEach(it ->
-            section.problem(it, "Use only backup, to, timeline, stop_at_hole and last_write."));
+            section.problem(
+                it, "Use only backup, to, timeline, stop_at_hole, allow_damaged and last_write."));
 
     return backup.map(it ->
         new BootstrapMethod.FromBackup(

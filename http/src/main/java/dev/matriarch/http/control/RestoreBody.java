@@ -12,7 +12,7 @@ sealed interface RestoreBody {
   record Wrong(String why) implements RestoreBody {}
 
   static RestoreBody read(JsonNode json) {
-    for (var flag : List.of("confirm", "ignore_unreachable", "stop_at_hole")) {
+    for (var flag : List.of("confirm", "ignore_unreachable", "stop_at_hole", "allow_damaged")) {
       if (json.has(flag) && !json.path(flag).isBoolean()) {
         return new Wrong("the field %s must be true or false".formatted(flag));
       }
@@ -49,7 +49,8 @@ sealed interface RestoreBody {
               target,
               json.path("confirm").asBoolean(),
               ignoresUnreachable,
-              json.path("stop_at_hole").asBoolean()));
+              json.path("stop_at_hole").asBoolean(),
+              json.path("allow_damaged").asBoolean()));
     } catch (IllegalArgumentException e) {
       return new Wrong("the field to: " + e.getMessage());
     }

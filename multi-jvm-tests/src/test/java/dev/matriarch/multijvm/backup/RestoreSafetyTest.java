@@ -10,7 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
-import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -37,7 +37,7 @@ class RestoreSafetyTest extends WithPgBackRest {
     assumeTrue(
         !node.query("SELECT 1 FROM pg_available_extensions WHERE name = 'pg_cron'").isEmpty(),
         "without pg_cron for this version of PostgreSQL");
-    // pg_cron's default is localhost and the server's port, which in the copy is always 5432.
+    // By default a job connects to port 5432 of this host, which usually is the member's server.
     var livePort = node.place().postgresPort();
     node.operate("edit-config", "--force", "-p", "shared_preload_libraries=pg_cron");
     await("the pending restart", () -> node.operate("list").contains("shared_preload_libraries"));
@@ -76,7 +76,7 @@ class RestoreSafetyTest extends WithPgBackRest {
     var node = start();
     node.execute("CREATE TABLE t (n int)");
     backUp(node);
-    var segments = List.of(1, 2, 3, 4).stream().map(it -> archiveRow(node, it)).toList();
+    var segments = Stream.of(1, 2, 3, 4).map(it -> archiveRow(node, it)).toList();
     var lost = segments.get(1);
     Files.writeString(shared.resolve("vanish"), inRepository(lost).toString());
 
@@ -95,6 +95,31 @@ class RestoreSafetyTest extends WithPgBackRest {
     await("the backup", () -> node.operate("backup", "--list").contains("diff"));
     node.operate("restore", "--to=latest", "--replace-data", "--force");
     assertThat(node.query(ROWS)).containsExactly("1,5");
+  }
+
+  @Test
+  void aDamagedBackupIsRestoredOnlyOnRequest() throws IOException {
+    configure("restore-damaged", 1);
+    var node = start();
+    node.execute("CREATE TABLE t AS SELECT 1 AS n");
+    node.execute("CREATE TABLE unread WITH (autovacuum_enabled = off) AS SELECT 1");
+    node.execute("CHECKPOINT");
+    var file = node.query("SELECT pg_relation_filepath('unread')").getFirst();
+    var bytes = Files.readAllBytes(node.dataDir().resolve(file));
+    bytes[4000]++;
+    Files.write(node.dataDir().resolve(file), bytes);
+    assertThatThrownBy(() -> node.operate("backup", "--type=full"))
+        .hasMessageContaining("invalid checksums in " + file);
+    node.execute("INSERT INTO t VALUES (2)");
+
+    var refusal = node.terminal("restore", "--to=latest").run();
+    assertThat(refusal).contains("nothing was changed", "invalid checksums", "--allow-damaged");
+    var listing = refusal.substring(refusal.indexOf('`') + 1, refusal.lastIndexOf('`'));
+    assertThat(asOwner("sh", "-c", listing + " --config=" + configuration(node)).require())
+        .contains(file);
+    node.operate("restore", "--to=latest", "--allow-damaged", "--replace-data", "--force");
+
+    assertThat(node.query(ROWS)).containsExactly("1,2");
   }
 
   private JvmNode start() {

@@ -1,8 +1,10 @@
 package dev.matriarch.protocol.backup;
 
 import dev.matriarch.protocol.model.WalName;
+import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -23,12 +25,39 @@ public final class BackupRules {
    */
   public static Optional<Stanza.Backup> lastGood(Stanza stanza, Lineage primary) {
     return stanza.backups().stream()
-        .filter(it -> primary.matches(it.database()) && !it.hasErrors())
-        .filter(it -> primary.contains(it.lastSegment()))
+        .filter(it -> isGood(it, primary))
         // By WAL position, because the clocks of the members can differ.
         .max(
             Comparator.comparing(Stanza.Backup::lastSegment)
                 .thenComparingLong(it -> it.summary().finishedAt()));
+  }
+
+  static boolean isGood(Stanza.Backup backup, Lineage primary) {
+    return primary.matches(backup.database())
+        && !backup.hasErrors()
+        && primary.contains(backup.lastSegment());
+  }
+
+  /** Why no backup can be restored to the target, and what to do. */
+  public static String noneReaches(Stanza stanza, RestoreTarget target) {
+    var refusal =
+        "stanza %s has no good backup from which a recovery reaches %s."
+            .formatted(stanza.name(), target.text());
+    var damaged =
+        stanza.backups().stream()
+            .filter(it -> it.hasErrors() && it.isCompleteAt(target))
+            .map(it -> it.summary().label())
+            .max(Comparator.naturalOrder());
+    if (damaged.isPresent()) {
+      return "%s Backup %s has pages with invalid checksums; `pgbackrest --stanza=%s --set=%2$s info` lists the files. To restore it with that damage, add --allow-damaged."
+          .formatted(refusal, damaged.get(), stanza.name());
+    }
+    return refusal
+        + stanza.backups().stream()
+            .map(it -> Instant.ofEpochSecond(it.summary().finishedAt()))
+            .min(Comparator.naturalOrder())
+            .map(" The oldest backup ended at %s."::formatted)
+            .orElse(" It has no backups.");
   }
 
   /** The repositories of this data other than the one that has {@code newest}. */

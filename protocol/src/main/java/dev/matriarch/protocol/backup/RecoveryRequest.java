@@ -8,6 +8,7 @@ import java.util.Optional;
  *
  * @param timeline overrides the choice of the timeline
  * @param stopsAtHole the operator accepts the loss of all WAL after a missing segment
+ * @param allowsDamage the operator accepts a backup with invalid page checksums
  */
 public record RecoveryRequest(
-    RestoreTarget target, Optional<Integer> timeline, boolean stopsAtHole) {}
+    RestoreTarget target, Optional<Integer> timeline, boolean stopsAtHole, boolean allowsDamage) {}

@@ -39,20 +39,12 @@ public record RecoveryRules(Stanza stanza, WalArchive archive, RecoveryRequest r
   public static Choice choose(
       Stanza stanza, Function<Stanza.Database, WalArchive> archives, RecoveryRequest request) {
     var usable =
-        stanza.backups().stream()
-            // pgBackRest rounds the time down.
-            .filter(it -> !it.hasErrors() && request.target().isAfter(end(it).plusSeconds(1)))
-            .toList();
+        (request.allowsDamage() ? stanza.allowingDamage() : stanza)
+            .backups().stream()
+                .filter(it -> !it.hasErrors() && it.isCompleteAt(request.target()))
+                .toList();
     if (usable.isEmpty()) {
-      return new Refused(
-          "stanza %s has no good backup from which a recovery reaches %s.%s"
-              .formatted(
-                  stanza.name(),
-                  request.target().text(),
-                  stanza.backups().stream()
-                      .findFirst()
-                      .map(it -> " The oldest backup ended at %s.".formatted(end(it)))
-                      .orElse("")));
+      return new Refused(BackupRules.noneReaches(stanza, request.target()));
     }
 
     var database = usable.getLast().database();
@@ -188,9 +180,5 @@ public record RecoveryRules(Stanza stanza, WalArchive archive, RecoveryRequest r
         : new Refused(
             "the WAL of timeline %d ends at %s, before %s. Choose an earlier time, or omit --to for the latest data."
                 .formatted(route.timeline(), route.archivedAt(), request.target().text()));
-  }
-
-  private static Instant end(Stanza.Backup backup) {
-    return Instant.ofEpochSecond(backup.summary().finishedAt());
   }
 }

@@ -1,6 +1,8 @@
 package dev.matriarch.protocol.backup;
 
+import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.status.BackupReport;
+import java.time.Instant;
 import java.util.List;
 
 /**
@@ -35,6 +37,17 @@ public record Stanza(
         backups.stream().map(it -> it.summary().label()).toList());
   }
 
+  /** For an operator who accepts damaged pages: no backup has errors. */
+  public Stanza allowingDamage() {
+    var all =
+        backups.stream()
+            .map(it ->
+                new Backup(
+                    it.summary, it.database, it.firstSegment, it.lastSegment, false, it.bytes))
+            .toList();
+    return new Stanza(name, databases, all, errors, labels);
+  }
+
   /**
    * The data that one repository is set up for.
    *
@@ -57,5 +70,10 @@ public record Stanza(
       String firstSegment,
       String lastSegment,
       boolean hasErrors,
-      long bytes) {}
+      long bytes) {
+    /** pgBackRest rounds the time of the end down. */
+    public boolean isCompleteAt(RestoreTarget target) {
+      return target.isAfter(Instant.ofEpochSecond(summary.finishedAt() + 1));
+    }
+  }
 }

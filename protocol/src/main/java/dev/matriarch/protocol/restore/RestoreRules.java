@@ -115,11 +115,7 @@ public final class RestoreRules {
 
   /** The newest good backup that was complete at the target. */
   public static Optional<Stanza.Backup> backup(Stanza stanza, Lineage data, RestoreTarget target) {
-    var complete =
-        stanza.backups().stream()
-            // pgBackRest rounds the time down.
-            .filter(it -> target.isAfter(Instant.ofEpochSecond(it.summary().finishedAt() + 1)))
-            .toList();
+    var complete = stanza.backups().stream().filter(it -> it.isCompleteAt(target)).toList();
     return BackupRules.lastGood(
         new Stanza(stanza.name(), stanza.databases(), complete, stanza.errors()), data);
   }

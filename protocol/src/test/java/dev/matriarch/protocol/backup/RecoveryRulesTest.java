@@ -101,6 +101,21 @@ class RecoveryRulesTest {
     assertThat(at(9)).startsWith("late");
   }
 
+  @Test
+  void aDamagedBackupIsNamedAndChosenOnlyOnRequest() {
+    var last = backups.getLast();
+    backups.clear();
+    backups.add(
+        new Stanza.Backup(last.summary(), DATA, last.firstSegment(), last.lastSegment(), true, 1));
+    var stanza = new Stanza("main", databases, backups, List.of());
+    var allowing = new RecoveryRequest(new RestoreTarget.Latest(), Optional.empty(), false, true);
+
+    assertThat(latest())
+        .contains("Backup late has pages with invalid checksums", "--allow-damaged");
+    assertThat(RecoveryRules.choose(stanza, _ -> archive, allowing))
+        .isInstanceOf(RecoveryRules.Route.class);
+  }
+
   private String latest() {
     return choose(new RestoreTarget.Latest(), Optional.empty(), false);
   }
@@ -116,7 +131,7 @@ class RecoveryRulesTest {
   private String choose(RestoreTarget target, Optional<Integer> timeline, boolean stops) {
     var stanza = new Stanza("main", databases, backups, List.of());
     return switch (RecoveryRules.choose(
-        stanza, _ -> archive, new RecoveryRequest(target, timeline, stops))) {
+        stanza, _ -> archive, new RecoveryRequest(target, timeline, stops, false))) {
       case RecoveryRules.Refused(var reason) -> reason;
       case RecoveryRules.Route it -> it.backup().summary().label() + " to " + it.lastSegment();
     };

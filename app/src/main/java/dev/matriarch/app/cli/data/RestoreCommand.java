@@ -60,6 +60,11 @@ public final class RestoreCommand extends ChangeCommand {
       description = "With --to latest: accept the loss of all commits after a missing WAL segment.")
   private boolean stopsAtHole;
 
+  @Option(
+      names = "--allow-damaged",
+      description = "With --to: also use a backup that has pages with invalid checksums.")
+  private boolean allowsDamage;
+
   @Option(names = "--abort", description = "End the restore, and delete the restored data.")
   private boolean aborts;
 
@@ -87,6 +92,9 @@ public final class RestoreCommand extends ChangeCommand {
     var target = to.map(this::target);
     if (stopsAtHole && !target.equals(Optional.of(new RestoreTarget.Latest()))) {
       throw new ParameterException(spec.commandLine(), "--stop-at-hole requires --to latest");
+    }
+    if (allowsDamage && target.isEmpty()) {
+      throw new ParameterException(spec.commandLine(), "--allow-damaged requires --to");
     }
     var isImplied = target.isPresent() && consent.isForced() && !replaces;
     if (isImplied) {
@@ -163,7 +171,9 @@ public final class RestoreCommand extends ChangeCommand {
             "ignore_unreachable",
             ignoresUnreachable,
             "stop_at_hole",
-            stopsAtHole);
+            stopsAtHole,
+            "allow_damaged",
+            allowsDamage);
     var status =
         client
             .steps()

@@ -13,9 +13,14 @@ public sealed interface RestoreRequest extends OperatorRequest {
    *
    * @param isConfirmed the data is replaced as soon as the target is reached
    * @param stopsAtHole the operator accepts the loss of all WAL after a missing segment
+   * @param allowsDamage the operator accepts a backup with invalid page checksums
    */
   record Begin(
-      RestoreTarget target, boolean isConfirmed, boolean ignoresUnreachable, boolean stopsAtHole)
+      RestoreTarget target,
+      boolean isConfirmed,
+      boolean ignoresUnreachable,
+      boolean stopsAtHole,
+      boolean allowsDamage)
       implements RestoreRequest {}
 
   /** Describes this member's restore. */

@@ -1,8 +1,10 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -22,17 +24,13 @@ record NodeShutdown(
     Function<ElectionView, Behavior<Node.Command>> onLeadership,
     Function<Members.Heard, Behavior<Node.Command>> onMembers,
     BooleanSupplier anotherLeads) {
-  private static final Duration STOP_TIMEOUT_AT_LEAST = Duration.ofSeconds(90);
   private static final Duration NEW_LEADER_TIMEOUT = Duration.ofSeconds(1);
 
   /** To be called once the supervisor has been asked to stop PostgreSQL. */
   Behavior<Node.Command> begin(AgentSettings settings) {
     var timeout =
-        settings
-            .postgresql()
-            .map(it -> it.pgCtlTimeout().plusSeconds(30))
-            .filter(it -> it.compareTo(STOP_TIMEOUT_AT_LEAST) > 0)
-            .orElse(STOP_TIMEOUT_AT_LEAST);
+        AgentStop.exitLimit(
+            settings.postgresql().map(PostgresSettings::pgCtlTimeout).orElse(Duration.ZERO));
     context.scheduleOnce(timeout, context.getSelf(), new Node.StopTimedOut());
     return Node.receive(
         this::whileStopping,

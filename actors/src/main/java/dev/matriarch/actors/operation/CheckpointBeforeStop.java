@@ -3,20 +3,25 @@ package dev.matriarch.actors.operation;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.sql.Checkpoint;
+import dev.matriarch.postgres.sql.OldestTransactions;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.postgres.Outcome;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The checkpoint before a planned stop of the primary, which runs while clients still write. */
+/**
+ * The checkpoint before a planned stop of the primary, which runs while clients still write. The
+ * old transactions are listed after it, on the same connection.
+ */
 public final class CheckpointBeforeStop {
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointBeforeStop.class);
-  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   /** After a longer checkpoint, enough buffers may be dirty again to slow down the shutdown. */
   private static final Duration SHORT = Duration.ofMillis(500);
@@ -25,11 +30,12 @@ public final class CheckpointBeforeStop {
 
   private CheckpointBeforeStop() {}
 
-  public static void begin(PostgresHost host, NodeInbox inbox) {
+  /** After {@code limit} only the wait ends; PostgreSQL continues the checkpoint. */
+  public static void begin(PostgresHost host, Duration limit, NodeInbox inbox) {
     Consumer<Boolean> ended = done -> inbox.send(now -> new NodeInput.CheckpointEnded(now, done));
     BlockingWork.start(
         "checkpoint",
-        () -> run(host),
+        () -> run(host, limit, inbox),
         ended,
         e -> {
           LOG.warn("before the shutdown: could not run a checkpoint: {}", e.toString());
@@ -37,22 +43,42 @@ public final class CheckpointBeforeStop {
         });
   }
 
-  private static boolean run(PostgresHost host) throws SQLException {
-    try (var connection = host.local().open(PgConnection.SHORT_JOB, TIMEOUT)) {
-      for (var count = 0; count < COUNT_MAX; count++) {
-        var began = System.nanoTime();
-        switch (Checkpoint.run(connection, TIMEOUT)) {
-          case Outcome.Done(var detail) -> LOG.info("before the shutdown: {}", detail);
-          case Outcome.Failed(var reason) -> {
-            LOG.warn("before the shutdown: {}", reason);
-            return false;
-          }
-        }
-        if (System.nanoTime() - began < SHORT.toNanos()) {
-          break;
+  private static boolean run(PostgresHost host, Duration limit, NodeInbox inbox)
+      throws SQLException {
+    var end = HostClock.now().plus(limit);
+    try (var connection = host.local().open(PgConnection.SHORT_JOB, limit)) {
+      var done = checkpoint(connection, end);
+      listTransactions(connection, inbox);
+      return done;
+    }
+  }
+
+  /** Returns whether the first checkpoint has completed. */
+  private static boolean checkpoint(Connection connection, Duration end) {
+    for (var count = 0; count < COUNT_MAX; count++) {
+      var began = HostClock.now();
+      switch (Checkpoint.run(connection, end.minus(began))) {
+        case Outcome.Done(var detail) -> LOG.info("before the shutdown: {}", detail);
+        case Outcome.Failed(var reason) -> {
+          LOG.warn("before the shutdown: {}", reason);
+          return count > 0;
         }
       }
-      return true;
+      if (HostClock.now().minus(began).compareTo(SHORT) < 0) {
+        break;
+      }
+    }
+    return true;
+  }
+
+  private static void listTransactions(Connection connection, NodeInbox inbox) {
+    try {
+      var oldest = OldestTransactions.on(connection);
+      if (!oldest.isEmpty()) {
+        inbox.send(now -> new NodeInput.TransactionsListed(now, oldest));
+      }
+    } catch (SQLException e) {
+      LOG.warn("before the shutdown: could not list the open transactions: {}", e.getMessage());
     }
   }
 }

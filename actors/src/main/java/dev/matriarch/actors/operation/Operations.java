@@ -20,7 +20,6 @@ import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.ReachRules;
-import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
@@ -31,7 +30,6 @@ import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
-import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -41,7 +39,6 @@ import dev.matriarch.protocol.timeline.Rejoin;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -294,14 +291,7 @@ public final class Operations {
   }
 
   public Supplier<OperationResult> stop(StopMode mode, NodeState node) {
-    var slots = node.postgres().status().map(InstanceStatus::slots).orElse(List.of());
-    return () ->
-        new Shutdown(host, inbox, slots)
-            .run(
-                mode,
-                node.dynamic(),
-                node.isSynchronous(),
-                StandbyProvisions.dispensableSenders(node));
+    return () -> new Shutdown(host, inbox, node).run(mode);
   }
 
   /** The fence that these operations use. Blocks while it is in use. */

@@ -3,19 +3,25 @@ package dev.matriarch.actors.operation;
 import dev.matriarch.config.settings.ScriptSettings;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Script;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.DrainingStop;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.sql.MemberSenders;
+import dev.matriarch.protocol.lifecycle.WalSenderWait;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
-import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -25,34 +31,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The blocking work of each {@link StopMode}. */
-record Shutdown(PostgresHost host, NodeInbox inbox, List<ReplicationSlot> slots) {
+record Shutdown(PostgresHost host, NodeInbox inbox, NodeState node) {
   private static final Duration FAILING_STOP_TIMEOUT = Duration.ofSeconds(1);
   private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
-  /** How long standbys may take to receive the last WAL, which holds no acknowledged commit. */
-  private static final Duration DRAIN_SYNCHRONOUS = Duration.ofSeconds(1);
-
-  private static final Duration DRAIN_ASYNCHRONOUS = Duration.ofSeconds(5);
-
-  OperationResult run(
-      StopMode mode,
-      DynamicSettings dynamic,
-      boolean synchronous,
-      Set<Integer> dispensableSenders) {
+  OperationResult run(StopMode mode) {
     // A stop that is urgent does not wait for the operator's script.
     if (mode != StopMode.IMMEDIATE && mode != StopMode.FAILING) {
-      Script.of(host.agent(), dynamic, ScriptSettings::beforeStop).ifPresent(this::beforeStop);
+      Script.of(host.agent(), node.dynamic(), ScriptSettings::beforeStop)
+          .ifPresent(this::beforeStop);
     }
-    var drain = synchronous ? DRAIN_SYNCHRONOUS : DRAIN_ASYNCHRONOUS;
     var outcome =
         switch (mode) {
           case IMMEDIATE -> host.stop(true);
-          case FAST -> host.stopFast(slots, PgStop.DRAIN);
+          case FAST -> host.stopFast(slots(), PgStop.DRAIN);
           case FAILING -> stopFailing();
-          case DRAINING -> stopDraining(drain, dispensableSenders, true, _ -> {});
-          case HAND_OVER_ONCE_WRITTEN ->
-              stopDraining(drain, dispensableSenders, false, this::report);
-          case HAND_OVER_ONCE_SENT -> stopDraining(drain, dispensableSenders, true, this::report);
+          case DRAINING -> stopDraining(true, _ -> {});
+          case HAND_OVER_ONCE_WRITTEN -> stopDraining(false, this::report);
+          case HAND_OVER_ONCE_SENT -> stopDraining(true, this::report);
         };
     var held = outcome instanceof Outcome.Done && RunningPostmaster.isStuckInKernel(host.dataDir());
     if (mode == StopMode.FAST && outcome instanceof Outcome.Done && !held) {
@@ -94,15 +90,34 @@ record Shutdown(PostgresHost host, NodeInbox inbox, List<ReplicationSlot> slots)
   /**
    * A fast stop that does not wait for ever for standbys and logical subscribers.
    *
-   * @param drain how long they may take, before the shutdown checkpoint and after it
-   * @param dispensable also {@code sent} and {@code written}: see {@link DrainingStop}
+   * @param sent also {@code written}: see {@link DrainingStop}
    */
-  private Outcome stopDraining(
-      Duration drain, Set<Integer> dispensable, boolean sent, Consumer<ControlData> written) {
-    var timeout = host.settings().pgCtlTimeout();
-    return new DrainingStop(
-            host.dataDir(), drain, timeout, this::state, slots, dispensable, sent, written)
-        .run();
+  private Outcome stopDraining(boolean sent, Consumer<ControlData> written) {
+    var wait = WalSenderWait.of(node);
+    Set<Integer> awaited;
+    try {
+      awaited = MemberSenders.of(wait.awaited(), host.local());
+    } catch (SQLException e) {
+      LOG.warn(
+          "could not find the standbys' WAL senders, so all are waited for: {}", e.getMessage());
+      return host.stopFast(slots(), wait.limit());
+    }
+    var senders = new DrainingStop.Senders(wait.limit(), slots(), wait.dispensable(), awaited);
+    return new DrainingStop(host.dataDir(), senders, timeout(), this::state, sent, written).run();
+  }
+
+  /** The checkpoint and {@code before_stop} may have used up part of an agent's time to stop. */
+  private Duration timeout() {
+    var usual = host.settings().pgCtlTimeout();
+    return node.stop()
+        .since()
+        .map(it -> it.plus(AgentStop.shutdownLimit(usual)).minus(HostClock.now()))
+        .filter(left -> left.compareTo(usual) < 0)
+        .orElse(usual);
+  }
+
+  private List<ReplicationSlot> slots() {
+    return node.postgres().status().map(InstanceStatus::slots).orElse(List.of());
   }
 
   private Optional<ControlData.State> state() {

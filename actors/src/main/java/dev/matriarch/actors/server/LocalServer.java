@@ -254,7 +254,7 @@ public final class LocalServer {
       case NodeEffect.Reconnect(var postmaster) ->
           BackgroundTask.start(
               "reconnect", () -> WalReceiverWakeUp.reconnect(ProcessId.of(postmaster)));
-      case NodeEffect.RunCheckpoint() -> CheckpointBeforeStop.begin(host, inbox);
+      case NodeEffect.RunCheckpoint(var limit) -> CheckpointBeforeStop.begin(host, limit, inbox);
       case NodeEffect.ListTransactions() ->
           BlockingWork.start(
               "oldest-transactions",

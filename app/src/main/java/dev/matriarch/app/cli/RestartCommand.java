@@ -187,8 +187,12 @@ public final class RestartCommand extends ChangeCommand {
         members,
         request,
         (member, reply) ->
-            "Success: restart%s %s member %s"
-                .formatted(reply.status() == 202 ? " scheduled" : "", preposition, member.name()),
+            "Success: restart%s %s member %s%s"
+                .formatted(
+                    reply.status() == 202 ? " scheduled" : "",
+                    preposition,
+                    member.name(),
+                    MemberRestart.notes(reply)),
         spec.commandLine());
   }
 

@@ -197,6 +197,14 @@ final class RestartTest {
     }
   }
 
+  @Test
+  void theAgentsNotesFollowTheLineOfSuccess() throws IOException {
+    try (var agent = agent(Map.of("/restart", "restarted successfully; transactions: pid 7"))) {
+      assertThat(run(agent, "restart", "--force", "db1").out())
+          .endsWith("Success: restart for member db1\n  transactions: pid 7\n");
+    }
+  }
+
   /** An agent closes a connection that is idle for a minute. */
   @Test
   void aRestartWhoseAnswerIsLostIsLookedFor() throws IOException {

@@ -27,7 +27,7 @@ public final class PostgresSection {
   private static final String LISTEN =
       "Specify host:port, such as '10.0.0.1:5432' or '*:5432', or several hosts with one port,"
           + " such as '127.0.0.1,10.0.0.1:5432'.";
-  private static final Duration PG_CTL_TIMEOUT = Duration.ofSeconds(60);
+  public static final Duration PG_CTL_TIMEOUT = Duration.ofSeconds(60);
 
   final Optional<ListenAddress> listen;
   final Optional<Endpoint> connectAddress;

@@ -20,12 +20,8 @@ import java.util.function.Supplier;
  * logical subscriber can delay the shutdown checkpoint ({@link ShutdownBlockers}), and the server's
  * exit after it. Ending the server after that checkpoint still leaves cleanly shut down data.
  *
- * @param drain the time limit for WAL senders. It applies before the checkpoint to those that lag,
- *     then to the others, and once more to all after the checkpoint
  * @param timeout after this the shutdown becomes immediate
  * @param state reads the state in the control file; empty if it is unreadable
- * @param slots the slots before the shutdown
- * @param dispensable the PIDs of WAL senders that are terminated at once
  * @param sent whether {@code written} waits until all standbys have all WAL. If not, the postmaster
  *     is briefly suspended ({@link Attempt#suspendPostmaster}). It also waits if the shutdown has
  *     switched to a new WAL segment
@@ -34,11 +30,9 @@ import java.util.function.Supplier;
  */
 public record DrainingStop(
     Path dataDir,
-    Duration drain,
+    Senders senders,
     Duration timeout,
     Supplier<Optional<ControlData.State>> state,
-    List<ReplicationSlot> slots,
-    Set<Integer> dispensable,
     boolean sent,
     Consumer<ControlData> written) {
   private static final String LACKING = "not every standby or subscriber had received all WAL";
@@ -62,8 +56,27 @@ public record DrainingStop(
   /** How long the successor may take to receive the rest of a segment and to create the next. */
   private static final Duration SEGMENT_TIMEOUT = Duration.ofSeconds(5);
 
+  /** Lets the server exit by itself once an awaited WAL sender has. Longer than a poll. */
+  private static final Duration EXIT_AFTER_SENDER = Duration.ofSeconds(1);
+
   private static final long MIN_SEGMENT_BYTES = 1 << 20;
   private static final long SEGMENT_HEADER_BYTES = 40;
+
+  /**
+   * How WAL senders are treated.
+   *
+   * @param drain their time limit. It applies before the checkpoint to those that lag, then to the
+   *     others, and once more to all after the checkpoint
+   * @param slots the slots before the shutdown
+   * @param dispensable the PIDs of those that are terminated at once
+   * @param awaited the PIDs of those of which one must finish before the limit after the checkpoint
+   *     ends the server
+   */
+  public record Senders(
+      Duration drain,
+      List<ReplicationSlot> slots,
+      Set<Integer> dispensable,
+      Set<Integer> awaited) {}
 
   /** As {@link PgStop#run}. */
   public Outcome run() {
@@ -84,9 +97,11 @@ public record DrainingStop(
     private final ProcessId postmaster;
     private final CompletableFuture<ProcessId> exit;
     private final long began = System.nanoTime();
-    private long ends = began + timeout.toNanos();
+    private final long ends = began + timeout.toNanos();
     private long nextPoll = began + POLL_EVERY.toNanos();
-    private final SenderDrain blockers = new SenderDrain(drain, slots);
+    private final SenderDrain blockers = new SenderDrain(senders.drain(), senders.slots());
+    private List<ProcessId> awaited = List.of();
+    private long drainEnds = ends;
     private boolean checkpointed;
     private boolean reported;
 
@@ -105,13 +120,17 @@ public record DrainingStop(
     }
 
     Outcome run() throws InterruptedException {
-      var senders = dispensable.isEmpty() ? List.<ProcessId>of() : ShutdownBlockers.all(postmaster);
+      // There may be thousands of processes to inspect, and PgBouncer is paused already.
+      var isNeeded = !senders.dispensable().isEmpty() || !senders.awaited().isEmpty();
+      var running = isNeeded ? ShutdownBlockers.all(postmaster) : List.<ProcessId>of();
+      awaited = running.stream().filter(it -> senders.awaited().contains(it.pid())).toList();
       postmaster.signal(PosixCalls.SIGINT);
+      postmaster.signal(PosixCalls.SIGCONT); // a suspended postmaster would not handle the signal
       // Only now, so that their clients cannot connect again.
-      senders.stream()
-          .filter(it -> dispensable.contains(it.pid()))
+      running.stream()
+          .filter(it -> senders.dispensable().contains(it.pid()))
           .forEach(it -> it.signal(PosixCalls.SIGTERM));
-      while (System.nanoTime() < ends) {
+      while (System.nanoTime() < Math.min(ends, drainEnds)) {
         var slice = Math.min(SLICE.toNanos(), ends - System.nanoTime());
         if (ProcessExit.await(exit, Duration.ofNanos(slice))) {
           reportOnceWritten(); // it may have ended within one slice
@@ -120,7 +139,7 @@ public record DrainingStop(
               "stopped (fast) in %d ms%s"
                   .formatted(
                       (System.nanoTime() - began) / 1_000_000,
-                      blockers.hasTerminated() ? "; " + LACKING : ""));
+                      blockers.hasTerminated() ? blockers.summary() + "; " + LACKING : ""));
         }
         reportOnceWritten();
         if (reported || checkpointed || unreadable) {
@@ -141,6 +160,12 @@ public record DrainingStop(
       return ended(
           PgStop.Mode.IMMEDIATE,
           "stopped; " + (isLacking ? LACKING : "the archiver or another process had not exited"));
+    }
+
+    /** A WAL sender exits when its standby has confirmed all WAL. */
+    private boolean isAwaitingStandby() {
+      var left = awaited.stream().filter(it -> !blockers.hasTerminated(it)).toList();
+      return !left.isEmpty() && left.stream().allMatch(ProcessId::alive);
     }
 
     /**
@@ -213,11 +238,14 @@ public record DrainingStop(
       if (seen.equals(Optional.of(ControlData.State.SHUT_DOWN))) {
         checkpointed = true;
         reportOnceWritten(); // it may have been written since the last slice
-        var limit = switchedSegment && !reported ? SEGMENT_TIMEOUT : drain;
-        ends = Math.min(ends, System.nanoTime() + limit.toNanos());
+        var limit = switchedSegment && !reported ? SEGMENT_TIMEOUT : senders.drain();
+        drainEnds = System.nanoTime() + limit.toNanos();
       } else if (seen.equals(Optional.of(ControlData.State.IN_PRODUCTION))
           && ShutdownBlockers.areAllThatIsLeft(postmaster)) {
         blockers.unblock(postmaster);
+      }
+      if (checkpointed && isAwaitingStandby()) {
+        drainEnds = Math.max(drainEnds, System.nanoTime() + EXIT_AFTER_SENDER.toNanos());
       }
     }
   }

@@ -68,6 +68,10 @@ final class SenderDrain {
     return !terminated.isEmpty();
   }
 
+  boolean hasTerminated(ProcessId sender) {
+    return terminated.contains(sender);
+  }
+
   /** To be appended to the result of the stop. */
   String summary() {
     return names.isEmpty() ? "" : "; it was blocked by " + String.join(", ", names);

@@ -354,11 +354,9 @@ class DrainingStopTest {
   private static Outcome stop(PgFixture.Node primary, boolean sent, Consumer<ControlData> written) {
     return new DrainingStop(
             primary.dataDir(),
-            DRAIN,
+            new DrainingStop.Senders(DRAIN, List.of(), Set.of(), Set.of()),
             PgFixture.PATIENCE,
             () -> Optional.of(control(primary).state()),
-            List.of(),
-            Set.of(),
             sent,
             written)
         .run();

@@ -4,8 +4,8 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.PinnedData;
-import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
 import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
+import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.Operation;
@@ -54,9 +54,12 @@ final class AgentStopRules {
     var verdict =
         SyncSetExit.judge(
             node.syncSet().filter(_ -> streams), me, stop.since().map(turn.now::minus));
-    var mayProceed = verdict != SyncSetExit.Verdict.WAIT && areClientsHeld(turn);
-    turn.stop = new AgentStop(true, Optional.of(since), mayProceed, stop.streamed());
-    switch (node.holdsLease() ? SyncSetExit.Verdict.FREE : verdict) {
+    var isPreparing = isPreparing(turn);
+    var mayProceed = verdict != SyncSetExit.Verdict.WAIT && !isPreparing;
+    var streamed = isPreparing ? turn.members.streaming() : stop.streamed();
+    turn.stop = new AgentStop(true, Optional.of(since), mayProceed, streamed);
+    var hasLed = node.holdsLease() || turn.plannedStop.isPresent();
+    switch (hasLed ? SyncSetExit.Verdict.FREE : verdict) {
       case FREE, WAIT -> {}
       case OUT -> turn.info("this member is no longer a synchronous standby; stopping PostgreSQL");
       case OVERDUE ->
@@ -64,12 +67,10 @@ final class AgentStopRules {
     }
   }
 
-  private static boolean areClientsHeld(NodeTurn turn) {
-    var node = turn.node();
-    return node.isPaused()
-        || !PoolerView.hasOtherCandidate(node)
-        || HoldRules.await(turn, ClientHold.Cause.AGENT_STOP, true)
-            instanceof HoldRules.Verdict.Proceed;
+  private static boolean isPreparing(NodeTurn turn) {
+    return !turn.node().isPaused()
+        && PlannedStopRules.await(turn, PlannedStop.Cause.AGENT_STOP, true)
+            instanceof PlannedStopRules.Verdict.Wait;
   }
 
   /** Until its adoption a primary is its owner's, and no other data can become the leader's. */

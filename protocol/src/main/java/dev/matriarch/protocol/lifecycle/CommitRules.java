@@ -33,7 +33,7 @@ final class CommitRules {
     } else if (timeout.isPositive()
         && node.work().isIdle()
         && node.postgres().shuttingDownSince().isEmpty()
-        && !node.stop().asked()
+        && !node.stop().mayProceed()
         && !node.awaitsFirstStandby(turn.now)
         && node.handover().isEmpty()) {
       checkLoadIfSlow(turn);

@@ -1,15 +1,11 @@
 package dev.matriarch.protocol.lifecycle;
 
+import dev.matriarch.protocol.lifecycle.PlannedStopRules.Verdict;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
-import dev.matriarch.protocol.lifecycle.state.client.ClientHold.Cause;
 import dev.matriarch.protocol.lifecycle.state.client.ClientHold.Stage;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.node.state.WritePathVerdict;
-import dev.matriarch.protocol.operator.OperatorAnswer;
-import dev.matriarch.protocol.postgres.PgRole;
-import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PoolerReport;
 import java.time.Duration;
@@ -31,79 +27,47 @@ final class HoldRules {
   private static final Duration ATTEMPT = Duration.ofSeconds(1);
 
   private static final Duration BETWEEN_ATTEMPTS = Duration.ofSeconds(2);
-  private static final Duration CHECKPOINT_MAX = Duration.ofSeconds(30);
   private static final int ATTEMPTS = 3;
-
-  /** Whether the primary may be stopped. */
-  sealed interface Verdict {
-    record Wait() implements Verdict {}
-
-    record Proceed() implements Verdict {}
-
-    record Refuse(String why) implements Verdict {}
-  }
 
   private HoldRules() {}
 
-  /** Lets the members prepare. The caller has run a checkpoint. */
-  static void announce(NodeTurn turn, Cause cause) {
-    if (turn.clients.hold().isEmpty() && isUseful(turn.node())) {
-      set(turn, created(turn, cause, Stage.ANNOUNCED, turn.now));
+  /** Lets the members prepare. */
+  static void announce(NodeTurn turn) {
+    if (turn.clients.hold().isEmpty()) {
+      // The clock makes the number differ from those of earlier agents and of other leaders.
+      set(turn, new ClientHold(Stage.ANNOUNCED, turn.now.toNanos() + 1, turn.now, 1, List.of()));
     }
   }
 
   /**
-   * Begins or continues the hold.
+   * Begins or continues the hold, which lasts until {@link PlannedStopRules#finish}.
    *
    * @param isUrgent proceed after one attempt, even if it has failed
    */
-  static Verdict await(NodeTurn turn, Cause cause, boolean isUrgent) {
-    if (!isUseful(turn.node())) {
-      return new Verdict.Proceed();
-    }
-    if (turn.clients.hold().isEmpty()) {
-      set(turn, created(turn, cause, Stage.CHECKPOINT, turn.now.plus(CHECKPOINT_MAX)));
-      turn.emit(new NodeEffect.RunCheckpoint());
-    }
+  static Verdict await(NodeTurn turn, boolean isUrgent) {
+    announce(turn);
     var hold = turn.clients.hold().orElseThrow();
-    if (hold.cause() != cause && cause != Cause.AGENT_STOP) {
-      return new Verdict.Wait();
-    }
-    hold = hold.with(cause);
-    var hasNotBegun = hold.stage() == Stage.CHECKPOINT || hold.stage() == Stage.ANNOUNCED;
-    if (hasNotBegun && turn.hasCome(hold.until())) {
+    if (hold.stage() == Stage.ANNOUNCED && turn.hasCome(hold.until())) {
       hold = hold.in(Stage.PAUSING, turn.now.plus(ATTEMPT));
       turn.info("pausing PgBouncer on all members");
-      if (hold.attempt() == ATTEMPTS) {
+      if (hold.attempt() > 1) {
         turn.emit(new NodeEffect.ListTransactions());
       }
     }
     set(turn, hold);
     return switch (hold.stage()) {
-      case CHECKPOINT, ANNOUNCED -> new Verdict.Wait();
+      case ANNOUNCED -> new Verdict.Wait();
       case PAUSING -> whilePausing(turn, hold, isUrgent);
       case HELD -> new Verdict.Proceed();
     };
   }
 
-  private static ClientHold created(NodeTurn turn, Cause cause, Stage stage, Duration until) {
-    // The clock makes the number differ from those of earlier agents and of other leaders.
-    return new ClientHold(cause, stage, turn.now.toNanos() + 1, until, 1, List.of(), List.of());
-  }
-
-  /** A primary that does not commit would never let the transactions end. */
-  private static boolean isUseful(NodeState node) {
-    var writes = node.writes().verdict();
-    return node.holdsLease()
-        && node.reported().role() == PgRole.PRIMARY
-        && node.reported().state() == PgState.RUNNING
-        && (writes instanceof WritePathVerdict.Fine
-            || writes instanceof WritePathVerdict.AwaitDiskCheck)
-        && Stream.concat(
-                node.clients().poolers().stream(),
-                node.members().all().values().stream()
-                    .flatMap(it -> it.poolers().orElse(List.of()).stream()))
-            .anyMatch(PoolerReport::routes);
+  static boolean hasPooler(NodeState node) {
+    return Stream.concat(
+            node.clients().poolers().stream(),
+            node.members().all().values().stream()
+                .flatMap(it -> it.poolers().orElse(List.of()).stream()))
+        .anyMatch(PoolerReport::routes);
   }
 
   private static Verdict whilePausing(NodeTurn turn, ClientHold hold, boolean isUrgent) {
@@ -136,12 +100,13 @@ final class HoldRules {
       set(turn, hold.nextAttempt(turn.now.plus(BETWEEN_ATTEMPTS)));
       return new Verdict.Wait();
     }
+    var transactions = turn.plannedStop.orElseThrow().transactions();
     var advice =
-        hold.transactions().isEmpty()
+        transactions.isEmpty()
             ? "No long transaction was found. Check that pool_mode is transaction, and the load of"
                 + " the hosts."
             : "The oldest transactions: %s. Wait for them, or end them with pg_terminate_backend()."
-                .formatted(String.join("; ", hold.transactions()));
+                .formatted(String.join("; ", transactions));
     return new Verdict.Refuse("%s, in %d attempts. %s".formatted(why, ATTEMPTS, advice));
   }
 
@@ -156,14 +121,13 @@ final class HoldRules {
     return all;
   }
 
-  /** Adds the members that were skipped to the answer of a request that has succeeded. */
-  static OperatorAnswer withSkipped(NodeTurn turn, OperatorAnswer answer) {
+  /** Names the members whose PgBouncer was not paused, if there are any. */
+  static Optional<String> skipped(NodeTurn turn) {
     return turn.clients
         .hold()
         .map(ClientHold::skipped)
-        .filter(it -> !it.isEmpty() && answer.result() == OperatorAnswer.Result.DONE)
-        .map(it -> new OperatorAnswer(answer.result(), answer.text() + "; " + notPaused(it)))
-        .orElse(answer);
+        .filter(it -> !it.isEmpty())
+        .map(HoldRules::notPaused);
   }
 
   private static String notPaused(List<NodeId> members) {
@@ -172,32 +136,6 @@ final class HoldRules {
 
   private static String names(List<NodeId> members) {
     return members.stream().map(NodeId::value).collect(Collectors.joining(", "));
-  }
-
-  static void checkpointEnded(NodeTurn turn) {
-    turn.clients
-        .hold()
-        .filter(it -> it.stage() == Stage.CHECKPOINT)
-        .ifPresent(it -> set(turn, it.in(Stage.ANNOUNCED, turn.now)));
-  }
-
-  static void listed(NodeTurn turn, List<String> transactions) {
-    turn.clients = turn.clients.with(turn.clients.hold().map(it -> it.with(transactions)));
-  }
-
-  /** Ends the hold of a request that has been answered. */
-  static void finish(NodeTurn turn) {
-    turn.clients =
-        turn.clients.with(
-            turn.clients
-                .hold()
-                .filter(it ->
-                    switch (it.cause()) {
-                      case SWITCHOVER -> turn.switchover.isPresent();
-                      case RESTART -> turn.restart.isPresent();
-                      case UPGRADE -> turn.upgrade.outage().isPresent();
-                      case AGENT_STOP -> true;
-                    }));
   }
 
   private static void set(NodeTurn turn, ClientHold hold) {

@@ -101,12 +101,9 @@ public record NodeMachine(
       case NodeInput.LoadChecked(_, var waits) -> CommitRules.loadChecked(turn, waits);
       case NodeInput.SpaceMeasured(_, var space) ->
           turn.writes = turn.writes.with(turn.writes.disk().measured(space));
-      case NodeInput.CheckpointEnded(_, var done) -> {
-        HoldRules.checkpointEnded(turn);
-        SwitchoverRules.checkpointEnded(turn, done);
-      }
+      case NodeInput.CheckpointEnded(_, var done) -> PlannedStopRules.checkpointEnded(turn, done);
       case NodeInput.CauseLogged(_, var cause) -> StallRules.logged(turn, cause);
-      case NodeInput.TransactionsListed(_, var oldest) -> HoldRules.listed(turn, oldest);
+      case NodeInput.TransactionsListed(_, var oldest) -> PlannedStopRules.listed(turn, oldest);
       case NodeInput.PoolersReported(_, var poolers) -> turn.clients = turn.clients.with(poolers);
       case NodeInput.AddressGone(_, var since) -> VirtualIpRules.gone(turn, since);
       case NodeInput.StopAsked _ -> AgentStopRules.asked(turn);
@@ -197,7 +194,7 @@ public record NodeMachine(
     turn.reported = MemberReport.next(turn.node(), turn.now);
     LoginRules.advance(turn, view.instance());
     RestartRules.advance(turn);
-    HoldRules.finish(turn);
+    PlannedStopRules.finish(turn);
     turn.emit(new NodeEffect.Publish(decision, PollInterval.next(turn, decision)));
     AgentStopRules.finish(turn, view.instance());
   }

@@ -15,6 +15,7 @@ import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
 import dev.matriarch.protocol.lifecycle.state.heard.HeardMembers;
 import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
 import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade;
+import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.lifecycle.state.request.Replacement;
 import dev.matriarch.protocol.lifecycle.state.request.Restart;
 import dev.matriarch.protocol.lifecycle.state.request.Switchover;
@@ -70,6 +71,7 @@ final class NodeTurn {
   Optional<Switchover> switchover;
   Optional<SwitchoverOrder> handover;
   Optional<Restart> restart;
+  Optional<PlannedStop> plannedStop;
   MajorUpgrade upgrade;
   Replacement replacement;
   SyncProgress sync;
@@ -108,6 +110,7 @@ final class NodeTurn {
     switchover = state.switchover();
     handover = state.handover();
     restart = state.restart();
+    plannedStop = state.plannedStop();
     upgrade = state.upgrade();
     replacement = state.replacement();
     sync = state.sync();
@@ -144,6 +147,7 @@ final class NodeTurn {
         switchover,
         handover,
         restart,
+        plannedStop,
         upgrade,
         replacement,
         sync,

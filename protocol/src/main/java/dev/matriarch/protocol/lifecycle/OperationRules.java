@@ -9,6 +9,7 @@ import dev.matriarch.protocol.node.SourceRules;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.WritePathVerdict;
+import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.status.Rebuilding;
 import java.time.Duration;
 import java.util.Optional;
@@ -28,6 +29,11 @@ final class OperationRules {
     decision
         .operation()
         .ifPresent(operation -> {
+          NodeEffect effect = new NodeEffect.Begin(decision);
+          if (decision instanceof Decision.Stop stop) {
+            effect = new NodeEffect.BeginStop(stopMode(turn, stop));
+            PlannedStopRules.shutdownBegins(turn);
+          }
           turn.walFence = turn.walFence.begun(decision);
           if (!turn.walFence.isClosed()) {
             turn.postgres = turn.postgres.with(turn.postgres.data().unfenced());
@@ -39,10 +45,7 @@ final class OperationRules {
             turn.retries = turn.retries.following(upstream);
           }
           turn.report(); // the election relies on hearing of an operation before it begins
-          turn.emit(
-              decision instanceof Decision.Stop stop
-                  ? new NodeEffect.BeginStop(stopMode(turn, stop))
-                  : new NodeEffect.Begin(decision));
+          turn.emit(effect);
         });
   }
 
@@ -59,8 +62,15 @@ final class OperationRules {
               case WritePathVerdict.Fine _,
                   WritePathVerdict.AwaitDiskCheck _,
                   WritePathVerdict.RemainLeader _ ->
-                  StopMode.FAST;
+                  isPlannedOnPrimary(turn) ? StopMode.DRAINING : StopMode.FAST;
             });
+  }
+
+  /** Not the stop for an upgrade or a demotion, after which standbys need all WAL. */
+  private static boolean isPlannedOnPrimary(NodeTurn turn) {
+    return turn.node().holdsLease()
+        && turn.instance() instanceof Instance.Primary
+        && (turn.stop.asked() || turn.tasks.asked().equals(Optional.of(NodeTask.RESTART)));
   }
 
   private static Optional<Rebuilding> rebuilding(NodeState node, Decision decision, Duration now) {

@@ -2,9 +2,9 @@ package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
 import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade;
 import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade.Outage;
+import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -50,11 +50,11 @@ final class OutageRules {
     }
     obstacle(turn, outage).ifPresent(it -> abort(turn, it));
     if (turn.upgrade.outage().isPresent() && outage.stage() == Outage.Stage.HOLDING_CLIENTS) {
-      switch (HoldRules.await(turn, ClientHold.Cause.UPGRADE, false)) {
-        case HoldRules.Verdict.Wait() -> {}
-        case HoldRules.Verdict.Proceed() ->
+      switch (PlannedStopRules.await(turn, PlannedStop.Cause.UPGRADE, false)) {
+        case PlannedStopRules.Verdict.Wait() -> {}
+        case PlannedStopRules.Verdict.Proceed() ->
             set(turn, outage.in(Outage.Stage.STOPPED, turn.now.plus(outage.limit())));
-        case HoldRules.Verdict.Refuse(var why) -> abort(turn, why);
+        case PlannedStopRules.Verdict.Refuse(var why) -> abort(turn, why);
       }
     }
   }

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Reduces the node's state to what the {@link PoolerRules} decide on. */
 public final class PoolerView {
@@ -54,11 +55,22 @@ public final class PoolerView {
     return new PoolerGoal(primary, hold, node.stop().asked() && !hasOtherCandidate(node));
   }
 
-  /** False when the whole cluster is being shut down. */
+  /** False when the whole cluster is being shut down, or is down already. */
   static boolean hasOtherCandidate(NodeState node) {
+    return otherServers(node).anyMatch(it -> !isStopping(it));
+  }
+
+  /** Whether the other members with PostgreSQL, at least one, are all stopping right now. */
+  static boolean isClusterStopping(NodeState node) {
+    return otherServers(node).findAny().isPresent() && !hasOtherCandidate(node);
+  }
+
+  private static Stream<MemberStatus> otherServers(NodeState node) {
     return node.members().all().values().stream()
-        .filter(it -> !it.node().equals(node.self()) && it.postgres().isPresent())
-        .anyMatch(it ->
-            it.ability().filter(its -> its.hindrances().contains(Hindrance.STOPPING)).isEmpty());
+        .filter(it -> !it.node().equals(node.self()) && it.postgres().isPresent());
+  }
+
+  private static boolean isStopping(MemberStatus member) {
+    return member.ability().filter(it -> it.hindrances().contains(Hindrance.STOPPING)).isPresent();
   }
 }

@@ -2,7 +2,7 @@ package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
+import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.lifecycle.state.request.Restart;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
@@ -39,13 +39,13 @@ final class RestartRules {
     if (restart.isEmpty()) {
       return;
     }
-    switch (HoldRules.await(turn, ClientHold.Cause.RESTART, false)) {
-      case HoldRules.Verdict.Wait() -> {}
-      case HoldRules.Verdict.Proceed() -> {
-        turn.restart = restart.map(Restart::begun);
+    switch (PlannedStopRules.await(turn, PlannedStop.Cause.RESTART, false)) {
+      case PlannedStopRules.Verdict.Wait() -> {}
+      case PlannedStopRules.Verdict.Proceed() -> {
+        turn.restart = restart.map(it -> it.begun(turn.now));
         OperationRules.asked(turn, NodeTask.RESTART);
       }
-      case HoldRules.Verdict.Refuse(var why) ->
+      case PlannedStopRules.Verdict.Refuse(var why) ->
           end(
               turn,
               restart.get(),
@@ -62,7 +62,9 @@ final class RestartRules {
 
   private static void end(NodeTurn turn, Restart restart, OperatorAnswer answer) {
     turn.restart = Optional.empty();
-    turn.emitLast(new NodeEffect.Answer(restart.id(), HoldRules.withSkipped(turn, answer)));
+    turn.emitLast(
+        new NodeEffect.Answer(
+            restart.id(), PlannedStopRules.withNotes(turn, PlannedStop.Cause.RESTART, answer)));
   }
 
   private static Optional<OperatorAnswer> answer(NodeTurn turn, Restart restart) {
@@ -72,10 +74,10 @@ final class RestartRules {
         && turn.reported.state() == PgState.RUNNING
         && started.isPresent()
         && !started.equals(restart.startedBefore())) {
-      return Optional.of(new OperatorAnswer(OperatorAnswer.Result.DONE, "restarted successfully"));
+      return Optional.of(new OperatorAnswer(OperatorAnswer.Result.DONE, OperatorAnswer.RESTARTED));
     }
     var instance = turn.instance();
-    var hasWaited = turn.work.isIdle() && turn.hasCome(restart.askedAt().plus(RETRIED));
+    var hasWaited = turn.work.isIdle() && turn.hasCome(restart.since().plus(RETRIED));
     var failure = turn.failures.last().filter(_ -> restart.failed().isPresent() || hasWaited);
     if (restart.failed().equals(Optional.of(Operation.STOP))) {
       return failed("could not restart PostgreSQL: " + failure.orElse("shutdown failed"));

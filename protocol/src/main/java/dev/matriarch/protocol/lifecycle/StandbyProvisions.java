@@ -1,7 +1,6 @@
 package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
@@ -28,7 +27,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 
 /** The synchronous standby names and the slots that this node provides as primary. */
 public final class StandbyProvisions {
@@ -167,24 +165,5 @@ public final class StandbyProvisions {
         .ifPresent(set -> set.members().forEach(it -> names.add(SlotNames.of(it.node()))));
     node.readings().sync().state().possible().forEach(it -> names.addAll(AwaitedSlots.of(it)));
     return names;
-  }
-
-  /**
-   * The WAL senders of logical slots that the next leader has. A stop need not wait for their
-   * consumers, which get the remaining changes from there.
-   */
-  public static Set<Integer> dispensableSenders(NodeState node) {
-    var kept =
-        node.handover()
-            .map(SwitchoverOrder::successor)
-            .or(() -> AgentStopRules.successor(node))
-            .flatMap(node.members()::of)
-            .map(MemberStatus::readySlots)
-            .orElse(Set.of());
-    return node.postgres().status().stream()
-        .flatMap(it -> it.slots().stream())
-        .filter(it -> kept.contains(it.name()))
-        .flatMap(it -> it.sender().stream())
-        .collect(Collectors.toSet());
   }
 }

@@ -3,7 +3,7 @@ package dev.matriarch.protocol.lifecycle;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
+import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.lifecycle.state.request.Switchover;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverStep;
@@ -101,19 +101,6 @@ final class SwitchoverRules {
     new SwitchoverRules(turn, new Switchover(plan, turn.now)).begin();
   }
 
-  static void checkpointEnded(NodeTurn turn, boolean done) {
-    turn.switchover
-        .filter(it -> it.step() == SwitchoverStep.CHECKPOINT)
-        .ifPresent(it -> {
-          var rules = new SwitchoverRules(turn, it);
-          if (done) {
-            rules.proceed();
-          } else {
-            rules.fail("could not run a checkpoint. See the leader's log.");
-          }
-        });
-  }
-
   static void advance(NodeTurn turn) {
     turn.switchover.ifPresent(it -> new SwitchoverRules(turn, it).check());
     turn.switchover.ifPresent(it -> new SwitchoverRules(turn, it).cancelIfHopeless());
@@ -123,13 +110,11 @@ final class SwitchoverRules {
     turn.switchover = Optional.of(current);
     switch (current.step()) {
       case CHECKPOINT -> {
-        turn.info(
-            "starting a %s to %s: running a checkpoint"
-                .formatted(plan.request().kind().noun(), successor));
-        turn.emit(new NodeEffect.RunCheckpoint());
+        turn.info("starting a %s to %s".formatted(plan.request().kind().noun(), successor));
+        check();
       }
       case MOVE_STANDBYS -> {
-        HoldRules.announce(turn, ClientHold.Cause.SWITCHOVER);
+        PlannedStopRules.announce(turn, PlannedStop.Cause.SWITCHOVER);
         turn.handover =
             EarlyFollowing.of(successor, others(turn.node()).values(), turn.node().syncSet())
                 .map(it -> new SwitchoverOrder(successor, Optional.of(it), Optional.empty()));
@@ -155,7 +140,7 @@ final class SwitchoverRules {
   private void check() {
     var patience = OperatorAnswer.timeout(turn.dynamic.loopWait());
     switch (current.step()) {
-      case CHECKPOINT, STEP_DOWN -> {}
+      case STEP_DOWN -> {}
       case FORCE_ELECTION -> {
         turn.warn("manual failover: forcing this member to become the leader; commits may be lost");
         // Last, so that the election first learns that this member yields to no other.
@@ -163,6 +148,7 @@ final class SwitchoverRules {
             new NodeEffect.ForceElection("manual failover", !plan.request().skipsFetch()));
         proceed();
       }
+      case CHECKPOINT -> awaitCheckpoint();
       case CHECK_SUCCESSOR -> proceedUnlessRefused();
       case AWAIT_PREWARM -> {
         if (risingWarmth().isEmpty()) {
@@ -233,11 +219,22 @@ final class SwitchoverRules {
             .anyMatch(it -> !members.contains(it.node()));
   }
 
+  private void awaitCheckpoint() {
+    if (!PlannedStopRules.awaitCheckpoint(turn, PlannedStop.Cause.SWITCHOVER)) {
+      return;
+    }
+    if (PlannedStopRules.lacksCheckpoint(turn)) {
+      fail("could not run a checkpoint. See the leader's log.");
+    } else {
+      proceed();
+    }
+  }
+
   private void awaitHold() {
-    switch (HoldRules.await(turn, ClientHold.Cause.SWITCHOVER, isUrgent())) {
-      case HoldRules.Verdict.Wait() -> {}
-      case HoldRules.Verdict.Proceed() -> proceedUnlessRefused();
-      case HoldRules.Verdict.Refuse(var why) ->
+    switch (PlannedStopRules.await(turn, PlannedStop.Cause.SWITCHOVER, isUrgent())) {
+      case PlannedStopRules.Verdict.Wait() -> {}
+      case PlannedStopRules.Verdict.Proceed() -> proceedUnlessRefused();
+      case PlannedStopRules.Verdict.Refuse(var why) ->
           cancel(OperatorAnswer.notPossible("switchover is not possible: " + why));
     }
   }
@@ -345,7 +342,9 @@ final class SwitchoverRules {
   private void end(OperatorAnswer answer) {
     turn.info("%s: %s".formatted(plan.request().kind().noun(), answer.text()));
     turn.switchover = Optional.empty();
-    turn.emitLast(new NodeEffect.Answer(plan.id(), HoldRules.withSkipped(turn, answer)));
+    turn.emitLast(
+        new NodeEffect.Answer(
+            plan.id(), PlannedStopRules.withNotes(turn, PlannedStop.Cause.SWITCHOVER, answer)));
   }
 
   private boolean hasLasted(Duration timeout) {

@@ -13,6 +13,9 @@ import java.util.Optional;
  * @param code the name of a {@link RefusalCode}; a text, because other versions know other codes
  */
 public record OperatorAnswer(Result result, String text, Optional<String> code) {
+  /** Patroni's text, which notes may follow. */
+  public static final String RESTARTED = "restarted successfully";
+
   private static final Duration PATIENCE_AT_LEAST = Duration.ofSeconds(20);
 
   public OperatorAnswer(Result result, String text) {
@@ -41,6 +44,10 @@ public record OperatorAnswer(Result result, String text, Optional<String> code) 
 
   public OperatorAnswer with(RefusalCode refusal) {
     return new OperatorAnswer(result, text, Optional.of(refusal.text()));
+  }
+
+  public OperatorAnswer withNote(Optional<String> note) {
+    return note.map(it -> new OperatorAnswer(result, text + "; " + it, code)).orElse(this);
   }
 
   public static OperatorAnswer notPossible(String text) {

@@ -49,8 +49,9 @@ class AgentStopRulesTest {
     node.members(ahead, Statuses.streaming(C, AT, "0/9"));
     node.leadsAsPrimary(record(A, C));
     node.take(new NodeInput.StopAsked(node.now));
-    assertThat(node.drain(NodeEffect.OnOperation.class))
-        .containsExactly(new NodeEffect.BeginStop(StopMode.FAST));
+    node.take(new NodeInput.CheckpointEnded(node.now, true));
+    assertThat(node.drain(NodeEffect.BeginStop.class))
+        .containsExactly(new NodeEffect.BeginStop(StopMode.DRAINING));
 
     node.members(ahead, Statuses.cutOff(C, AT, "0/9"));
     node.end();

@@ -97,7 +97,7 @@ class HoldRulesTest {
       node.pass(SECOND.multipliedBy(2));
       commits();
     }
-    assertThat(node.drain(NodeEffect.ListTransactions.class)).hasSize(1);
+    assertThat(node.drain(NodeEffect.ListTransactions.class)).hasSize(2);
     node.take(new NodeInput.TransactionsListed(node.now, List.of("pid 7, user app, 60 s")));
     answer(State.PAUSED, State.PAUSING);
     node.pass(SECOND);
@@ -123,7 +123,7 @@ class HoldRulesTest {
   @Test
   void withoutAnyWorkingPgBouncerThereIsNoHold() {
     node.members(member(B, State.UNAVAILABLE, 0));
-    node.take(new NodeInput.RestartAsked(node.now, 1, Duration.ofMinutes(1)));
+    restart();
     assertThat(stops()).isTrue();
     assertThat(node.state.clients().hold()).isEmpty();
   }

@@ -26,6 +26,7 @@ class RestartRulesTest {
     node.leadsAsPrimary(Samples.record(3));
     node.take(new NodeInput.SpaceMeasured(node.now, Optional.empty()));
     node.take(new NodeInput.RestartAsked(node.now, 7, TIMEOUT));
+    node.take(new NodeInput.CheckpointEnded(node.now, true));
     assertThat(node.state.work().busy()).contains(Operation.STOP);
   }
 

@@ -54,6 +54,8 @@ class SwitchoverRulesTest {
       new SwitchoverRequest(Kind.SWITCHOVER, Optional.of(A), Optional.of(B));
   private static final Duration PATIENCE = Duration.ofSeconds(20);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
+  private static final NodeEffect.RunCheckpoint CHECKPOINT =
+      new NodeEffect.RunCheckpoint(Duration.ofSeconds(299));
   private static final OperatorAnswer SWITCHED =
       new OperatorAnswer(Result.DONE, "Successfully switched over to \"b\"");
 
@@ -74,7 +76,7 @@ class SwitchoverRulesTest {
         new SyncSet(Set.of(new Incarnation(A, 1), new Incarnation(B, 2), new Incarnation(C, 3)), 2);
     node.leads(RECORD.withSync(Optional.of(set)));
     ask(TO_B, false);
-    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+    assertThat(operations()).containsExactly(CHECKPOINT);
     assertThat(node.state.reported().earlyFollowers()).isEmpty();
 
     checkpointEnds(true);
@@ -111,7 +113,7 @@ class SwitchoverRulesTest {
     assertThat(operations()).isEmpty();
 
     node.leads(quorum(new Incarnation(A, 1), new Incarnation(B, 2), new Incarnation(C, 3)));
-    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+    assertThat(operations()).containsExactly(CHECKPOINT);
   }
 
   @Test
@@ -119,7 +121,7 @@ class SwitchoverRulesTest {
     leadsQuorumWithoutC();
     ask(TO_B, false);
     node.pass(Duration.ofSeconds(2));
-    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+    assertThat(operations()).containsExactly(CHECKPOINT);
   }
 
   @Test
@@ -127,14 +129,14 @@ class SwitchoverRulesTest {
     leadsQuorumWithoutC();
     node.members(B_STREAMS, Statuses.cutOff(new Incarnation(C, 3), AT, "0/9"));
     ask(TO_B, false);
-    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+    assertThat(operations()).containsExactly(CHECKPOINT);
   }
 
   @Test
   void aFailoverDoesNotWaitForTheQuorum() {
     leadsQuorumWithoutC();
     ask(new SwitchoverRequest(Kind.FAILOVER, Optional.empty(), Optional.of(B)), false);
-    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+    assertThat(operations()).containsExactly(CHECKPOINT);
   }
 
   private void leadsQuorumWithoutC() {
@@ -155,7 +157,7 @@ class SwitchoverRulesTest {
     ask(TO_B, false);
     assertThat(operations()).isEmpty();
     standbysHaveReceived("0/1000000");
-    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+    assertThat(operations()).containsExactly(CHECKPOINT);
 
     primaryHasWritten("0/2000000");
     checkpointEnds(true);
@@ -195,7 +197,7 @@ class SwitchoverRulesTest {
     node.take(new NodeInput.SwitchoverAsked(node.now, 2, TO_B, false, STOP_TIMEOUT));
     assertThat(node.drain(NodeEffect.Answer.class))
         .containsExactly(new NodeEffect.Answer(2, OperatorAnswer.busy()));
-    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+    assertThat(operations()).containsExactly(CHECKPOINT);
   }
 
   @Test
@@ -362,7 +364,7 @@ class SwitchoverRulesTest {
   void itWaitsUntilTheSuccessorIsWarm() {
     waitsForPrewarming();
     node.members(warming(1), C_STREAMS);
-    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+    assertThat(operations()).containsExactly(CHECKPOINT);
   }
 
   @Test
@@ -371,7 +373,7 @@ class SwitchoverRulesTest {
     node.pass(Duration.ofSeconds(29));
     assertThat(operations()).isEmpty();
     node.pass(Duration.ofSeconds(1));
-    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+    assertThat(operations()).containsExactly(CHECKPOINT);
   }
 
   @Test
@@ -391,7 +393,7 @@ class SwitchoverRulesTest {
     assertThat(node.answers()).containsExactly(OperatorAnswer.busy());
     ask(new SwitchoverRequest(Kind.FAILOVER, Optional.empty(), Optional.of(B)), false);
     assertThat(node.answers()).containsExactly(failed("a failover was requested"));
-    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+    assertThat(operations()).containsExactly(CHECKPOINT);
   }
 
   private void waitsForPrewarming() {
@@ -454,7 +456,7 @@ class SwitchoverRulesTest {
   }
 
   private void assertUndisturbed() {
-    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+    assertThat(operations()).containsExactly(CHECKPOINT);
     assertThat(node.drain(NodeEffect.ReleaseLease.class)).isEmpty();
     assertThat(node.state.reported().earlyFollowers()).isEmpty();
   }

@@ -77,10 +77,22 @@ final class Operations {
         var failure = Optional.of("invalid configuration").filter(_ -> postgres.faults.cannotStart);
         supervisor.later(100_000, now -> new NodeInput.StartChecked(now, failure));
       }
-      case NodeEffect.RunCheckpoint() ->
-          supervisor.later(
-              world.dice.between(1_000, 100_000),
-              now -> new NodeInput.CheckpointEnded(now, postgres.phase == Postgres.Phase.PRIMARY));
+      case NodeEffect.RunCheckpoint(var limit) -> checkpoint(limit);
+    }
+  }
+
+  /**
+   * Some checkpoints last longer than a lease. On a hung disk, not even the limit ends the wait.
+   */
+  private void checkpoint(Duration limit) {
+    var takesUs = world.delayUs(100_000, 0.1, 3_000_000) + postgres.faults.checkpointUs;
+    var limitUs = limit.toMillis() * 1_000;
+    if (!postgres.faults.hangs()) {
+      supervisor.later(
+          Math.min(takesUs, limitUs),
+          now ->
+              new NodeInput.CheckpointEnded(
+                  now, takesUs <= limitUs && postgres.phase == Postgres.Phase.PRIMARY));
     }
   }
 

@@ -33,6 +33,9 @@ public final class ServerFaults {
   /** How much longer a clean shutdown takes, because a subscriber receives WAL slowly. */
   public long drainUs;
 
+  /** How much longer the checkpoint before a planned stop takes. */
+  public long checkpointUs;
+
   /** It does not start as a standby, as with an invalid configuration file. */
   public boolean cannotStart;
 

@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.restart;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.AgentClient.Reply;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -43,7 +44,13 @@ public record MemberRestart(AgentClient agents, Map<String, String> conditions, 
       }
       // The agent closes a connection that is idle for a minute, but the restart continues.
       waiting.until(start::notRunning);
-      return new Reply(200, "restarted successfully");
+      return new Reply(200, OperatorAnswer.RESTARTED);
     }
+  }
+
+  /** What the agent has added to its answer, as lines that follow the command's own. */
+  public static String notes(Reply reply) {
+    var before = OperatorAnswer.RESTARTED + "; ";
+    return reply.text().startsWith(before) ? "\n  " + reply.text().substring(before.length()) : "";
   }
 }

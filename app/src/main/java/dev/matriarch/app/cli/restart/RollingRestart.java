@@ -116,7 +116,11 @@ public final class RollingRestart {
     }
     awaitHealthy(member.leads() ? start::notRunning : start::notStreaming);
     out.println(
-        "  %s is %s again".formatted(member.name(), member.leads() ? "running" : "streaming"));
+        "  %s is %s again%s"
+            .formatted(
+                member.name(),
+                member.leads() ? "running" : "streaming",
+                MemberRestart.notes(reply)));
   }
 
   private void switchOver(Member leader) {

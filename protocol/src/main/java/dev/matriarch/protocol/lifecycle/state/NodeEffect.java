@@ -98,8 +98,12 @@ public sealed interface NodeEffect {
   record Adopt(Observation.Postmaster postmaster, Optional<Duration> deadline)
       implements OnOperation {}
 
-  /** Run the checkpoint before a planned stop; answered by {@link NodeInput.CheckpointEnded}. */
-  record RunCheckpoint() implements OnOperation {}
+  /**
+   * Run the checkpoint before a planned stop, and wait at most {@code limit} for it. Answered by
+   * {@link NodeInput.TransactionsListed} if there are old transactions, and then by {@link
+   * NodeInput.CheckpointEnded}.
+   */
+  record RunCheckpoint(Duration limit) implements OnOperation {}
 
   /** Find out whether a restart would fail; answered by {@link NodeInput.StartChecked}. */
   record CheckStart() implements OnOperation {}

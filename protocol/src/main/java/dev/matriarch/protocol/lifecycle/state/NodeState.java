@@ -11,6 +11,7 @@ import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
 import dev.matriarch.protocol.lifecycle.state.heard.HeardMembers;
 import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
 import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade;
+import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.lifecycle.state.request.Replacement;
 import dev.matriarch.protocol.lifecycle.state.request.Restart;
 import dev.matriarch.protocol.lifecycle.state.request.Switchover;
@@ -77,6 +78,7 @@ public record NodeState(
     Optional<Switchover> switchover,
     Optional<SwitchoverOrder> handover,
     Optional<Restart> restart,
+    Optional<PlannedStop> plannedStop,
     MajorUpgrade upgrade,
     Replacement replacement,
     SyncProgress sync,
@@ -109,6 +111,7 @@ public record NodeState(
         GuardianWatch.IDLE,
         Tasks.NONE,
         AgentStop.NOT_ASKED,
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
@@ -315,7 +318,7 @@ public record NodeState(
   /** What the members are told about the pause of PgBouncer. */
   public Optional<Hold> publishedHold() {
     var extraMs = upgrade.outage().map(it -> it.limit().toMillis());
-    return clients.hold().flatMap(it -> it.published(extraMs));
+    return clients.hold().map(it -> it.published(extraMs));
   }
 
   /** Whether clients of a new primary wait for its first standby. Background work waits too. */

@@ -9,10 +9,38 @@ import java.util.Set;
  * The progress of the agent's shutdown.
  *
  * @param since the first decision after the request
- * @param mayProceed this standby has left the synchronous set, or has waited long enough
- * @param streamed the members that streamed before the request; none does once PostgreSQL is down
+ * @param mayProceed this standby has left the synchronous set, or has waited long enough; this
+ *     leader has prepared its {@link PlannedStop}
+ * @param streamed the members that streamed before the shutdown; none does once PostgreSQL is down
  */
 public record AgentStop(
     boolean asked, Optional<Duration> since, boolean mayProceed, Set<NodeId> streamed) {
   public static final AgentStop NOT_ASKED = new AgentStop(false, Optional.empty(), false, Set.of());
+
+  /** A {@code before_stop} script that hangs after a long checkpoint leaves the shutdown this. */
+  private static final Duration SHUTDOWN_AT_LEAST = Duration.ofSeconds(10);
+
+  /** For an immediate shutdown and the release of the lease. */
+  private static final Duration AFTER_SHUTDOWN = Duration.ofSeconds(15);
+
+  private static final Duration EXIT_AT_LEAST = Duration.ofSeconds(90);
+
+  /**
+   * How long after the request the shutdown of a primary becomes an immediate one, at the latest.
+   */
+  public static Duration shutdownLimit(Duration pgCtlTimeout) {
+    return PlannedStop.Cause.AGENT_STOP
+        .checkpointLimit()
+        .plus(pgCtlTimeout)
+        .plus(SHUTDOWN_AT_LEAST);
+  }
+
+  /**
+   * How long after the request the agent exits, whatever the state of PostgreSQL. With the default
+   * {@code pg_ctl_timeout} this must be less than the unit's {@code TimeoutStopSec}.
+   */
+  public static Duration exitLimit(Duration pgCtlTimeout) {
+    var limit = shutdownLimit(pgCtlTimeout).plus(AFTER_SHUTDOWN);
+    return limit.compareTo(EXIT_AT_LEAST) > 0 ? limit : EXIT_AT_LEAST;
+  }
 }

@@ -8,22 +8,23 @@ import java.util.Optional;
 /**
  * An operator's restart of PostgreSQL, until it is answered.
  *
+ * @param since the request, and later the end of the preparation
  * @param startedBefore the start time of the server that is being replaced
- * @param isHeldBack it waits for PgBouncer to be paused
+ * @param isHeldBack it waits for the preparation of a {@link PlannedStop}
  * @param failed the last operation that failed since the request
  */
 public record Restart(
     long id,
-    Duration askedAt,
+    Duration since,
     Duration until,
     Optional<Instant> startedBefore,
     boolean isHeldBack,
     Optional<Operation> failed) {
   public Restart failed(Operation operation) {
-    return new Restart(id, askedAt, until, startedBefore, isHeldBack, Optional.of(operation));
+    return new Restart(id, since, until, startedBefore, isHeldBack, Optional.of(operation));
   }
 
-  public Restart begun() {
-    return new Restart(id, askedAt, until, startedBefore, false, failed);
+  public Restart begun(Duration now) {
+    return new Restart(id, now, until, startedBefore, false, failed);
   }
 }

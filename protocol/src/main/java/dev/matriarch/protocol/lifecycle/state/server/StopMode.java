@@ -8,7 +8,7 @@ public enum StopMode {
   FAST,
   /** A fast shutdown of a primary that cannot commit, which soon becomes an immediate one. */
   FAILING,
-  /** As {@link #FAST}, but standbys that do not take the last WAL in time are disconnected. */
+  /** As {@link #FAST}, but WAL senders that do not finish in time are ended. */
   DRAINING,
   /** As {@link #DRAINING}, and reports the shutdown checkpoint as soon as it is written. */
   HAND_OVER_ONCE_WRITTEN,

@@ -1,0 +1,55 @@
+package dev.matriarch.protocol.lifecycle.state.request;
+
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The preparation for a stop of the leader's primary, until the request that needs it has ended.
+ *
+ * @param checkpointUntil when the wait for the checkpoint ends
+ * @param transactions the old ones that were last found, described for the operator
+ */
+public record PlannedStop(
+    Cause cause, Checkpoint checkpoint, Duration checkpointUntil, List<String> transactions) {
+  /** The request that needs the stop. */
+  public enum Cause {
+    /** It can be refused and has no deadline, so it need not risk a long shutdown checkpoint. */
+    SWITCHOVER(Duration.ofMinutes(5)),
+    RESTART(Duration.ofSeconds(30)),
+    UPGRADE(Duration.ofSeconds(30)),
+    AGENT_STOP(Duration.ofSeconds(30));
+
+    private final Duration checkpointLimit;
+
+    Cause(Duration checkpointLimit) {
+      this.checkpointLimit = checkpointLimit;
+    }
+
+    /** How long the checkpoint is waited for. */
+    public Duration checkpointLimit() {
+      return checkpointLimit;
+    }
+  }
+
+  /** The checkpoint that runs while clients still write. */
+  public enum Checkpoint {
+    RUNNING,
+    COMPLETED,
+    /** It has failed, or has reached its time limit. */
+    INCOMPLETE
+  }
+
+  public PlannedStop with(Checkpoint next) {
+    return new PlannedStop(cause, next, checkpointUntil, transactions);
+  }
+
+  public PlannedStop with(List<String> oldest) {
+    return new PlannedStop(cause, checkpoint, checkpointUntil, oldest);
+  }
+
+  /** Continues for another request, which waits for the checkpoint at most until {@code end}. */
+  public PlannedStop takenOver(Cause other, Duration end) {
+    var until = end.compareTo(checkpointUntil) < 0 ? end : checkpointUntil;
+    return new PlannedStop(other, checkpoint, until, transactions);
+  }
+}

@@ -3,6 +3,7 @@ package dev.matriarch.multijvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.matriarch.multijvm.cluster.ForeignData;
 import dev.matriarch.multijvm.cluster.Initialized;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Network;
@@ -10,7 +11,6 @@ import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import dev.matriarch.multijvm.store.EtcdServers;
-import dev.matriarch.multijvm.trial.ForeignData;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

@@ -2,11 +2,11 @@ package dev.matriarch.multijvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.multijvm.cluster.ForeignData;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
-import dev.matriarch.multijvm.trial.ForeignData;
 import dev.matriarch.multijvm.trial.Trial;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -153,17 +153,19 @@ final class Chaos extends ClusterProgram {
   @Option(
       names = "--sweep",
       description =
-          "cut the power of each role at each step of a failover, a switchover, a rejoin"
-              + " and a clone, and leave the host dead. Takes about 80 minutes, and resumes from"
-              + " the results in multi-jvm-tests/target/sweep; goes with --seed (default: 1),"
-              + " --minutes (default: no limit), --part, --case, --repository, --list and --again")
+          "cut the power of each role at each step of a failover, a switchover, a rejoin and a"
+              + " clone, and leave the host dead; then the aimed cases. Takes about two hours, and"
+              + " resumes from the results in multi-jvm-tests/target/sweep; goes with --seed"
+              + " (default: 1), --minutes (default: no limit), --part, --case, --repository, --list"
+              + " and --again")
   private boolean sweep;
 
   @Option(
       names = "--part",
       split = ",",
       paramLabel = "N",
-      description = "with --sweep: only these parts, 1 to " + Sweep.PARTS + ", of 10 minutes each")
+      description =
+          "with --sweep: only these parts, 1 to " + Sweep.PARTS + ", of 10 to 15 minutes each")
   private List<Integer> parts = List.of();
 
   @Option(
@@ -172,7 +174,7 @@ final class Chaos extends ClusterProgram {
       paramLabel = "NAME",
       description =
           "with --sweep: only these cases, even if they have passed:"
-              + " PROCEDURE[/STEP[/ROLE]] or aimed[/NAME]")
+              + " PROCEDURE[/STEP[/ROLE]] or GROUP[/NAME], as --list shows them")
   private List<String> cases = List.of();
 
   @Option(

@@ -27,7 +27,7 @@ public record Members(int all, int witnesses) {
    * The {@code synchronous_node_count}: as many members as can fail at once while a majority
    * remains.
    */
-  int copies() {
+  public int copies() {
     return Math.min((all - 1) / 2, data() - 1);
   }
 

@@ -13,10 +13,12 @@ import java.util.Set;
  *
  * @param store the ID of this file
  * @param voters the voters in its cluster record
+ * @param changesVoters whether an election still needs a majority of the previous voters too
  * @param fenced whether the node has promised not to receive WAL
  * @param synchronous the members of the synchronous set in its record, including the leader
  */
-public record VoterFile(String store, JsonNode voters, boolean fenced, Set<String> synchronous) {
+public record VoterFile(
+    String store, JsonNode voters, boolean changesVoters, boolean fenced, Set<String> synchronous) {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** Empty if there is none, or no record in it yet. */
@@ -30,6 +32,7 @@ public record VoterFile(String store, JsonNode voters, boolean fenced, Set<Strin
               new VoterFile(
                   state.path("store").asText(),
                   voters,
+                  !state.at("/accepted/record/outgoing").isEmpty(),
                   state.required("fenced").asBoolean(),
                   Set.copyOf(state.at("/accepted/record/sync/members").findValuesAsText("node"))))
           : Optional.empty();
@@ -39,7 +42,7 @@ public record VoterFile(String store, JsonNode voters, boolean fenced, Set<Strin
   }
 
   /** Whether the record lists this node as a voter with this voter state ID. */
-  boolean counts(String node, String itsStore) {
+  public boolean counts(String node, String itsStore) {
     return voters.path(node).asText().equals(itsStore);
   }
 }

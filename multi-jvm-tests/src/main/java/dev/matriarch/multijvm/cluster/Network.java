@@ -292,6 +292,22 @@ public final class Network implements AutoCloseable {
     nft(to, "delete element inet cuts from { %s }".formatted(host(from)));
   }
 
+  /** Silently drops the packets that other hosts send to a TCP port of a node. */
+  public void closePort(int node, int port) {
+    nft(
+        node,
+        """
+        table inet ports {
+          chain arriving { type filter hook input priority 0; iifname "eth0" tcp dport %d drop; }
+        }
+        """
+            .formatted(port));
+  }
+
+  public void openPorts(int node) {
+    nft(node, "delete table inet ports");
+  }
+
   /**
    * Drops 30% of the packets in one direction between two nodes.
    *

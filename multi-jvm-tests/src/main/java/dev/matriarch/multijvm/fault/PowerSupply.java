@@ -45,7 +45,7 @@ public final class PowerSupply {
     host(node).kill();
     lastLook.run();
     if (dropsUnsynced) {
-      disks.get(cluster.number(node) - 1).dropUnsynced();
+      disks.get(cluster.nodes().indexOf(node)).dropUnsynced();
     }
   }
 

@@ -1,6 +1,8 @@
 package dev.matriarch.multijvm.sweep;
 
+import dev.matriarch.multijvm.chaos.Members;
 import dev.matriarch.multijvm.cluster.Mode;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -9,6 +11,7 @@ import java.util.stream.Stream;
  * One power cut, and its circumstances.
  *
  * @param fillMb how much of the current WAL segment is written before the procedure
+ * @param limitation allows the cluster to have no primary until the dead host returns
  */
 record Case(
     String name,
@@ -18,14 +21,32 @@ record Case(
     Mode mode,
     Load load,
     int fillMb,
-    Set<Condition> conditions) {
+    Set<Condition> conditions,
+    Optional<Limitation> limitation) {
   Case {
     conditions = Set.copyOf(conditions);
   }
 
+  Case(
+      String name,
+      Procedure procedure,
+      Step step,
+      Role victim,
+      Mode mode,
+      Load load,
+      int fillMb,
+      Set<Condition> conditions) {
+    this(name, procedure, step, victim, mode, load, fillMb, conditions, Optional.empty());
+  }
+
+  Case limitedBy(Limitation stated) {
+    return new Case(
+        name, procedure, step, victim, mode, load, fillMb, conditions, Optional.of(stated));
+  }
+
   Case without(Condition condition) {
     var others = conditions.stream().filter(it -> it != condition).collect(Collectors.toSet());
-    return new Case(name, procedure, step, victim, mode, load, fillMb, others);
+    return new Case(name, procedure, step, victim, mode, load, fillMb, others, limitation);
   }
 
   boolean has(Condition condition) {
@@ -34,7 +55,29 @@ record Case(
 
   /** Cases with the same value can share a cluster. */
   String clusterKind() {
-    return (has(Condition.ETCD) ? "etcd" : "built-in") + (has(Condition.ARCHIVE) ? "-archive" : "");
+    return (has(Condition.ETCD) ? "etcd" : "built-in")
+        + (has(Condition.ARCHIVE) ? "-archive" : "")
+        + (procedure.needsBackup() ? "-backup" : "")
+        + (has(Condition.FIVE_MEMBERS) ? "-five" : "")
+        + (has(Condition.WITNESS) ? "-witness" : "");
+  }
+
+  Members members() {
+    return new Members(has(Condition.FIVE_MEMBERS) ? 5 : 3, has(Condition.WITNESS) ? 1 : 0);
+  }
+
+  boolean hasLaggingMember() {
+    return has(Condition.LAGGING_STANDBY) || has(Condition.LAGGING_CANDIDATE);
+  }
+
+  /** Whether all standbys have the same WAL, and only the leader fails until the election ends. */
+  boolean isSettledFailover() {
+    return procedure == Procedure.FAILOVER
+        && load == Load.IDLE
+        && !hasLaggingMember()
+        && !has(Condition.SLOW_REPLAY)
+        && !has(Condition.COPIED_STANDBY)
+        && (victim == Role.OLD_PRIMARY || step.compareTo(Step.ELECTED) >= 0);
   }
 
   String stepName() {

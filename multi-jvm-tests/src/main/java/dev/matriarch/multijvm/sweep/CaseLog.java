@@ -19,6 +19,7 @@ final class CaseLog {
   record Line(JvmNode node, String text) {}
 
   private final List<Source> sources = new ArrayList<>();
+  private final List<Line> inOrder = new ArrayList<>();
   private final List<MergedLog.Line> actions = new ArrayList<>();
 
   CaseLog(TestCluster cluster) {
@@ -41,7 +42,23 @@ final class CaseLog {
         added.add(new Line(source.node(), text));
       }
     }
+    inOrder.addAll(added);
     return added;
+  }
+
+  /** The number of lines so far, for {@link #showing}. */
+  synchronized int mark() {
+    read();
+    return inOrder.size();
+  }
+
+  /**
+   * The members that have logged a step since a mark, in the order of the calls of {@link #read}.
+   */
+  synchronized List<JvmNode> showing(Step step, int mark) {
+    read();
+    var sign = ((Sign.Logged) step.sign()).line().asPredicate();
+    return inOrder.stream().skip(mark).filter(it -> sign.test(it.text())).map(Line::node).toList();
   }
 
   /** A server panics if its WAL is damaged, even when a restart hides the damage. */
@@ -55,10 +72,7 @@ final class CaseLog {
 
   private synchronized Optional<Line> first(String part) {
     read();
-    return sources.stream()
-        .flatMap(it -> it.lines().stream().map(text -> new Line(it.node(), text)))
-        .filter(it -> it.text().contains(part))
-        .findFirst();
+    return inOrder.stream().filter(it -> it.text().contains(part)).findFirst();
   }
 
   synchronized void note(String action) {

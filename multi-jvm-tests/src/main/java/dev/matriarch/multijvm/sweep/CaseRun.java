@@ -2,6 +2,7 @@ package dev.matriarch.multijvm.sweep;
 
 import dev.matriarch.multijvm.chaos.Bounds;
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.SlowReplay;
 import dev.matriarch.multijvm.os.Await;
@@ -12,13 +13,12 @@ import dev.matriarch.testkit.WriteLog;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Runs one case, and checks the cluster first without the dead host and then with it. */
 final class CaseRun {
@@ -30,6 +30,9 @@ final class CaseRun {
 
   /** The step counts as missed once the running members have been healthy for this long. */
   private static final Duration QUIET = LEASE.plusSeconds(4);
+
+  /** A member that must not be promoted gets the time to do so anyway. */
+  private static final Duration EXCUSED_AFTER = LEASE.multipliedBy(2);
 
   /** Links and replay stay slow for the election that follows the cut. */
   private static final Duration SLOW_AFTER_CUT = Duration.ofSeconds(6);
@@ -43,16 +46,22 @@ final class CaseRun {
   private final TestCluster cluster;
   private final Case plan;
   private final CaseLog log;
+  private final Operator operator;
   private final Staging staging;
   private final List<String> details = new ArrayList<>();
   private Optional<SlowReplay> slowReplay = Optional.empty();
+  private Optional<JvmNode> forecast = Optional.empty();
+
+  /** The length of the log when the procedure began. */
+  private int beginning;
 
   CaseRun(SweptCluster swept, Case plan) {
     this.swept = swept;
     this.cluster = swept.members();
     this.plan = plan;
     log = new CaseLog(cluster);
-    staging = new Staging(swept, plan, log);
+    operator = new Operator(cluster, log);
+    staging = new Staging(swept, plan, log, operator);
   }
 
   /** Unless the case fails, the cluster is whole afterwards. */
@@ -75,34 +84,41 @@ final class CaseRun {
       }
     } finally {
       endSlowReplay();
+      operator.close();
       report.text("merged.log", log.merged());
     }
     return new Result(plan.name(), status, since(begun).toSeconds(), String.join("; ", details));
   }
 
-  private Result.Status perform() {
+  /** Returns the timeline of the whole cluster. */
+  private int start() {
     cluster.startAll();
     await("the cluster is not whole before the case", Bounds.RECOVERY, swept::missing);
     swept.prepareRepository();
-    swept.setMode(plan.mode());
+    swept.configure(plan);
     await("the mode has not changed", Bounds.RECOVERY, swept::missing);
-    var timeline = cluster.timeline();
+    return cluster.timeline();
+  }
+
+  private Result.Status perform() {
+    var timeline = plan.procedure() == Procedure.ADOPTION ? 1 : start();
+    swept.hasPerformed(plan.procedure());
     var cast = staging.cast();
-    try (var clients = new Clients(cluster, plan, cast.primary())) {
+    try (var clients = new Clients(cluster, plan, staging.firstPrimary(cast))) {
       var strike = strike(cast, timeline, clients);
       var cut = System.nanoTime();
-      var mayClone = log.hasBegunCopy();
+      var mayClone = log.hasBegunCopy() || plan.procedure() == Procedure.CUTOVER;
       details.add(
           strike
               .map(it -> "cut %s within %d ms".formatted(it.victims(), it.delay().toMillis()))
               .orElse("the step was not seen"));
       dead().forEach(staging::settle);
-      // Of three members, only one can stay dead.
-      var staysDead =
-          strike.map(StepWatch.Strike::victims).filter(it -> it.size() == 1).orElse(List.of());
+      var staysDead = strike.map(this::staysDead).orElse(List.of());
       dead().stream().filter(it -> !staysDead.contains(it)).forEach(this::powerOn);
       clients.afterStrike();
-      var hasPrimary = checkSurvivors(clients.rows(), cut);
+      staging.afterStrike(cast);
+      var hasPrimary = checkSurvivors(cast, clients.rows(), cut);
+      forecast.ifPresent(this::requireWinner);
       if (hasPrimary) {
         dead().forEach(swept::outrun);
       }
@@ -130,13 +146,30 @@ final class CaseRun {
     }
   }
 
+  /** As many hosts as leave a majority, the victim first. If all were cut, all return. */
+  private List<JvmNode> staysDead(StepWatch.Strike strike) {
+    if (strike.victims().size() > 1) {
+      return List.of();
+    }
+    return Stream.concat(strike.victims().stream(), dead().stream())
+        .distinct()
+        .limit((cluster.nodes().size() - 1) / 2)
+        .toList();
+  }
+
   private Optional<StepWatch.Strike> strike(Cast cast, int timeline, Clients clients) {
     clients.fillSegment();
     if (plan.has(Condition.SLOW_REPLAY)) {
       slowReplay = Optional.of(new SlowReplay(cast.standby()));
     }
     staging.setUpLinks(cast);
+    staging.prepare(cast, clients);
     clients.beforeProcedure();
+    if (plan.isSettledFailover()) {
+      forecast = Optional.of(new Forecast(cluster, cast.primary()).awaitSuccessor());
+      log.note("the forecast names " + forecast.get());
+    }
+    beginning = log.mark();
     var watch = new StepWatch(plan, cast, timeline, log, clients.rows(), swept.power());
     try (watch) {
       staging.begin(cast);
@@ -164,60 +197,111 @@ final class CaseRun {
     return cluster
         .primary(living)
         .flatMap(TestCluster::view)
-        .filter(it -> it.isHealthy(living.size(), 0))
+        .filter(it -> it.isHealthy(living.size(), living.size() - swept.livingWithData().size()))
         .isPresent();
   }
 
   /** Returns whether there is a primary. It must have all rows, and acknowledge new ones. */
-  private boolean checkSurvivors(WriteLog rows, long cut) {
-    // Until a lease has expired, the survivors may not have reacted to the loss.
-    var noticed = cut + LEASE.toNanos();
-    BooleanSupplier commits = () -> rows.firstSince(noticed, _ -> true).isPresent();
+  private boolean checkSurvivors(Cast cast, WriteLog rows, long cut) {
+    var excuses = new ArrayList<String>();
     await(
-        dead().isEmpty()
-            ? "no primary with all hosts back"
-            : "no primary without " + dead().getFirst(),
+        dead().isEmpty() ? "no primary with all hosts back" : "no primary without " + dead(),
         WRITABLE,
         () -> {
+          log.read();
           if (since(cut).compareTo(SLOW_AFTER_CUT) > 0) {
             endSlowReplay();
             swept.unthrottle();
           }
-          // A member that must not be promoted gets the time to do so anyway.
-          var isExcused = since(cut).compareTo(QUIET) > 0 && needsDeadHost();
-          return Optional.of("a commit is acknowledged")
-              .filter(_ -> !commits.getAsBoolean() && !isExcused);
+          if (isServed(rows, cut)) {
+            return Optional.empty();
+          }
+          if (dead().isEmpty() || since(cut).compareTo(EXCUSED_AFTER) < 0) {
+            return Optional.of("a commit is acknowledged");
+          }
+          var outage = outage(cast, rows);
+          outage.excuse().ifPresent(excuses::add);
+          return excuses.isEmpty()
+              ? Optional.of("a commit is acknowledged; " + outage)
+              : Optional.empty();
         });
-    var commit = rows.firstSince(cut, it -> it.begun() > cut).filter(_ -> commits.getAsBoolean());
-    if (commit.isEmpty()) {
-      details.add(
-          "no promotable survivor in the synchronous set " + Set.copyOf(swept.synchronousSets()));
+    if (!excuses.isEmpty()) {
+      details.addAll(excuses);
       return false;
     }
+    var primary = cluster.awaitPrimary(swept.living(), TestCluster.TIMEOUT);
     details.add(
-        "%s commits after %s s"
-            .formatted(
-                commit.get().node(),
-                RoundReport.seconds(Duration.ofNanos(commit.get().acknowledged() - cut))));
+        rows.firstSince(cut, it -> it.begun() > cut)
+            .map(it ->
+                "%s commits after %s s"
+                    .formatted(
+                        it.node(), RoundReport.seconds(Duration.ofNanos(it.acknowledged() - cut))))
+            .orElse(primary + " is the primary, and strict mode blocks its commits"));
     log.note(details.getLast());
-    requireRows(rows, cluster.awaitPrimary(swept.living(), TestCluster.TIMEOUT));
+    requireRows(rows, primary);
     return true;
   }
 
-  private boolean needsDeadHost() {
-    var candidates =
-        swept.living().stream().filter(swept::mayBePromoted).map(JvmNode::name).toList();
-    return !dead().isEmpty()
-        && swept.synchronousSets().stream()
-            .anyMatch(it -> !it.isEmpty() && Collections.disjoint(it, candidates));
+  /** Whether a client on another host commits or, where strict mode forbids that, has a primary. */
+  private boolean isServed(WriteLog rows, long cut) {
+    // Until a lease has expired, the survivors may not have reacted to the loss.
+    var noticed = cut + LEASE.toNanos();
+    if (plan.mode() != Mode.STRICT || swept.livingWithData().size() > plan.members().copies()) {
+      return rows.firstSince(noticed, _ -> true).isPresent();
+    }
+    return System.nanoTime() > noticed
+        && cluster
+            .primary(swept.living())
+            .flatMap(it -> it.tryQuery("SELECT 1 WHERE NOT pg_is_in_recovery()"))
+            .isPresent();
+  }
+
+  private Outage outage(Cast cast, WriteLog rows) {
+    var survivors = swept.livingWithData().stream().map(it -> survivor(it, cast, rows)).toList();
+    return new Outage(
+        survivors, Set.copyOf(swept.synchronousSets()), plan.mode(), plan.limitation());
+  }
+
+  private Outage.Survivor survivor(JvmNode node, Cast cast, WriteLog rows) {
+    // A switchover leaves nothing to repair.
+    var needsRepair =
+        switch (plan.procedure()) {
+          case SWITCHOVER -> false;
+          case FAILOVER, FORCED_FAILOVER -> node.equals(cast.primary());
+          case REJOIN, CLONE, EARLY_REJOIN, DELTA, REPLACEMENT -> node.equals(cast.subject());
+          case ADOPTION, CUTOVER -> !node.equals(cast.primary());
+        };
+    var awaitsRepair =
+        needsRepair
+            && !(log.showing(Step.STREAMING, beginning).contains(node)
+                && node.tryQuery("SELECT 1").isPresent());
+    boolean hasAll;
+    try {
+      hasAll = rows.lostOn(node.target()).keys().isEmpty();
+    } catch (IllegalStateException unreadable) {
+      // A server that is down is no excuse by itself.
+      hasAll = !awaitsRepair || rows.acknowledgements().all().getLast().node().equals(node.name());
+    }
+    return new Outage.Survivor(node.name(), swept.mayBePromoted(node), awaitsRepair, hasAll);
+  }
+
+  private void requireWinner(JvmNode named) {
+    var winners = log.showing(Step.ELECTED, beginning);
+    if (winners.isEmpty() || !winners.getFirst().equals(named)) {
+      throw new AssertionError(
+          "the forecast named %s, but the winners were %s".formatted(named, winners));
+    }
+    details.add("%s won as forecast".formatted(named));
   }
 
   private void checkReturn(Clients clients) {
     clients.endTransactions();
     endSlowReplay();
     swept.unthrottle();
+    operator.undoMistakes();
     dead().forEach(this::powerOn);
     await("the cluster is not whole with all hosts back", Bounds.RECOVERY, swept::missing);
+    operator.endRestore();
     var whole = System.nanoTime();
     var rows = clients.rows();
     await(
@@ -228,8 +312,10 @@ final class CaseRun {
                 .filter(_ -> rows.firstSince(whole, _ -> true).isEmpty()));
     clients.stop();
     var acknowledged = rows.acknowledgements();
-    var last = "SELECT id FROM trial WHERE id = " + acknowledged.all().getLast().id();
-    for (var node : cluster.nodes()) {
+    var last =
+        "SELECT id FROM %s WHERE id = %d"
+            .formatted(clients.table(), acknowledged.all().getLast().id());
+    for (var node : cluster.dataNodes()) {
       await(
           node + " has not caught up",
           Bounds.REPLAY,

@@ -13,9 +13,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** The clients of one case, and the rows that were acknowledged to them. */
 final class Clients implements AutoCloseable {
+  private static final AtomicInteger TABLES = new AtomicInteger();
   private static final int ROWS_PER_MB = 10;
   private static final long SEGMENT_BYTES = 16 << 20;
   private static final Duration RETRY = Duration.ofMillis(200);
@@ -38,6 +40,7 @@ final class Clients implements AutoCloseable {
   private final TestCluster cluster;
   private final Case plan;
   private final JvmNode primary;
+  private final String table;
   private final WriteLog rows;
   private final List<Runnable> ends = new ArrayList<>();
   private Optional<Worker> largeWrites = Optional.empty();
@@ -48,7 +51,9 @@ final class Clients implements AutoCloseable {
     this.cluster = cluster;
     this.plan = plan;
     this.primary = primary;
-    rows = WriteLog.create(patient(primary));
+    // A member that is behind must not show the rows of an earlier case.
+    table = "trial_" + TABLES.incrementAndGet();
+    rows = WriteLog.create(patient(primary), table, _ -> {});
     execute(primary, "DROP TABLE IF EXISTS bulk; CREATE TABLE bulk (filler text)");
     if (plan.has(Condition.CHECKPOINT)) {
       checkpoint();
@@ -60,21 +65,30 @@ final class Clients implements AutoCloseable {
     return rows;
   }
 
+  String table() {
+    return table;
+  }
+
   private static String message(int bytes) {
     return "SELECT pg_logical_emit_message(false, 'sweep', repeat('x', %d))".formatted(bytes);
   }
 
   /** Spreads acknowledged rows over the segment, so that the loss of any part of it shows. */
   void fillSegment() {
+    commit(plan.fillMb());
+    awaitStandbys("flush_lsn >= '%s'".formatted(flushed()));
+  }
+
+  /** Writes this much WAL on the first primary, with acknowledged rows throughout. */
+  void commit(int megabytes) {
     try (var link = patient(primary).connect()) {
-      for (var row = 0; row < plan.fillMb() * ROWS_PER_MB; row++) {
+      for (var row = 0; row < megabytes * ROWS_PER_MB; row++) {
         link.ask(message((1 << 20) / ROWS_PER_MB));
         rows.write(link, "fill");
       }
     } catch (SQLException e) {
       throw failed(primary, e);
     }
-    awaitStandbys("flush_lsn >= '%s'".formatted(flushed()));
   }
 
   /** Returns when the load is under way. */
@@ -112,7 +126,7 @@ final class Clients implements AutoCloseable {
 
   private void startCommits() {
     if (writer.isEmpty()) {
-      var targets = cluster.nodes().stream().map(cluster::fromClients).toList();
+      var targets = cluster.dataNodes().stream().map(cluster::fromClients).toList();
       writer = Optional.of(RowWriter.searching(targets, WRITER, rows));
     }
   }
@@ -124,8 +138,8 @@ final class Clients implements AutoCloseable {
 
   private void writeLarge(Worker self) {
     var left = LARGE_WRITES;
-    for (var turn = cluster.nodes().indexOf(primary); left > 0 && !self.isStopped(); turn++) {
-      var node = cluster.nodes().get(turn % cluster.nodes().size());
+    for (var turn = cluster.dataNodes().indexOf(primary); left > 0 && !self.isStopped(); turn++) {
+      var node = cluster.dataNodes().get(turn % cluster.dataNodes().size());
       try (var link = cluster.fromClients(node).connect();
           var statement = link.connection().createStatement()) {
         self.uses(link);
@@ -181,15 +195,19 @@ final class Clients implements AutoCloseable {
   private void checkpoint() {
     execute(primary, "CHECKPOINT");
     var replayed = "SELECT 1 WHERE pg_last_wal_replay_lsn() >= '%s'".formatted(flushed());
-    for (var standby : cluster.others(primary)) {
-      if (standby.isAgentAlive()) {
-        Await.until(
-            "replay on " + standby,
-            TestCluster.TIMEOUT,
-            () -> standby.tryQuery(replayed).isPresent());
-        execute(standby, "CHECKPOINT");
-      }
+    for (var standby : runningStandbys()) {
+      Await.until(
+          "replay on " + standby,
+          TestCluster.TIMEOUT,
+          () -> standby.tryQuery(replayed).isPresent());
+      execute(standby, "CHECKPOINT");
     }
+  }
+
+  private List<JvmNode> runningStandbys() {
+    return cluster.others(primary).stream()
+        .filter(it -> !it.isWitness() && it.isAgentAlive())
+        .toList();
   }
 
   private String flushed() {
@@ -197,7 +215,7 @@ final class Clients implements AutoCloseable {
   }
 
   private void awaitStandbys(String condition) {
-    var running = cluster.others(primary).stream().filter(JvmNode::isAgentAlive).count();
+    var running = runningStandbys().size();
     var query =
         "SELECT 1 FROM pg_stat_replication WHERE %s HAVING count(*) >= %d"
             .formatted(condition, running);

@@ -5,7 +5,7 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** A circumstance that the seed adds to some of the cases. */
+/** A circumstance of a case. The seed adds it to a percentage of the cases that are not aimed. */
 enum Condition implements Choice {
   /** The lease is in etcd. */
   ETCD(25),
@@ -26,7 +26,21 @@ enum Condition implements Choice {
   /** A failover begins with a killed postmaster instead of a power loss. */
   POSTMASTER_KILLED(40),
   /** A power loss drops the pages that were not synced, including those of the voter state. */
-  UNSYNCED_LOST(40);
+  UNSYNCED_LOST(40),
+  /** Commits wait for two of four standbys. */
+  FIVE_MEMBERS(0),
+  /** The third member is a witness. */
+  WITNESS(0),
+  /** The standby lacks acknowledged rows, and is catching up over a slow link. */
+  LAGGING_STANDBY(0),
+  /** The same for the member that is to be promoted. */
+  LAGGING_CANDIDATE(0),
+  /** No other host can connect to the standby that would otherwise be promoted. */
+  UNREACHABLE_STANDBY(0),
+  /** A copy of one standby runs beside it, and the other standby is down for the last commits. */
+  COPIED_STANDBY(0),
+  /** A standby was started by hand as a primary, on timeline 1, and has written WAL. */
+  RAN_AS_PRIMARY(0);
 
   private final int percent;
 
@@ -36,7 +50,11 @@ enum Condition implements Choice {
 
   static Set<Condition> draw(SplittableRandom random) {
     var drawn = EnumSet.allOf(Condition.class);
-    drawn.removeIf(it -> random.nextInt(100) >= it.percent);
+    drawn.removeIf(it -> !it.isDrawn() || random.nextInt(100) >= it.percent);
     return drawn;
+  }
+
+  boolean isDrawn() {
+    return percent > 0;
   }
 }

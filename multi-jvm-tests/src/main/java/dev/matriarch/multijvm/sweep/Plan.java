@@ -3,57 +3,18 @@ package dev.matriarch.multijvm.sweep;
 import dev.matriarch.multijvm.cluster.Mode;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /** The cases of a sweep. All seeds have the same names and parts, under other circumstances. */
 record Plan(long seed, RepositoryState repository) {
   /** Odd, so that each part gets all four roles. */
-  static final int PARTS = 9;
+  private static final int DRAWN_PARTS = 9;
+
+  static final int PARTS = DRAWN_PARTS + 2;
 
   private static final List<Load> LOADS = List.of(Load.values());
   private static final List<Mode> MODES = List.of(Mode.QUORUM, Mode.QUORUM, Mode.STRICT, Mode.ON);
-
-  /** Cases that once lost commits or left no primary. No seed changes them. */
-  private static final List<Case> AIMED =
-      List.of(
-          new Case(
-              "aimed/unfinished-segment",
-              Procedure.SWITCHOVER,
-              Step.FIRST_BYTES,
-              Role.NEW_PRIMARY,
-              Mode.QUORUM,
-              Load.IDLE,
-              12,
-              Set.of(Condition.SLOW_LINK, Condition.CHECKPOINT)),
-          new Case(
-              "aimed/replay-backlog",
-              Procedure.FAILOVER,
-              Step.PRIMARY_FAILED,
-              Role.OLD_PRIMARY,
-              Mode.QUORUM,
-              Load.BULK,
-              14,
-              Set.of(Condition.SLOW_REPLAY, Condition.NOFAILOVER)),
-          new Case(
-              "aimed/split-record",
-              Procedure.FAILOVER,
-              Step.FIRST_COMMIT,
-              Role.NEW_PRIMARY,
-              Mode.STRICT,
-              Load.SPLIT_RECORD,
-              12,
-              Set.of(Condition.SLOW_LINK, Condition.CHECKPOINT)),
-          new Case(
-              "aimed/overflowed-snapshot",
-              Procedure.FAILOVER,
-              Step.PRIMARY_FAILED,
-              Role.ALL,
-              Mode.QUORUM,
-              Load.SUBTRANSACTIONS,
-              1,
-              Set.of()));
 
   Plan(long seed) {
     this(seed, RepositoryState.NONE);
@@ -63,14 +24,24 @@ record Plan(long seed, RepositoryState repository) {
     return IntStream.rangeClosed(1, PARTS).mapToObj(this::part).flatMap(List::stream).toList();
   }
 
-  /** A cross-section of the procedures, counted from 1. The first also has the aimed cases. */
+  /** Counted from 1. The last two have only aimed cases, which bring their own repository. */
   List<Case> part(int number) {
-    var part = new ArrayList<Case>(number == 1 ? AIMED : List.of());
+    if (number <= DRAWN_PARTS) {
+      return crossSection(number);
+    }
+    if (repository != RepositoryState.NONE) {
+      return List.of();
+    }
+    return number == PARTS ? AimedCases.OTHER_CLUSTERS : AimedCases.OPERATIONS;
+  }
+
+  private List<Case> crossSection(int number) {
+    var part = new ArrayList<Case>(number == 1 ? AimedCases.REGRESSIONS : List.of());
     var index = 0;
     for (var procedure : Procedure.values()) {
       for (var step : procedure.steps()) {
         for (var victim : procedure.roles()) {
-          if (index++ % PARTS == PARTS - number) {
+          if (index++ % DRAWN_PARTS == DRAWN_PARTS - number) {
             part.add(draw(procedure, step, victim));
           }
         }

@@ -14,7 +14,7 @@ record Result(String name, Status status, long seconds, String detail) {
     PASSED,
     /** Passed, but a data directory was replaced. */
     CLONED,
-    /** Passed, but no primary was guaranteed until the dead host returned. */
+    /** Passed, but there was no primary until the dead host returned, as {@link Outage} allows. */
     WAITED,
     /** No check failed, but the step was not seen, or the cut came too late. */
     MISSED,

@@ -7,11 +7,12 @@ enum Role implements Choice {
   OLD_PRIMARY,
   /** The winner of the election; before that, the member that is expected to win. */
   NEW_PRIMARY,
-  /** The source of a rejoin or a clone. */
+  /** The source of a rejoin or a clone, also the member that is adopted or restores the data. */
   PRIMARY,
   /** The member that rejoins or is cloned. */
   JOINER,
-  /** The third member. */
+  /** A member with data and no other part. */
   STANDBY,
+  WITNESS,
   ALL
 }

@@ -10,6 +10,9 @@ sealed interface Sign {
   /** A path in the data directory. */
   record Created(String path) implements Sign {}
 
+  /** A path that the data directory no longer has. */
+  record Removed(String path) implements Sign {}
+
   /** The signs without a parameter. */
   enum State implements Sign {
     /** The procedure has been set off. */
@@ -20,6 +23,8 @@ sealed interface Sign {
     HISTORY_FILE,
     /** A segment of a new timeline has its first bytes. */
     SEGMENT_BEGUN,
+    /** The member's record counts the joiner's vote, and no longer that of its former host. */
+    JOINER_VOTES,
     /** The member has acknowledged a row. */
     COMMITTED
   }

@@ -19,34 +19,53 @@ final class Staging {
   /** Less than the bulk load writes. */
   private static final int LAGGING_MEGABITS = 24;
 
+  /** With these, a lagging member needs 30 s to catch up. */
+  private static final int BACKLOG_MB = 60;
+
+  private static final int BACKLOG_MEGABITS = 16;
+
   private final SweptCluster swept;
   private final TestCluster cluster;
   private final Case plan;
   private final CaseLog log;
+  private final Operator operator;
 
-  Staging(SweptCluster swept, Case plan, CaseLog log) {
+  Staging(SweptCluster swept, Case plan, CaseLog log, Operator operator) {
     this.swept = swept;
     this.cluster = swept.members();
     this.plan = plan;
     this.log = log;
+    this.operator = operator;
   }
 
   /** Assigns the roles and tags. A member that will rejoin or be cloned is down afterwards. */
   Cast cast() {
+    if (plan.procedure() == Procedure.ADOPTION) {
+      // The last by name, which would not bootstrap if all were empty.
+      var adopted = cluster.nodes().getLast();
+      operator.startServerToAdopt(adopted);
+      return Cast.of(cluster, adopted, cluster.nodes().getFirst());
+    }
     var leader = cluster.leader();
     // In mode "on", only the synchronous standby can be promoted.
     var next =
         cluster.withRole(leader, "sync_standby").stream()
             .findFirst()
             .orElseGet(() -> cluster.others(leader).getFirst());
-    var cast = new Cast(leader, next, third(leader, next));
+    var cast = Cast.of(cluster, leader, next);
     tag(cast);
     return switch (plan.procedure()) {
-      case FAILOVER, SWITCHOVER -> cast;
+      case FAILOVER, SWITCHOVER, FORCED_FAILOVER, ADOPTION, DELTA, CUTOVER -> cast;
+      case EARLY_REJOIN -> Cast.of(cluster, next, leader);
+      case REPLACEMENT -> {
+        takeDown(next);
+        operator.replace(next, leader);
+        yield cast;
+      }
       case REJOIN -> {
         diverge(leader);
         var successor = takeDown(leader);
-        yield new Cast(successor, leader, third(successor, leader));
+        yield Cast.of(cluster, successor, leader);
       }
       case CLONE -> {
         takeDown(next);
@@ -57,8 +76,9 @@ final class Staging {
     };
   }
 
-  private JvmNode third(JvmNode one, JvmNode other) {
-    return cluster.others(one).stream().filter(it -> !it.equals(other)).findFirst().orElseThrow();
+  /** The primary on which the clients begin. */
+  JvmNode firstPrimary(Cast cast) {
+    return plan.procedure() == Procedure.EARLY_REJOIN ? cast.subject() : cast.primary();
   }
 
   private void tag(Cast cast) {
@@ -66,11 +86,11 @@ final class Staging {
     swept.setTags(
         cast.subject(),
         plan.has(Condition.FAILOVER_PRIORITY) ? Map.of("failover_priority", "2") : Map.of());
-    swept.setTags(
-        cast.standby(),
+    var tags =
         Stream.of(Condition.NOFAILOVER, Condition.CLONEFROM)
             .filter(plan::has)
-            .collect(Collectors.toMap(Condition::option, _ -> "true")));
+            .collect(Collectors.toMap(Condition::option, _ -> "true"));
+    cast.in(Role.STANDBY).forEach(it -> swept.setTags(it, tags));
   }
 
   private static void diverge(JvmNode leader) {
@@ -84,11 +104,15 @@ final class Staging {
   private JvmNode takeDown(JvmNode node) {
     cutPower(node);
     settle(node);
-    var others = cluster.others(node).stream().map(JvmNode::name).collect(Collectors.toSet());
+    var others = swept.livingWithData().stream().map(JvmNode::name).collect(Collectors.toSet());
     Await.until(
         "a synchronous set without " + node,
         Bounds.RECOVERY,
         () -> Set.copyOf(swept.synchronousSets()).equals(Set.of(others)));
+    return awaitPromotion();
+  }
+
+  private JvmNode awaitPromotion() {
     var primary = cluster.awaitPrimary(swept.living(), TestCluster.TIMEOUT);
     Await.until(
         "the promotion of " + primary,
@@ -109,7 +133,7 @@ final class Staging {
   }
 
   void setUpLinks(Cast cast) {
-    if (!plan.procedure().changesPrimary()) {
+    if (!swept.power().isOn(cast.subject())) {
       swept.boot(cast.subject());
     }
     if (plan.has(Condition.SLOW_LINK)) {
@@ -120,11 +144,58 @@ final class Staging {
     }
   }
 
+  /** Brings about the conditions that concern the last rows before the procedure. */
+  void prepare(Cast cast, Clients clients) {
+    if (plan.procedure() == Procedure.FORCED_FAILOVER) {
+      operator.pause(cast.primary());
+    }
+    if (plan.procedure() == Procedure.CUTOVER) {
+      operator.restore(cast.primary());
+    }
+    if (plan.hasLaggingMember()) {
+      leaveBehind(
+          plan.has(Condition.LAGGING_STANDBY) ? cast.standby() : cast.subject(), cast, clients);
+    }
+    if (plan.has(Condition.RAN_AS_PRIMARY)) {
+      operator.runAsPrimary(cast.subject());
+      Await.until(
+          "a whole cluster", Bounds.RECOVERY, () -> swept.missing().isEmpty(), cluster::state);
+      clients.commit(1);
+    }
+    if (plan.has(Condition.COPIED_STANDBY)) {
+      operator.startCopy(cast.subject());
+      cluster.awaitQuorum(cast.primary(), 2);
+      cutPower(cast.standby());
+      settle(cast.standby());
+      clients.commit(1);
+    }
+    if (plan.has(Condition.UNREACHABLE_STANDBY)) {
+      var forecast = new Forecast(cluster, cast.primary());
+      var favorite = forecast.awaitSuccessor();
+      operator.closePort(favorite);
+      forecast.awaitOtherThan(favorite);
+    }
+  }
+
+  private void leaveBehind(JvmNode node, Cast cast, Clients clients) {
+    swept.throttle(node, BACKLOG_MEGABITS);
+    clients.commit(BACKLOG_MB);
+    var end = firstPrimary(cast).query("SELECT pg_current_wal_flush_lsn()").getFirst();
+    var lag =
+        node.query("SELECT ('%s' - pg_last_wal_receive_lsn())::bigint >> 20".formatted(end))
+            .getFirst();
+    log.note("%s lags by %s MB".formatted(node, lag));
+    if (Integer.parseInt(lag) < BACKLOG_MB / 4) {
+      throw new IllegalStateException(
+          "could not leave %s behind: it lags by only %s MB".formatted(node, lag));
+    }
+  }
+
   /** Does not wait for the procedure. */
   void begin(Cast cast) {
     log.note("the %s begins: %s".formatted(plan.procedure().option(), cast));
     switch (plan.procedure()) {
-      case FAILOVER -> {
+      case FAILOVER, FORCED_FAILOVER -> {
         if (plan.has(Condition.POSTMASTER_KILLED)) {
           cast.primary().killPostmaster();
         } else {
@@ -132,7 +203,40 @@ final class Staging {
         }
       }
       case SWITCHOVER -> Thread.ofPlatform().daemon().start(() -> switchOver(cast));
-      case REJOIN, CLONE -> cast.subject().start();
+      case REJOIN, CLONE, REPLACEMENT -> cast.subject().start();
+      case EARLY_REJOIN -> rejoinEarly(cast);
+      case ADOPTION -> cluster.startAll();
+      case DELTA -> operator.reinitializeInPlace(cast.subject(), cast.standby());
+      case CUTOVER -> operator.replaceData(cast.primary());
+    }
+  }
+
+  private void rejoinEarly(Cast cast) {
+    var joiner = cast.subject();
+    diverge(joiner);
+    cutPower(joiner);
+    settle(joiner);
+    var successor = awaitPromotion();
+    var sets = swept.synchronousSets();
+    if (!successor.equals(cast.primary())
+        || !sets.stream().allMatch(it -> it.contains(joiner.name()))) {
+      throw new IllegalStateException(
+          "could not begin the rejoin of %s: the leader is %s, and the synchronous set %s"
+              .formatted(joiner, successor, Set.copyOf(sets)));
+    }
+    log.note("the power of %s returns".formatted(joiner));
+    swept.boot(joiner);
+    joiner.start();
+  }
+
+  /** Does what the manual tells an operator to do about the dead host. */
+  void afterStrike(Cast cast) {
+    var diedInPause =
+        plan.procedure() == Procedure.FORCED_FAILOVER
+            || (plan.step() == Step.REPLACING && plan.victim() == Role.PRIMARY);
+    if (diedInPause && !swept.power().isOn(cast.primary())) {
+      swept.unthrottle();
+      operator.forceFailover(cast.subject());
     }
   }
 

@@ -20,6 +20,7 @@ enum Step implements Choice {
   FIRST_BYTES(Role.STANDBY, Sign.State.SEGMENT_BEGUN),
   FIRST_COMMIT(Role.NEW_PRIMARY, Sign.State.COMMITTED),
   OLD_PRIMARY_FOLLOWS(Role.OLD_PRIMARY, Sign.State.SEGMENT_BEGUN),
+  AGENT_STARTED(Role.JOINER, Sign.State.BEGUN),
   /** In single-user mode, or as a standby if the agent does not know the leader yet. */
   CRASH_RECOVERY(Role.JOINER, "running crash recovery|automatic recovery in progress"),
   CRASH_RECOVERED(Role.JOINER, "crash recovery completed|startup as standby completed"),
@@ -32,7 +33,13 @@ enum Step implements Choice {
   RECOVERY_STARTED(Role.JOINER, "entering standby mode"),
   CONSISTENT(Role.JOINER, "consistent recovery state reached"),
   STREAMING(Role.JOINER, "started streaming WAL"),
-  SYNCHRONOUS(Role.PRIMARY, "\"synchronous_standby_names\" changed to .*,");
+  SYNCHRONOUS(Role.PRIMARY, "\"synchronous_standby_names\" changed to .*,"),
+  ADOPTED(Role.PRIMARY, "this member is the new leader"),
+  /** pgBackRest removes the control file first, and restores it last. */
+  OVERWRITING(Role.JOINER, new Sign.Removed("global/pg_control")),
+  VOTE_GRANTED(Role.STANDBY, Sign.State.JOINER_VOTES),
+  /** The cluster is paused, and its primary has stopped. */
+  REPLACING(Role.PRIMARY, "replacing the data directory");
 
   private final Role shownBy;
 

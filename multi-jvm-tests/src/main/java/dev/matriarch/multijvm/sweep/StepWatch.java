@@ -59,7 +59,7 @@ final class StepWatch implements AutoCloseable {
     this.rows = rows;
     this.power = power;
     awaitsRewind =
-        plan.procedure() == Procedure.REJOIN && plan.step().compareTo(Step.REWIND_STARTED) > 0;
+        plan.procedure().rewindsJoiner() && plan.step().compareTo(Step.REWIND_STARTED) > 0;
     log.read();
     worker.start();
     Await.until("the watch for the step", TestCluster.TIMEOUT, () -> watching);
@@ -96,8 +96,12 @@ final class StepWatch implements AutoCloseable {
       awaitsRewind = !shows(cast.subject(), Step.REWIND_STARTED.sign(), lines);
       return false;
     }
-    if (plan.procedure().changesPrimary() && shows(cast.standby(), Step.ELECTED.sign(), lines)) {
-      cast = cast.swapped();
+    if (plan.procedure().changesPrimary()) {
+      for (var other : cast.others()) {
+        if (shows(other, Step.ELECTED.sign(), lines)) {
+          cast = cast.wonBy(other);
+        }
+      }
     }
     return cast.in(plan.step().shownBy()).stream()
         .anyMatch(it -> shows(it, plan.step().sign(), lines));
@@ -108,6 +112,8 @@ final class StepWatch implements AutoCloseable {
       case Sign.Logged(var line) ->
           lines.stream().anyMatch(it -> it.node().equals(node) && line.matcher(it.text()).find());
       case Sign.Created(var path) -> Files.exists(node.dataDir().resolve(path));
+      case Sign.Removed(var path) -> Files.notExists(node.dataDir().resolve(path));
+      case Sign.State.JOINER_VOTES -> countsJoiner(node);
       case Sign.State.COMMITTED ->
           rows.firstSince(started, it -> it.node().equals(node.name())).isPresent();
       case Sign.State.BEGUN -> begun;
@@ -116,6 +122,15 @@ final class StepWatch implements AutoCloseable {
       case Sign.State.SEGMENT_BEGUN ->
           newWalFiles(node).anyMatch(it -> !isHistory(it) && isWritten(it));
     };
+  }
+
+  private boolean countsJoiner(JvmNode node) {
+    var joiner = cast.subject();
+    return VoterFile.of(joiner)
+        .flatMap(own ->
+            VoterFile.of(node)
+                .filter(it -> !it.changesVoters() && it.counts(joiner.name(), own.store())))
+        .isPresent();
   }
 
   private Stream<File> newWalFiles(JvmNode node) {

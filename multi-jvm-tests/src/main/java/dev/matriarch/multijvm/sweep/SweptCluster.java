@@ -2,7 +2,6 @@ package dev.matriarch.multijvm.sweep;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.multijvm.chaos.ClusterHealth;
-import dev.matriarch.multijvm.chaos.Members;
 import dev.matriarch.multijvm.chaos.VoterFile;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.JvmNode;
@@ -16,6 +15,7 @@ import dev.matriarch.multijvm.os.UncheckedFiles;
 import dev.matriarch.multijvm.store.EtcdServers;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -25,9 +25,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Three members with their own disks. Cases share them until one fails. */
+/** Members with their own disks. Cases share them until one fails. */
 final class SweptCluster implements AutoCloseable {
-  private static final Members MEMBERS = new Members(3, 0);
   private static final int ETCD_HOST = 4;
 
   /** Four times {@code max_wal_size}, which reaches back to any checkpoint that a rewind needs. */
@@ -42,7 +41,9 @@ final class SweptCluster implements AutoCloseable {
   private final Optional<SweptRepository> repository;
   private final Map<JvmNode, Map<String, String>> tags = new HashMap<>();
   private final Set<JvmNode> throttled = new HashSet<>();
+  private final Set<Procedure> performed = EnumSet.noneOf(Procedure.class);
   private Mode mode;
+  private boolean awaitsCatchUp;
 
   /** Creates the cluster for a case, without starting its agents. */
   SweptCluster(Case first, RepositoryState state) {
@@ -51,12 +52,15 @@ final class SweptCluster implements AutoCloseable {
     mode = first.mode();
     cluster =
         TestCluster.onVirtualNetwork(
-            "sweep-" + ProcessHandle.current().pid(), MEMBERS.all(), settings(first));
+            "sweep-" + ProcessHandle.current().pid(),
+            first.members().all(),
+            settings(first),
+            first.members().witnesses());
     try {
       power = new PowerSupply(cluster);
       archive = cluster.directory("archive");
       repository =
-          state == RepositoryState.NONE
+          state == RepositoryState.NONE && !first.procedure().needsBackup()
               ? Optional.empty()
               : Optional.of(SweptRepository.of(cluster));
       etcd =
@@ -73,7 +77,8 @@ final class SweptCluster implements AutoCloseable {
 
   private static ClusterSettings settings(Case first) {
     var settings =
-        MEMBERS
+        first
+            .members()
             .settings(first.mode())
             .with("suspicion", "2")
             .with("ttl", Long.toString(CaseRun.LEASE.toSeconds()))
@@ -103,8 +108,21 @@ final class SweptCluster implements AutoCloseable {
     }
   }
 
+  /** Whether a case can run on this cluster, which is whole. */
   boolean suits(Case plan) {
-    return kind.equals(plan.clusterKind());
+    var needsNewCluster =
+        plan.procedure() == Procedure.ADOPTION
+            || (plan.has(Condition.RAN_AS_PRIMARY) && cluster.timeline() > 1)
+            // The next backup may not have finished.
+            || (plan.procedure() == Procedure.DELTA && performed.contains(Procedure.CUTOVER));
+    // A replaced member's file has another layout, in which the tags cannot be edited.
+    return kind.equals(plan.clusterKind())
+        && !needsNewCluster
+        && !performed.contains(Procedure.REPLACEMENT);
+  }
+
+  void hasPerformed(Procedure procedure) {
+    performed.add(procedure);
   }
 
   TestCluster members() {
@@ -119,16 +137,28 @@ final class SweptCluster implements AutoCloseable {
     return cluster.nodes().stream().filter(power::isOn).toList();
   }
 
+  List<JvmNode> livingWithData() {
+    return cluster.dataNodes().stream().filter(power::isOn).toList();
+  }
+
   /** What the cluster lacks to be whole; empty if nothing. */
   Optional<String> missing() {
     return new ClusterHealth(cluster, mode).missing();
   }
 
-  void setMode(Mode wanted) {
-    if (wanted != mode) {
+  /** Sets the mode. A member that the case slows down gets the time to catch up. */
+  void configure(Case plan) {
+    var wanted = plan.mode();
+    if (wanted != mode || plan.hasLaggingMember() != awaitsCatchUp) {
+      awaitsCatchUp = plan.hasLaggingMember();
       var change =
-          "{\"synchronous_mode\": \"%s\", \"synchronous_mode_strict\": %s}"
-              .formatted(wanted == Mode.ON ? "on" : "quorum", wanted == Mode.STRICT);
+          """
+          {"synchronous_mode": "%s", "synchronous_mode_strict": %s, "synchronous_catchup_timeout": %s}\
+          """
+              .formatted(
+                  wanted == Mode.ON ? "on" : "quorum",
+                  wanted == Mode.STRICT,
+                  awaitsCatchUp ? "60" : "null");
       var answer = cluster.leader().rest().patch("/config", change, TestCluster.TIMEOUT);
       if (!answer.ok()) {
         throw new IllegalStateException("could not set %s: %s".formatted(change, answer));

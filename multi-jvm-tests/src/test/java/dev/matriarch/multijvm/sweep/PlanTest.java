@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,13 +27,27 @@ class PlanTest {
   }
 
   @Test
-  void thePartOfTheSuiteHasEveryProcedureRoleLoadAndCondition() {
+  void thePartOfTheSuiteHasEveryDrawnProcedureRoleLoadAndCondition() {
     var part = plan.part(1);
     assertThat(part).containsAll(plan.named("aimed"));
-    assertThat(part).extracting(Case::procedure).contains(Procedure.values());
-    assertThat(part).extracting(Case::victim).contains(Role.values());
+    assertThat(part)
+        .extracting(Case::procedure)
+        .contains(Procedure.FAILOVER, Procedure.SWITCHOVER, Procedure.REJOIN, Procedure.CLONE);
+    assertThat(part)
+        .extracting(Case::victim)
+        .containsAll(EnumSet.complementOf(EnumSet.of(Role.WITNESS)));
     assertThat(part).extracting(Case::load).contains(Load.values());
-    assertThat(part).flatExtracting(Case::conditions).contains(Condition.values());
+    assertThat(part)
+        .flatExtracting(Case::conditions)
+        .containsAll(Stream.of(Condition.values()).filter(Condition::isDrawn).toList());
+  }
+
+  @Test
+  void theLastPartsHaveWhatNoSeedDraws() {
+    assertThat(plan.all()).extracting(Case::procedure).contains(Procedure.values());
+    assertThat(plan.all()).extracting(Case::victim).contains(Role.values());
+    assertThat(plan.all()).flatExtracting(Case::conditions).contains(Condition.values());
+    assertThat(new Plan(2).part(Plan.PARTS)).isEqualTo(plan.part(Plan.PARTS));
   }
 
   @Test

@@ -1,13 +1,11 @@
-package dev.matriarch.multijvm.trial;
+package dev.matriarch.multijvm.cluster;
 
-import dev.matriarch.multijvm.cluster.JvmNode;
-import dev.matriarch.multijvm.cluster.NodeFile;
-import dev.matriarch.multijvm.cluster.PostgresPrograms;
-import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.multijvm.os.Launch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
@@ -23,6 +21,7 @@ public final class ForeignData {
     try {
       Files.writeString(password, NodeFile.PASSWORD + "\n");
       asPostgres(
+          node,
           PROGRAMS.path("initdb"),
           "--pgdata=" + node.dataDir(),
           "--username=postgres",
@@ -44,6 +43,7 @@ public final class ForeignData {
         "CREATE ROLE replicator REPLICATION LOGIN PASSWORD '%s'"
             .formatted(NodeFile.REPLICATION_PASSWORD));
     asPostgres(
+        to,
         PROGRAMS.path("pg_basebackup"),
         "--pgdata=" + to.dataDir(),
         "--dbname=host=%s port=%d user=replicator password=%s"
@@ -59,12 +59,14 @@ public final class ForeignData {
     var log = node.folder().resolve("by-hand.log");
     try {
       asPostgres(
+          node,
           PROGRAMS.path("pg_ctl"),
           "--pgdata=" + node.dataDir(),
           "--log=" + log,
           "--wait",
           "--options=-h %s -p %d -k %s -c max_connections=30 -c shared_buffers=16MB"
-              .formatted(node.place().host(), node.place().postgresPort(), node.folder()),
+              .formatted(
+                  node.place().listening().host(), node.place().postgresPort(), node.folder()),
           "start");
     } catch (IllegalStateException e) {
       throw new IllegalStateException(e.getMessage() + System.lineSeparator() + read(log), e);
@@ -73,7 +75,7 @@ public final class ForeignData {
 
   /** Shuts it down cleanly. */
   public static void stop(JvmNode node) {
-    asPostgres(PROGRAMS.path("pg_ctl"), "--pgdata=" + node.dataDir(), "--wait", "stop");
+    asPostgres(node, PROGRAMS.path("pg_ctl"), "--pgdata=" + node.dataDir(), "--wait", "stop");
   }
 
   private static String read(Path log) {
@@ -104,11 +106,11 @@ public final class ForeignData {
     }
   }
 
-  private static void asPostgres(String... command) {
+  private static void asPostgres(JvmNode host, String... command) {
     var words =
-        new java.util.ArrayList<>(
+        new ArrayList<>(
             List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--"));
     words.addAll(List.of(command));
-    OsProcess.require(words);
+    new Launch(words).inside(host.place().namespace()).require();
   }
 }

@@ -199,7 +199,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     if (repairWal(upstream) instanceof Outcome.Failed failed) {
       return failed;
     }
-    var role = new UpstreamConnection(this).role(dynamic, upstream, applicationName);
+    var role = new UpstreamConnection(this).role(tools, dynamic, upstream, applicationName);
     return start(tools, dynamic, role, false, () -> 0, watching);
   }
 
@@ -276,7 +276,12 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   private PgStart starting(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
     files().createDirectories(tools, dynamic);
     var parameters = new StartFallback(this).commandLine(tools, dynamic, role);
-    return new PgStart(resources.guardian(), tools.binaries(), tools.user(), parameters);
+    return new PgStart(
+        resources.guardian(),
+        tools.binaries(),
+        tools.user(),
+        parameters,
+        () -> new StandbyIdentity(this).environment(tools));
   }
 
   public Outcome stop(boolean immediate) {
@@ -315,7 +320,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   private Outcome follow(DynamicSettings dynamic, Upstream upstream, String name, boolean begins) {
     return withTools(tools -> {
-      var role = new UpstreamConnection(this).role(dynamic, Optional.of(upstream), name);
+      var role = new UpstreamConnection(this).role(tools, dynamic, Optional.of(upstream), name);
       var written =
           begins
               ? files().writeToBegin(tools, dynamic, role)

@@ -7,6 +7,7 @@ import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.file.PgPass;
 import dev.matriarch.postgres.process.PgReload;
+import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -19,11 +20,14 @@ import java.util.Optional;
 /** How the local standby connects to its upstream: connection string, name and slot. */
 public record UpstreamConnection(PostgresHost host) {
   PgConf.ServerRole role(
-      DynamicSettings dynamic, Optional<Upstream> upstream, String applicationName) {
+      Tools tools, DynamicSettings dynamic, Optional<Upstream> upstream, String applicationName) {
+    var identity = new StandbyIdentity(host);
     return upstream
         .<PgConf.ServerRole>map(it ->
             new PgConf.ServerRole.StandbyOf(
-                Optional.of(conninfo(dynamic, it, applicationName)).filter(_ -> it.streams()),
+                it.streams()
+                    ? Optional.of(identity.placed(tools, conninfo(dynamic, it, applicationName)))
+                    : Optional.empty(),
                 slot(dynamic, it).filter(_ -> it.streams()),
                 it.limit()))
         .orElseGet(PgConf.ServerRole.Fenced::new);
@@ -38,11 +42,9 @@ public record UpstreamConnection(PostgresHost host) {
             () -> Optional.of(SlotNames.of(host.agent().name())).filter(_ -> dynamic.useSlots()));
   }
 
-  /**
-   * Connects under the plain member name, for a stream that is not meant to acknowledge commits.
-   */
+  /** Connects under a name that confirms no commits, and so may be in the data directory. */
   public Conninfo plainConninfo(DynamicSettings dynamic, Upstream upstream) {
-    return conninfo(dynamic, upstream, host.agent().name().value());
+    return conninfo(dynamic, upstream, IncarnationName.unconfirming(host.agent().name()));
   }
 
   /**
@@ -74,7 +76,8 @@ public record UpstreamConnection(PostgresHost host) {
     }
     return host.withTools(tools ->
         switch (new PgConf(ConfLocation.of(host.settings()), tools.binaries().version())
-            .replaceUpstream(current.conninfo(), wanted)) {
+            .replaceUpstream(
+                current.conninfo(), current.usesService() ? wanted.byService() : wanted)) {
           case PgConf.Result.NotWritten(var reason) -> new Outcome.Failed(reason);
           case PgConf.Result.Written(var changed) ->
               changed

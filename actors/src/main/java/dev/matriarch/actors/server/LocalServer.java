@@ -23,6 +23,7 @@ import dev.matriarch.actors.upkeep.PrimaryChores;
 import dev.matriarch.actors.upkeep.RehearsalWatch;
 import dev.matriarch.actors.upkeep.RewindLoginWatch;
 import dev.matriarch.actors.upkeep.StallWatch;
+import dev.matriarch.actors.upkeep.StandbyIdentityWatch;
 import dev.matriarch.actors.upkeep.StreamTlsWatch;
 import dev.matriarch.actors.upkeep.SyncKeeper;
 import dev.matriarch.actors.upkeep.VolumeWatch;
@@ -97,6 +98,7 @@ public final class LocalServer {
   private final RewindLoginWatch rewindLogin;
   private final CommitSettingsWatch commitSettings;
   private final StreamTlsWatch streamTls;
+  private final StandbyIdentityWatch identity;
   private final Problems problems;
   private final ConfigurationBackup configurationBackup;
   private final RecoveryNote recoveryNote;
@@ -137,6 +139,7 @@ public final class LocalServer {
     rewindLogin = new RewindLoginWatch(host, problems);
     commitSettings = new CommitSettingsWatch(host, problems);
     streamTls = new StreamTlsWatch(host, problems);
+    identity = new StandbyIdentityWatch(host, problems);
     sync = new SyncKeeper(host, reports);
     writes = new WriteAttempts(host, inbox);
     stalls = new StallWatch(host, inbox, problems);
@@ -161,6 +164,7 @@ public final class LocalServer {
     configurationBackup.close();
     archiveAccess.close();
     foreignTimelines.close();
+    identity.close();
   }
 
   public UpgradedDataSwitch upgrade() {
@@ -305,6 +309,7 @@ public final class LocalServer {
     rewindLogin.look(node, now);
     commitSettings.look(node, now);
     streamTls.look(node, now);
+    identity.look(node, now);
     stalls.look(node, now);
     operations.turn(node, now);
     var backup = backups.look(node, archive.backlog().isPresent(), now);

@@ -3,6 +3,7 @@ package dev.matriarch.postgres.conf;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.connection.SessionSettings;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.postgres.UpstreamSettingText;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,8 @@ public record Conninfo(
     String applicationName,
     Path passfile,
     SortedMap<String, String> options) {
+  private static final String SERVICE = "service";
+
   /**
    * TCP timeouts for pg_basebackup and pg_rewind. An aborted copy starts over, so the client allows
    * a silent host ten seconds. The server waits longer, because its client may stop reading while
@@ -94,6 +97,13 @@ public record Conninfo(
     return new Conninfo(host, user, applicationName, passfile, all);
   }
 
+  /** Takes the application name from the {@link ServiceFile}, and cannot connect without it. */
+  public Conninfo byService() {
+    var all = new TreeMap<>(options);
+    all.put(SERVICE, UpstreamSettingText.service(applicationName));
+    return new Conninfo(host, user, applicationName, passfile, all);
+  }
+
   /** A single host is used whatever its role, so that it may be a standby or a proxy. */
   public Conninfo toPrimaryAmong(List<Endpoint> hosts) {
     if (hosts.size() < 2) {
@@ -125,11 +135,22 @@ public record Conninfo(
       joiner.add(pair("port", Integer.toString(host.port())));
     }
     joiner.add(pair("user", user));
-    joiner.add(pair("application_name", applicationName));
+    joiner.add(namePair(applicationName, options.containsKey(SERVICE)));
     joiner.add(pair("passfile", passfile.toString()));
     more.forEach((keyword, value) -> joiner.add(pair(keyword, value)));
-    options.forEach((keyword, value) -> joiner.add(pair(keyword, value)));
+    options.forEach((keyword, value) -> {
+      if (!keyword.equals(SERVICE)) {
+        joiner.add(pair(keyword, value));
+      }
+    });
     return joiner.toString();
+  }
+
+  /** The part of the text that gives the application name. */
+  static String namePair(String name, boolean byService) {
+    return byService
+        ? pair(SERVICE, UpstreamSettingText.service(name))
+        : pair("application_name", name);
   }
 
   /** Quoting by libpq's rules: a backslash before a quote and before a backslash. */

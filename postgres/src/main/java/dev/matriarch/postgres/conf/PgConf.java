@@ -255,6 +255,48 @@ public record PgConf(ConfLocation place, PgVersion version) {
     }
   }
 
+  /**
+   * Moves the application name out of the generated {@code primary_conninfo} or into it, if it is
+   * one of {@code names}. A value of {@code ALTER SYSTEM} stays in effect.
+   */
+  public Result moveName(List<String> names, boolean byService) {
+    WRITING.lock();
+    try {
+      var main = place.file(MAIN);
+      var text = Files.readString(main, ISO_8859_1);
+      var line = upstreamLine(text);
+      var moved = line;
+      for (var name : names) {
+        moved = moved.replace(inFile(name, !byService), inFile(name, byService));
+      }
+      return new Result.Written(
+          !moved.equals(line)
+              && OwnedFile.replace(
+                  main, text.replace(line, moved).getBytes(ISO_8859_1), place.dataDir()));
+    } catch (IOException e) {
+      return new Result.NotWritten("could not write primary_conninfo: " + e);
+    } finally {
+      WRITING.unlock();
+    }
+  }
+
+  /** Whether the generated {@code primary_conninfo} spells out one of these application names. */
+  public boolean hasNameInline(List<String> names) throws IOException {
+    var line = upstreamLine(Files.readString(place.file(MAIN), ISO_8859_1));
+    return names.stream().anyMatch(it -> line.contains(inFile(it, false)));
+  }
+
+  private static String upstreamLine(String text) {
+    return text.startsWith(HEADER)
+        ? text.lines().filter(it -> it.startsWith("primary_conninfo = ")).findFirst().orElse("")
+        : "";
+  }
+
+  private static String inFile(String name, boolean byService) {
+    var quoted = ParameterText.quote(" " + Conninfo.namePair(name, byService) + " ");
+    return new String(utf8(quoted.substring(1, quoted.length() - 1)), ISO_8859_1);
+  }
+
   /** Takes one managed setting out of the generated {@code postgresql.conf}. */
   public Result unset(String name) {
     return replace(name, "", false);

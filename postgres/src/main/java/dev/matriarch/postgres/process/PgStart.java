@@ -13,9 +13,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Supplier;
 
 /**
  * Starts the server under a guardian process. The configuration files must already be written.
@@ -24,9 +27,14 @@ import java.util.SortedMap;
  * between, the caller receives the guardian and keeps extending its deadline.
  *
  * @param commandLine parameters that ALTER SYSTEM must not override
+ * @param environment further variables of the postmaster; asked only for a real start
  */
 public record PgStart(
-    GuardianHome home, PgBinaries binaries, OsUser user, SortedMap<String, String> commandLine) {
+    GuardianHome home,
+    PgBinaries binaries,
+    OsUser user,
+    SortedMap<String, String> commandLine,
+    Supplier<Map<String, String>> environment) {
   public static final String STANDBY_SIGNAL = "standby.signal";
   public static final String RECOVERY_SIGNAL = "recovery.signal";
   private static final Duration POLL = Duration.ofMillis(10);
@@ -40,6 +48,12 @@ public record PgStart(
 
   /** More repetitions bring no further speedup. */
   private static final int REHEARSALS = 10;
+
+  /** Without further variables. */
+  public PgStart(
+      GuardianHome home, PgBinaries binaries, OsUser user, SortedMap<String, String> commandLine) {
+    this(home, binaries, user, commandLine, Map::of);
+  }
 
   /** The result of waiting for a start. */
   public sealed interface Readiness {
@@ -100,13 +114,9 @@ public record PgStart(
         .orElseGet(() -> {
           // Backends that outlived a killed postmaster would keep the shared memory in use.
           ServerProcesses.killOrphans(home.dataDir());
-          return Guardian.start(
-              new PostmasterLaunch(
-                  home,
-                  user,
-                  argv(),
-                  RunningPostmaster.ignoringStaleFile(home.dataDir()),
-                  deadline));
+          var variables = new HashMap<>(environment.get());
+          variables.putAll(RunningPostmaster.ignoringStaleFile(home.dataDir()));
+          return Guardian.start(new PostmasterLaunch(home, user, argv(), variables, deadline));
         });
   }
 

@@ -39,6 +39,7 @@ public enum ConditionCode {
   VOTER_DISK_SLOW(Severity.WARNING),
   REBUILD_WAITING(Severity.WARNING),
   REBUILDING(Severity.WARNING),
+  FOREIGN_STANDBY(Severity.WARNING),
   NOT_REPLICATING(Severity.WARNING),
   REPLICATION_LAG(Severity.WARNING),
   CANNOT_BE_PROMOTED(Severity.WARNING),
@@ -77,6 +78,7 @@ public enum ConditionCode {
   // For information.
   PROCEDURE_RUNNING(Severity.NOTE),
   RESTART_PENDING(Severity.NOTE),
+  STANDBY_NAME_IN_DATA(Severity.NOTE),
   RESTART_SCHEDULED(Severity.NOTE),
   SWITCHOVER_SCHEDULED(Severity.NOTE),
   SITE_ESSENTIAL(Severity.NOTE);

@@ -169,6 +169,11 @@ public record InstanceStatus(
       return conninfo.isBlank();
     }
 
+    /** Whether the application name comes from the agent's service file. */
+    public boolean usesService() {
+      return UpstreamSettingText.nameOfService(conninfo).isPresent();
+    }
+
     @Override
     public String toString() {
       return isEmpty() ? "UpstreamSetting[empty]" : "UpstreamSetting[set]";

@@ -12,6 +12,9 @@ import java.util.Optional;
 public final class UpstreamSettingText {
   private static final String DEFAULT_PORT = "5432";
 
+  /** Each service of the agent's service file sets the application name that follows this. */
+  private static final String SERVICE_PREFIX = "matriarch:";
+
   private final String text;
   private int at;
 
@@ -21,9 +24,23 @@ public final class UpstreamSettingText {
 
   /** The name by which the standby is known to its upstream. */
   static Optional<String> applicationName(String conninfo) {
+    return value(conninfo, "application_name").or(() -> nameOfService(conninfo));
+  }
+
+  /** The agent's connection service for this application name. */
+  public static String service(String applicationName) {
+    return SERVICE_PREFIX + applicationName;
+  }
+
+  static Optional<String> nameOfService(String conninfo) {
+    return value(conninfo, "service")
+        .filter(it -> it.startsWith(SERVICE_PREFIX))
+        .map(it -> it.substring(SERVICE_PREFIX.length()));
+  }
+
+  private static Optional<String> value(String conninfo, String keyword) {
     try {
-      return Optional.ofNullable(
-          new UpstreamSettingText(conninfo).values().get("application_name"));
+      return Optional.ofNullable(new UpstreamSettingText(conninfo).values().get(keyword));
     } catch (IllegalArgumentException e) {
       return Optional.empty();
     }

@@ -93,8 +93,10 @@ final class CatchUpRules {
 
   private static Optional<CatchUp> progress(NodeState node, MemberStatus member, Duration now) {
     var before = Optional.ofNullable(node.sync().catchUps().get(member.node()));
+    var misused = ForeignStandbyRules.misused(node, now);
     var receives =
         node.readings().sync().standbys().stream()
+            .filter(it -> !misused.contains(it.incarnation()))
             .anyMatch(it -> it.node().equals(member.node()) && it.suspectedSince().isEmpty());
     // A starting server replays WAL too, but cannot report its position.
     var advances = receives || member.state() == PgState.STARTING || replays(node, member, before);

@@ -158,6 +158,7 @@ public final class MemberReport {
             new PinnedData(node).problem().map(ConditionCode.DATA_REJECTED::of).stream(),
             WriteRules.diskProblem(node).map(ConditionCode.DISK_FULL::of).stream(),
             DutyRules.problems(node),
+            ForeignStandbyRules.conditions(node, now),
             SlotRules.problem(node).map(ConditionCode.SLOT_RETAINS_WAL::of).stream())
         .flatMap(it -> it)
         .map(it -> it.withText(DisplayText.shortened(it.text())))

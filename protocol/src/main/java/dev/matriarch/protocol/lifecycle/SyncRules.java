@@ -114,7 +114,8 @@ public final class SyncRules {
                       .filter(it ->
                           it.verdict().isEmpty()
                               || (it.byElection() && it.by().term() >= node.term())))
-              .catchingUp(Map.of());
+              .catchingUp(Map.of())
+              .mismatching(Map.of());
     }
     if (lease.isPresent()) {
       me(node).ifPresent(it -> lead(turn, lease.get(), it));
@@ -126,7 +127,9 @@ public final class SyncRules {
   private static void lead(NodeTurn turn, LeaseView.Mine lease, Incarnation me) {
     var set = lease.record().sync();
     turn.sync = turn.sync.proposing(turn.sync.proposal().filter(it -> it.isOpen(lease)));
-    var omitted = ProofRules.omitted(turn.node());
+    ForeignStandbyRules.advance(turn);
+    var omitted = ForeignStandbyRules.misused(turn.node(), turn.now);
+    omitted.addAll(ProofRules.omitted(turn.node()));
     var standbys = StandbyRules.standbys(turn, me, lease.record(), omitted);
     var catchingUp = CatchUpRules.advance(turn, standbys);
     if (turn.sync.pace().working()) {

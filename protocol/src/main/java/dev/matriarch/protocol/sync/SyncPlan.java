@@ -38,6 +38,7 @@ public final class SyncPlan {
   private boolean isKept(SyncSetting setting) {
     return policy.requiresTwoSites()
         && setting.waitsFor().equals(view.record())
+        && view.omitted().stream().noneMatch(view::isMember)
         && view.record().filter(policy.placement()::mayBeOnTwoSites).isPresent();
   }
 

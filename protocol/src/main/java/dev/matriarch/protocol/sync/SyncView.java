@@ -20,7 +20,8 @@ import java.util.Set;
  *     has interrupted it, this lasts until the leader has won, because a winner may adopt either
  *     record
  * @param standbys one entry per incarnation; a member without one is unavailable
- * @param omitted standbys that no setting may name, because they may not hold the leader's WAL
+ * @param omitted standbys that no setting may name, because they may not hold the leader's WAL, or
+ *     another server uses their name
  * @param catchingUp standbys that cannot confirm commits yet, but are making progress
  * @param now monotonic, on the clock of {@link Standby#suspectedSince}
  */

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -69,6 +70,24 @@ class SitePlanTest extends SyncViews {
 
     assertSettled(on(STRICT, CrossSite.REMOTE_ONLY, "x", leader), view);
     assertAsks(on(STRICT, CrossSite.REMOTE_ONLY, "xx", leader), view, HELD);
+  }
+
+  @Test
+  void theStrictFormHoldsCommitsIfItsOnlyRemoteStandbyIsOmitted() {
+    var record = set(2, "a", "b");
+    var was = view(Optional.of(record), first(record), gone("b"));
+    var view =
+        new SyncView(
+            was.leader(),
+            was.record(),
+            false,
+            was.postgres(),
+            was.standbys(),
+            Set.of(incarnation("b")),
+            Set.of(),
+            NOW);
+
+    assertAsks(on(STRICT, CrossSite.REMOTE_ONLY, "xy", new NodeId("a")), view, HELD);
   }
 
   /** Members come and go, get new data and take over, after any step of a change. */

@@ -285,6 +285,11 @@ public enum Mutation {
       Shows.VIOLATION,
       "standby-proof",
       "commits wait only for standbys that are proven to hold the leader's WAL"),
+  COPY_TAKEN_FOR_THE_MEMBER(
+      Needs.SYNCHRONOUS,
+      Shows.RARELY,
+      "foreign-standby",
+      "a connection that the member's agent does not report confirms no commits"),
   PROMOTED_WITHOUT_THE_SETTING(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,

@@ -11,11 +11,14 @@ import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Generation;
+import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -181,7 +184,15 @@ final class Probe {
       return new Observation.Seen.Unresponsive(
           Optional.of(wal.systemIdentifier()), "timeout", role instanceof InstanceStatus.Primary);
     }
-    var senders = postgres.replication.connected().stream().map(this::sender).toList();
+    var senders = new ArrayList<InstanceStatus.WalSender>();
+    for (var it : postgres.replication.connected()) {
+      senders.add(sender(it.name(), it.identity(), it.walEnd()));
+    }
+    if (world.mutation != Mutation.COPY_TAKEN_FOR_THE_MEMBER) {
+      for (var it : postgres.replication.copies()) {
+        senders.add(sender(IncarnationName.format(it), it, Long.MAX_VALUE));
+      }
+    }
     var started = Instant.ofEpochSecond(postgres.startCount());
     return new Observation.Seen.Up(
         new InstanceStatus(
@@ -195,22 +206,13 @@ final class Probe {
         postgres.faults.needsHigherLimits);
   }
 
-  private InstanceStatus.WalSender sender(Replication standby) {
-    var confirmed = postgres.replication.confirmedBy(standby.identity());
+  private InstanceStatus.WalSender sender(String name, Incarnation identity, long walEnd) {
+    var confirmed = postgres.replication.confirmedBy(identity);
     var flushed = Optional.of(new Lsn(confirmed));
     // A standby that has skipped the fork's segment flushes later ones, but cannot replay them.
-    var replayed = Optional.of(new Lsn(Math.min(confirmed, standby.walEnd())));
+    var replayed = Optional.of(new Lsn(Math.min(confirmed, walEnd)));
     return new InstanceStatus.WalSender(
-        "",
-        standby.name(),
-        Optional.empty(),
-        "streaming",
-        "",
-        0,
-        flushed,
-        flushed,
-        flushed,
-        replayed);
+        "", name, Optional.empty(), "streaming", "", 0, flushed, flushed, flushed, replayed);
   }
 
   void perform(NodeEffect.OnWrites check) {

@@ -62,6 +62,9 @@ public final class Replication {
 
   private final Map<Incarnation, Long> confirmed = new HashMap<>();
 
+  /** As primary: the names in which copies of standbys stream. Each holds its member's slot. */
+  private final List<Incarnation> copies = new ArrayList<>();
+
   Replication(Host host, Postgres postgres) {
     this.host = host;
     this.postgres = postgres;
@@ -155,7 +158,33 @@ public final class Replication {
 
   /** A standby serves other standbys too. */
   boolean canStreamFrom(Host from) {
-    return reaches(from) && postgres.wal.orElseThrow().isPrefixOf(from.postgres.wal.orElseThrow());
+    return reaches(from)
+        && !from.postgres.replication.copies.contains(identity)
+        && postgres.wal.orElseThrow().isPrefixOf(from.postgres.wal.orElseThrow());
+  }
+
+  /** A copy of the standby's data that has its name takes its slot, and confirms all WAL. */
+  public void connectCopyOf(Replication standby) {
+    standby.disconnect();
+    copies.add(standby.identity);
+    streamToCopy(standby.identity, postgres.run());
+  }
+
+  public void stopCopies() {
+    copies.clear();
+  }
+
+  List<Incarnation> copies() {
+    return List.copyOf(copies);
+  }
+
+  private void streamToCopy(Incarnation as, long run) {
+    if (postgres.run() != run) {
+      copies.remove(as);
+    } else if (copies.contains(as)) {
+      confirmed.merge(as, walEnd(), Math::max);
+      world.time.after(STREAM_EVERY_US, () -> streamToCopy(as, run));
+    }
   }
 
   /** The time since the upstream's last message; empty if there is no connection. */

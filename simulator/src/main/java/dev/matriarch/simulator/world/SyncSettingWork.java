@@ -19,6 +19,7 @@ import dev.matriarch.simulator.mutation.Mutation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Performs the node machine's effects on a simulated {@code synchronous_standby_names}. */
 final class SyncSettingWork {
@@ -118,19 +119,22 @@ final class SyncSettingWork {
         now -> {
           seen = true;
           proven = replication.proven().map(_ -> replication.inForce.names());
-          standbys = replication.connected().stream().map(it -> row(it, now)).toList();
+          standbys =
+              Stream.concat(
+                      replication.connected().stream().map(it -> row(it, now)),
+                      replication.copies().stream().map(it -> row(it, Optional.empty())))
+                  .toList();
           return new NodeInput.SyncWorkEnded(now, false);
         });
   }
 
   private SyncView.Standby row(Replication standby, Duration now) {
     var suspected = standby.silence().filter(it -> it.compareTo(SILENCE) > 0).map(now::minus);
+    return row(standby.identity(), suspected);
+  }
+
+  private SyncView.Standby row(Incarnation name, Optional<Duration> suspected) {
     return new SyncView.Standby(
-        standby.identity(),
-        true,
-        false,
-        new Lsn(replication.confirmedBy(standby.identity())),
-        suspected,
-        Tags.NONE);
+        name, true, false, new Lsn(replication.confirmedBy(name)), suspected, Tags.NONE);
   }
 }

@@ -21,6 +21,7 @@ import java.util.Set;
  * @param proposal a change of the record that is not in it yet
  * @param unansweredSince since when standbys have not streamed, or their agents have not answered
  * @param catchUps the progress of standbys that cannot confirm commits yet
+ * @param mismatches the names under which more servers stream than their members report
  * @param settled no change is in progress, and no standby is about to leave the set
  */
 public record SyncProgress(
@@ -28,6 +29,7 @@ public record SyncProgress(
     Optional<Proposal> proposal,
     Map<Incarnation, Duration> unansweredSince,
     Map<NodeId, CatchUp> catchUps,
+    Map<Incarnation, Mismatch> mismatches,
     Proofs proofs,
     boolean settled,
     Pace pace) {
@@ -35,6 +37,7 @@ public record SyncProgress(
       new SyncProgress(
           Optional.empty(),
           Optional.empty(),
+          Map.of(),
           Map.of(),
           Map.of(),
           Proofs.NONE,
@@ -73,6 +76,9 @@ public record SyncProgress(
    */
   public record CatchUp(Optional<Lsn> replayed, Duration stallsAt) {}
 
+  /** When a member's report first and last contradicted the primary's connections. */
+  public record Mismatch(Duration since, Duration reportedAt) {}
+
   /**
    * The standbys that are known to hold the leader's WAL on {@code timeline}.
    *
@@ -92,26 +98,37 @@ public record SyncProgress(
   public record Pace(boolean working, Duration beganAt, Duration notBefore) {}
 
   public SyncProgress waitingFor(Optional<SyncView.Postgres> standbys) {
-    return new SyncProgress(standbys, proposal, unansweredSince, catchUps, proofs, settled, pace);
+    return new SyncProgress(
+        standbys, proposal, unansweredSince, catchUps, mismatches, proofs, settled, pace);
   }
 
   public SyncProgress proposing(Optional<Proposal> change) {
-    return new SyncProgress(waitsFor, change, unansweredSince, catchUps, proofs, settled, pace);
+    return new SyncProgress(
+        waitsFor, change, unansweredSince, catchUps, mismatches, proofs, settled, pace);
   }
 
   public SyncProgress with(Map<Incarnation, Duration> unanswered, boolean isSettled) {
-    return new SyncProgress(waitsFor, proposal, unanswered, catchUps, proofs, isSettled, pace);
+    return new SyncProgress(
+        waitsFor, proposal, unanswered, catchUps, mismatches, proofs, isSettled, pace);
   }
 
   public SyncProgress with(Pace next) {
-    return new SyncProgress(waitsFor, proposal, unansweredSince, catchUps, proofs, settled, next);
+    return new SyncProgress(
+        waitsFor, proposal, unansweredSince, catchUps, mismatches, proofs, settled, next);
   }
 
   public SyncProgress catchingUp(Map<NodeId, CatchUp> standbys) {
-    return new SyncProgress(waitsFor, proposal, unansweredSince, standbys, proofs, settled, pace);
+    return new SyncProgress(
+        waitsFor, proposal, unansweredSince, standbys, mismatches, proofs, settled, pace);
+  }
+
+  public SyncProgress mismatching(Map<Incarnation, Mismatch> names) {
+    return new SyncProgress(
+        waitsFor, proposal, unansweredSince, catchUps, names, proofs, settled, pace);
   }
 
   public SyncProgress with(Proofs next) {
-    return new SyncProgress(waitsFor, proposal, unansweredSince, catchUps, next, settled, pace);
+    return new SyncProgress(
+        waitsFor, proposal, unansweredSince, catchUps, mismatches, next, settled, pace);
   }
 }

@@ -74,7 +74,7 @@ final class DeltaRestore {
     if (mark.isOf(RebuildMark.Work.DELTA)) {
       return DeltaRules.Data.OVERWRITTEN;
     }
-    return identifier.isEmpty() || mark.isOf(RebuildMark.Work.DISOWNED)
+    return identifier.isEmpty() || mark.isOfDivergedData()
         ? DeltaRules.Data.UNKNOWN
         : DeltaRules.Data.OUTDATED;
   }

@@ -5,7 +5,6 @@ import dev.matriarch.postgres.data.DataFlush;
 import dev.matriarch.postgres.data.DirectorySwap;
 import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.postgres.file.IncarnationFile;
-import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.os.OsUser;
@@ -83,7 +82,7 @@ public record NewData(PostgresHost host, Optional<DirectorySwap> swap) {
       }
       directory = swap.get().source().orElseThrow();
       running(directory).ifPresent(report);
-    } else if (mark.isSet() && !mark.isOf(RebuildMark.Work.DISOWNED)) {
+    } else if (mark.isSet() && !mark.isOfDivergedData()) {
       report.accept("the data directory is incomplete: " + mark.describe());
     }
     // The control file of a failed upgrade looks like that of a complete one.

@@ -13,6 +13,7 @@ import dev.matriarch.actors.recovery.ConfigurationBackup;
 import dev.matriarch.actors.recovery.RecoveryNote;
 import dev.matriarch.actors.replacement.NewData;
 import dev.matriarch.actors.upgrade.UpgradedDataSwitch;
+import dev.matriarch.actors.upkeep.AheadWatch;
 import dev.matriarch.actors.upkeep.ArchiveWatch;
 import dev.matriarch.actors.upkeep.CommitSettingsWatch;
 import dev.matriarch.actors.upkeep.ConfigurationWatch;
@@ -109,6 +110,7 @@ public final class LocalServer {
   private final ConfigurationWatch configuration;
   private final PgBouncerKeeper pgBouncer;
   private final StallWatch stalls;
+  private final AheadWatch ahead;
   private final VolumeWatch disks;
   private final VirtualAddresses addresses;
 
@@ -142,6 +144,7 @@ public final class LocalServer {
     identity = new StandbyIdentityWatch(host, problems);
     sync = new SyncKeeper(host, reports);
     writes = new WriteAttempts(host, inbox);
+    ahead = new AheadWatch(host, inbox, problems);
     stalls = new StallWatch(host, inbox, problems);
     chores = new PrimaryChores(host, inbox, reports, problems, now);
     configurationBackup = new ConfigurationBackup(host, problems);
@@ -311,6 +314,7 @@ public final class LocalServer {
     streamTls.look(node, now);
     identity.look(node, now);
     stalls.look(node, now);
+    ahead.look(node, now);
     operations.turn(node, now);
     var backup = backups.look(node, archive.backlog().isPresent(), now);
     var tests = Objects.requireNonNull(host.resources().restoreTests().get());

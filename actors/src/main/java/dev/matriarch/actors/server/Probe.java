@@ -157,7 +157,11 @@ public final class Probe {
         host.agent().store().isPresent()
             ? host.incarnationFile().reportWithEtcd()
             : host.incarnationFile().read().report(),
-        generation.orElse(Generation.NONE));
+        generation.orElse(Generation.NONE),
+        // Last, so that data which this marker hides is never reported without the reason.
+        seen instanceof Seen.NoData none && !none.remains()
+            ? Optional.empty()
+            : host.resources().mark().ahead());
   }
 
   /** Returns why the ID could not be read. */
@@ -279,7 +283,7 @@ public final class Probe {
       if (!NonEmpty.is(host.dataDir())) {
         return noData(false);
       }
-      if (host.resources().mark().isOf(RebuildMark.Work.DISOWNED)
+      if (host.resources().mark().isOfDivergedData()
           && host.control() instanceof ControlData.Reading.Read(var control)
           && isAccepted(control, record)) {
         host.resources().mark().clear();

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * A marker file that says that the data directory is being rebuilt, or must be. While it exists the
@@ -39,7 +40,10 @@ public record RebuildMark(Path controlDir) {
      * The data was primary on a timeline that this member was not elected for, and must be
      * replaced.
      */
-    DISOWNED
+    DISOWNED,
+
+    /** The standby was ahead of the primary. Only an operator may have its data replaced. */
+    AHEAD
   }
 
   private Path file() {
@@ -48,8 +52,30 @@ public record RebuildMark(Path controlDir) {
 
   /** Writes the marker, which is durable when the call returns. */
   public void set(Work work, Path dataDir) throws IOException {
-    var text = "%s of %s since %s%n".formatted(text(work), dataDir, Instant.now());
-    DurableFiles.replace(file(), text);
+    DurableFiles.replace(file(), heading(work, dataDir));
+  }
+
+  /** Sets {@link Work#AHEAD}, with one line of text for operators. */
+  public void setAhead(Path dataDir, String finding) throws IOException {
+    DurableFiles.replace(file(), heading(Work.AHEAD, dataDir) + finding + "\n");
+  }
+
+  /** What {@link #setAhead} has stored; empty if the marker is not set for that reason. */
+  public Optional<String> ahead() {
+    return isSet()
+        ? Optional.of(describe())
+            .filter(it -> it.startsWith(text(Work.AHEAD)))
+            .map(it -> it.substring(it.lastIndexOf('\n') + 1))
+        : Optional.empty();
+  }
+
+  /** Whether the data is complete, but has WAL that the leader does not have. */
+  public boolean isOfDivergedData() {
+    return isOf(Work.DISOWNED) || isOf(Work.AHEAD);
+  }
+
+  private static String heading(Work work, Path dataDir) {
+    return "%s of %s since %s%n".formatted(text(work), dataDir, Instant.now());
   }
 
   /** Also true if an I/O error hides whether the marker exists. */

@@ -61,7 +61,8 @@ public record SourceServer(
             () -> new Search.Unreachable("could not connect to " + String.join("; ", failures)));
   }
 
-  private static SourceServer ask(Endpoint host, Credentials replication) throws SQLException {
+  /** Asks one server, which may also be a member's. */
+  public static SourceServer ask(Endpoint host, Credentials replication) throws SQLException {
     var target = PgConnection.to(host, replication);
     try (var connection =
             target.openReplication(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT);

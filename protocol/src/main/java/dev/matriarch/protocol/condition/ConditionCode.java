@@ -38,6 +38,7 @@ public enum ConditionCode {
   DISK_LOW(Severity.WARNING),
   VOTER_DISK_SLOW(Severity.WARNING),
   REBUILD_WAITING(Severity.WARNING),
+  AHEAD_OF_LEADER(Severity.WARNING),
   REBUILDING(Severity.WARNING),
   FOREIGN_STANDBY(Severity.WARNING),
   NOT_REPLICATING(Severity.WARNING),

@@ -117,6 +117,8 @@ final class MemberConditions {
     var details = "For details, run: matriarch explain " + status.node();
     if (status.rebuilding().isPresent()) {
       rebuilding(status.rebuilding().get());
+    } else if (found.stream().anyMatch(it -> it.has(ConditionCode.AHEAD_OF_LEADER))) {
+      add(ConditionCode.NOT_REPLICATING.of("is not replicating, because its WAL has diverged"));
     } else if (status.trouble().isPresent()) {
       quote(ConditionCode.NOT_REPLICATING.of(status.trouble().get()).advise(details));
     } else if (!ExplanationFacts.runs(status)) {

@@ -35,7 +35,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
         .guardian()
         .obstacle()
         .or(() -> node.eligibility().refusal(now))
-        .or(new PinnedData(node)::obstacle);
+        .or(new PinnedData(node)::obstacle)
+        .or(node.postgres()::ahead);
   }
 
   private LocalPostgres local() {

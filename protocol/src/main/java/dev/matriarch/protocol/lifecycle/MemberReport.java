@@ -75,7 +75,9 @@ public final class MemberReport {
         node.postgres()
             .seen()
             .flatMap(
-                it -> it instanceof Observation.Seen.Promoting(var backlog) ? backlog : standby);
+                it -> it instanceof Observation.Seen.Promoting(var backlog) ? backlog : standby)
+            // A position beyond the leader's would be shown as no lag.
+            .filter(_ -> node.postgres().ahead().isEmpty());
     var primary = node.postgres().primary();
     var pending = status.map(InstanceStatus::pendingRestart).filter(it -> !it.isEmpty());
     var conditions = conditions(node, agent, now);
@@ -114,6 +116,7 @@ public final class MemberReport {
         .trouble(
             WriteRules.status(node, now)
                 .trouble()
+                .or(node.postgres()::ahead)
                 .or(() -> StallRules.trouble(node, trouble(node), now)))
         .upstream(
             node.instance(now) instanceof Instance.Standby it
@@ -150,6 +153,7 @@ public final class MemberReport {
     return Stream.of(
             agent.conditions().stream(),
             node.failures().conditions(),
+            AheadRules.condition(node).stream(),
             LoginRules.condition(node).stream(),
             ReachRules.condition(node, now).stream(),
             CureRules.condition(node).stream(),
@@ -182,10 +186,15 @@ public final class MemberReport {
   }
 
   /**
-   * The configured tags, restricted by maintenance or by a setting that this agent cannot honor.
+   * The configured tags, restricted by diverged WAL, by maintenance or by a setting that this agent
+   * cannot honor.
    */
   static Tags tags(NodeState node) {
     var own = node.readings().tags();
+    // Once stopped it has no data that counts, and accept-data must be able to make it the leader.
+    if (node.postgres().ahead().isPresent() && node.reported().state() != PgState.STOPPED) {
+      return own.aheadOfLeader();
+    }
     if (node.isInMaintenance()) {
       return own.inMaintenance();
     }

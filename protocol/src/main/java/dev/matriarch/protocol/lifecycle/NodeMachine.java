@@ -165,7 +165,8 @@ public record NodeMachine(
 
     // The policy knows nothing of restores and upgrades. While one of them owns the data directory,
     // the only operation allowed is a stop.
-    var policy = CureRules.amend(turn, view, HaPolicy.decide(view));
+    var policy =
+        CureRules.amend(turn, view, AheadRules.restrict(turn.node(), view, HaPolicy.decide(view)));
     var intended = ProcedureRules.restrict(turn, PromotionRules.restrict(turn, view, policy));
     var allowed = AdoptionRules.restrict(turn, OutageRules.restrict(turn, intended));
     var decision = RebuildRules.restrict(turn, view.instance(), allowed);

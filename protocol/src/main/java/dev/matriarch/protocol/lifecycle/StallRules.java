@@ -163,12 +163,17 @@ final class StallRules {
                 .map("; PostgreSQL reports: "::concat)
                 .orElse("")
             + ". "
-            + (cause.isPresent()
-                ? "Fix the cause, and the member recovers automatically"
-                : advice(node))
+            + cause.map(it -> advice(node, it)).orElseGet(() -> advice(node))
             + (node.holdsLease() || cause.filter(ServerLog::showsDamage).isEmpty()
                 ? ""
                 : ". If its data is unusable, run: matriarch reinit " + node.self()));
+  }
+
+  private static String advice(NodeState node, String cause) {
+    return ServerLog.showsOtherWal(cause) && !node.holdsLease()
+        ? "Its WAL may differ from the leader's. Before you reinitialize it, see \"Standby is ahead"
+              + " of the leader\" in the manual"
+        : "Fix the cause, and the member recovers automatically";
   }
 
   private static String advice(NodeState node) {

@@ -37,7 +37,11 @@ public record Lsn(@JsonValue long bytes) implements Comparable<Lsn> {
     return String.format(Locale.ROOT, "%X/%X", bytes >>> Integer.SIZE, bytes & 0xFFFF_FFFFL);
   }
 
-  /** How many bytes {@code other} is ahead of this position; 0 if it is not. */
+  /**
+   * How many bytes {@code other} is ahead of this position; 0 if it is not. That does not prove
+   * equal WAL: samples of two servers may be in any order. {@code ReplayedWal} decides whether a
+   * standby is really ahead of its primary.
+   */
   public long bytesBehind(Lsn other) {
     return other.compareTo(this) > 0 ? other.bytes - bytes : 0;
   }

@@ -20,6 +20,7 @@ public record Tags(
 
   public static final Tags NONE = new Tags(Map.of());
 
+  private static final String AHEAD = "ahead_of_leader";
   private static final String UNSUPPORTED = "unsupported_setting";
 
   public Tags {
@@ -62,9 +63,17 @@ public record Tags(
    * balanced.
    */
   public Tags inMaintenance() {
+    return excluded("maintenance");
+  }
+
+  /** As {@link #inMaintenance}, for a standby that was ahead of the leader. */
+  public Tags aheadOfLeader() {
+    return excluded(AHEAD);
+  }
+
+  private Tags excluded(String reason) {
     var all = new HashMap<>(values);
-    all.putAll(
-        Map.of("nofailover", true, "nosync", true, "noloadbalance", true, "maintenance", true));
+    all.putAll(Map.of("nofailover", true, "nosync", true, "noloadbalance", true, reason, true));
     return new Tags(all, site);
   }
 
@@ -84,6 +93,9 @@ public record Tags(
   public Optional<String> imposedBecause() {
     if (!is("nofailover") || !is("nosync")) {
       return Optional.empty();
+    }
+    if (is(AHEAD)) {
+      return Optional.of("its WAL has diverged from the leader's");
     }
     if (isPassive()) {
       return Optional.of(

@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param shuttingDown the postmaster is shutting down, and rejects connections
  * @param incarnation the ID of the data directory; 0 for data without an ID, empty without data
  * @param generation the generation ID in the data directory, or {@link Generation#NONE}
+ * @param ahead the stored finding that this data was ahead of the leader's
  */
 public record Observation(
     long epoch,
@@ -21,7 +22,8 @@ public record Observation(
     Optional<Postmaster> postmaster,
     boolean shuttingDown,
     Optional<Long> incarnation,
-    long generation) {
+    long generation,
+    Optional<String> ahead) {
 
   /** Of a data directory without a generation ID. */
   public Observation(
@@ -30,7 +32,7 @@ public record Observation(
       Optional<Postmaster> postmaster,
       boolean shuttingDown,
       Optional<Long> incarnation) {
-    this(epoch, seen, postmaster, shuttingDown, incarnation, Generation.NONE);
+    this(epoch, seen, postmaster, shuttingDown, incarnation, Generation.NONE, Optional.empty());
   }
 
   /** A server process. The start time tells it from a later process with the same pid. */
@@ -52,7 +54,7 @@ public record Observation(
   }
 
   public Observation with(Seen other) {
-    return new Observation(epoch, other, postmaster, shuttingDown, incarnation, generation);
+    return new Observation(epoch, other, postmaster, shuttingDown, incarnation, generation, ahead);
   }
 
   /**

@@ -94,6 +94,11 @@ public final class ServerLog {
     return DAMAGE.matcher(cause).lookingAt();
   }
 
+  /** Whether a {@link #cause} says that the next WAL record does not continue the replayed WAL. */
+  public static boolean showsOtherWal(String cause) {
+    return cause.startsWith("record with incorrect prev-link");
+  }
+
   private static boolean explains(String severity, String message, boolean hasSessions) {
     if (severity.equals("PANIC") || REPLICATION.matcher(message).lookingAt()) {
       return true;

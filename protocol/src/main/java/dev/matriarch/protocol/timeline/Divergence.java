@@ -6,7 +6,10 @@ import java.util.Optional;
 
 /** Whether a data directory can follow the leader as it is. */
 public sealed interface Divergence {
-  /** It is on the leader's timeline. */
+  /**
+   * It is on the leader's timeline. The number does not prove equal WAL; {@link TimelineOwnership}
+   * and {@link ReplayedWal} detect a second writer.
+   */
   record Same() implements Divergence {}
 
   /** It is on an older timeline and has nothing past the fork: it can follow. */

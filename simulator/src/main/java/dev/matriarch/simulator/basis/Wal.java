@@ -16,8 +16,8 @@ public record Wal(String systemIdentifier, List<Branch> branches, long end) {
   /**
    * A timeline.
    *
-   * @param promotionId a unique ID of the promotion, which distinguishes timelines with the same
-   *     number; PostgreSQL has no such ID
+   * @param promotionId a unique ID of the promotion or manual start, which distinguishes timelines
+   *     with the same number; PostgreSQL has no such ID
    */
   public record Branch(int timeline, long from, long promotionId) {}
 
@@ -93,7 +93,12 @@ public record Wal(String systemIdentifier, List<Branch> branches, long end) {
 
   /** The WAL as PostgreSQL sees it, with timelines identified only by their numbers. */
   public Wal asNumbered() {
-    var numbered = branches.stream().map(it -> new Branch(it.timeline(), it.from(), 0)).toList();
+    var numbered = new ArrayList<Branch>();
+    for (var branch : branches) {
+      if (numbered.isEmpty() || numbered.getLast().timeline() != branch.timeline()) {
+        numbered.add(new Branch(branch.timeline(), branch.from(), 0));
+      }
+    }
     return new Wal(systemIdentifier, numbered, end);
   }
 

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Wipes data directories or replaces them with an old backup, often as the leader fails. */
+/**
+ * Wipes data directories, replaces them with an old backup, or runs a standby as a primary, often
+ * as the leader fails.
+ */
 final class EtcdLosses {
   private static final long SECOND_US = 1_000_000;
 
@@ -69,8 +72,13 @@ final class EtcdLosses {
 
   private void lose(EtcdHost host, EtcdHost leader) {
     lost.add(host);
+    var isRunByHand = world.off.isEmpty() && isFollowing(host, leader) && dice.hits(0.3);
     host.crash(dice.between(SECOND_US / 10, 2 * SECOND_US));
-    if (dice.hits(0.3)) {
+    if (isRunByHand) {
+      host.note(() -> "an operator runs PostgreSQL as a primary without standby.signal");
+      world.marks.reached(EtcdMark.RUN_BY_HAND);
+      host.postgres.runByHand(dice.of(List.of(10L, 1_000L, 100_000L)), dice.hits(0.7));
+    } else if (dice.hits(0.3)) {
       host.note(() -> "its data is wiped");
       world.marks.reached(EtcdMark.DIRECTORY_WIPED);
       host.postgres.wiped();
@@ -79,7 +87,7 @@ final class EtcdLosses {
       world.marks.reached(EtcdMark.BACKUP_RESTORED);
       host.postgres.has(backup.orElseThrow());
     }
-    if (!world.off.equals(Optional.of(EtcdRule.COPY_CATCHES_UP))) {
+    if (!isRunByHand && !world.off.equals(Optional.of(EtcdRule.COPY_CATCHES_UP))) {
       host.postgres.replication.incarnation = Incarnation.COPY;
     }
     if (host != leader && dice.hits(0.6)) {
@@ -88,9 +96,17 @@ final class EtcdLosses {
     }
   }
 
+  private static boolean isFollowing(EtcdHost host, EtcdHost leader) {
+    return leader.postgres.phase == Postgres.Phase.PRIMARY
+        && host.postgres.replication.isFedBy(leader)
+        && host.postgres.timeline() == leader.postgres.timeline();
+  }
+
   private boolean hasClusterData(EtcdHost host) {
     var cluster = world.service.model.keys().initialize().value();
-    return cluster.isPresent() && cluster.equals(host.postgres.wal.map(Wal::systemIdentifier));
+    return cluster.isPresent()
+        && !host.postgres.foreign
+        && cluster.equals(host.postgres.wal.map(Wal::systemIdentifier));
   }
 
   /** The member that an operator must fail over to, if too much was lost for an election. */
@@ -112,7 +128,8 @@ final class EtcdLosses {
   }
 
   private boolean isIntact(NodeId member) {
-    return world.host(member).postgres.replication.incarnation != Incarnation.COPY;
+    var postgres = world.host(member).postgres;
+    return postgres.replication.incarnation != Incarnation.COPY && !postgres.foreign;
   }
 
   /** Behind the last leader's report, without WAL that has diverged. */

@@ -33,6 +33,7 @@ public enum EtcdMark implements Situation {
   REWOUND,
   DIRECTORY_WIPED,
   BACKUP_RESTORED,
+  RUN_BY_HAND,
   LED_BY_PATRONI,
   TAKEN_OVER_FROM_PATRONI,
   INVITED_TO_ELECT,

@@ -63,6 +63,7 @@ public enum Mark implements Situation {
 
   LEFT_IN_THE_ARCHIVE,
   PROMOTED_BY_HAND,
+  RUN_BY_HAND,
   PAUSED,
   LEFT_TO_RUN,
   RESUMED,

@@ -369,6 +369,11 @@ public enum Mutation {
       Shows.VIOLATION,
       "given-timeline",
       "data that was promoted manually to another member's timeline is disregarded"),
+  FIRST_TIMELINE_EXEMPT(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "first-timeline",
+      "a standby that was run as a primary is disregarded, also on timeline 1"),
 
   // Cascades, delayed replicas and sites.
   CHILD_STAYS_WITH_ITS_PARENT(

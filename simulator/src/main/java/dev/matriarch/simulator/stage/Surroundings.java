@@ -17,7 +17,8 @@ import java.util.OptionalLong;
  *     random sets, which makes harder cases
  * @param replayMaxUs the longest replay at a start, during which the end of the WAL is unknown
  * @param archive whether standbys restore WAL from an archive
- * @param handPromotions whether operators promote standbys without the agents
+ * @param handPromotions whether operators promote standbys, or run them as primaries, without the
+ *     agents
  * @param lastResorts whether leaders resign, and operators force failovers
  * @param pauses whether operators occasionally pause the cluster
  * @param majorityLost whether all hosts but one fail for long, and an operator recovers the cluster
@@ -58,7 +59,8 @@ public record Surroundings(
     if (mutation == Mutation.BACKLOG_NOT_ARCHIVED) {
       return new Surroundings(Optional.empty(), 0, true, false, false, false, false);
     }
-    if (mutation == Mutation.HAND_PROMOTED_DATA_COUNT) {
+    if (mutation == Mutation.HAND_PROMOTED_DATA_COUNT
+        || mutation == Mutation.FIRST_TIMELINE_EXEMPT) {
       return new Surroundings(Optional.empty(), 0, false, true, false, false, false);
     }
     if (mutation == Mutation.PROMISED_IN_A_PAUSE || mutation == Mutation.RESUMED_UNGUARDED) {

@@ -44,13 +44,16 @@ public final class Postgres {
   /** Until then a power failure loses {@link #promotedTo}. */
   long promotionSyncedAtUs;
 
-  /** Its WAL comes from a manual promotion. */
+  /** Its WAL comes from a manual promotion or start. */
   public boolean foreign;
 
   private long standaloneRun = -1;
 
   /** The agent has found that out, and marked the data directory. */
   public boolean disowned;
+
+  /** The agent's stored finding that this standby was ahead of the primary. */
+  public Optional<String> ahead = Optional.empty();
 
   /** The generation ID in the data directory. */
   public long generation;
@@ -174,6 +177,7 @@ public final class Postgres {
     shutDown = false;
     foreign = false;
     disowned = false;
+    ahead = Optional.empty();
     phase = Phase.STOPPED;
   }
 
@@ -185,6 +189,7 @@ public final class Postgres {
     forgotten = Optional.empty();
     foreign = false;
     disowned = false;
+    ahead = Optional.empty();
     replication.incarnation = 0;
     generation = Generation.NONE;
     phase = Phase.NONE;
@@ -291,6 +296,17 @@ public final class Postgres {
     promotedByHand = true;
     wal = wal.map(it -> it.promoted(it.timeline() + 1, world.nextId()));
     becomePrimary();
+  }
+
+  /**
+   * An operator starts the stopped standby without {@code standby.signal}, writes to it, and stops
+   * it. Its WAL continues under the leader's timeline ID.
+   */
+  public void runByHand(long bytes, boolean stopsCleanly) {
+    foreign = true;
+    wal = wal.map(it -> it.promoted(it.timeline(), world.nextId()).grown(bytes));
+    primaryOnDisk = Optional.of(timeline());
+    shutDown = stopsCleanly;
   }
 
   /**

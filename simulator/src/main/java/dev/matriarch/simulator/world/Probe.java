@@ -64,7 +64,8 @@ final class Probe {
             postmaster,
             postgres.faults.smartShutdown,
             postgres.wal.map(_ -> postgres.replication.incarnation),
-            generation());
+            generation(),
+            postgres.ahead);
     host.agent()
         .later(
             world.delayUs(5_000, 0.02, 200_000),
@@ -96,7 +97,7 @@ final class Probe {
     var id = Optional.of(wal.systemIdentifier());
     return switch (postgres.phase) {
       case NONE, STOPPED ->
-          isDisowned()
+          isDisowned() || postgres.ahead.isPresent()
               ? new Observation.Seen.NoData(true)
               : new Observation.Seen.Down(
                   wal.systemIdentifier(), postgres.checkpoint(), postgres.shutdown());
@@ -136,6 +137,7 @@ final class Probe {
         world.mutation != Mutation.HAND_PROMOTED_DATA_COUNT
             && postgres
                 .primaryOnDisk
+                .filter(it -> it > 1 || world.mutation != Mutation.FIRST_TIMELINE_EXEMPT)
                 .filter(it ->
                     !TimelineOwnership.isAssigned(
                         host.id,

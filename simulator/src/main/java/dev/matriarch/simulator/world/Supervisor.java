@@ -217,6 +217,7 @@ public final class Supervisor {
         status.due(node).ifPresent(leadership::publish);
         world.slots.keep(host, node);
         connections.look(node);
+        AheadWatch.look(host, node);
         pollWithin(pollIn);
       }
       case NodeEffect.Answer(var id, var answer) -> {

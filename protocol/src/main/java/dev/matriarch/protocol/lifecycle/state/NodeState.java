@@ -276,7 +276,7 @@ public record NodeState(
     if (member.witness()) {
       return new KnownData.Empty();
     }
-    if (new PinnedData(this).mismatch().isPresent()) {
+    if (new PinnedData(this).mismatch().isPresent() || postgres.ahead().isPresent()) {
       return new KnownData.Disowned();
     }
     return hasSupersededData() && postgres.seen().orElseThrow() instanceof Observation.Seen.Down

@@ -16,7 +16,7 @@ public sealed interface KnownData {
 
   record Empty() implements KnownData {}
 
-  /** Files that do not count: an unfinished clone, replaced data, or a manual promotion. */
+  /** Files that do not count: an unfinished clone, replaced data, or foreign WAL. */
   record Disowned() implements KnownData {}
 
   /** There may be data, with any amount of WAL. */

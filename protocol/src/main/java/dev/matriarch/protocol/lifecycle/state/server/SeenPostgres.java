@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param primarySince present if the server was a primary when it last answered
  * @param shuttingDownSince since when it has been shutting down on a request from outside the agent
  * @param generation the generation ID in the data directory, as last observed
+ * @param ahead see {@link Observation#ahead}
  */
 public record SeenPostgres(
     Optional<Observation> observed,
@@ -26,7 +27,8 @@ public record SeenPostgres(
     Optional<Duration> shuttingDownSince,
     Optional<Duration> notStreamingSince,
     KnownData data,
-    long generation) {
+    long generation,
+    Optional<String> ahead) {
   public static final SeenPostgres NOTHING =
       new SeenPostgres(
           Optional.empty(),
@@ -37,7 +39,8 @@ public record SeenPostgres(
           Optional.empty(),
           Optional.empty(),
           new KnownData.Uninspected(),
-          Generation.NONE);
+          Generation.NONE,
+          Optional.empty());
 
   private static final Duration FIRST_STANDBY = Duration.ofMillis(500);
   private static final Duration STEADY_AFTER = Duration.ofMinutes(1);
@@ -106,7 +109,8 @@ public record SeenPostgres(
         since(shuttingDownSince, observation.shuttingDown() && idle, now),
         silent ? notStreamingSince : since(notStreamingSince, standby && !streaming, now),
         data.after(shutDown.orElse(observation.seen())),
-        observation.generation());
+        observation.generation(),
+        observation.ahead());
   }
 
   private static Optional<Duration> since(Optional<Duration> before, boolean holds, Duration now) {
@@ -124,7 +128,8 @@ public record SeenPostgres(
         shuttingDownSince,
         notStreamingSince,
         observation.map(it -> data.after(shutDown.orElse(it.seen()))).orElse(data),
-        generation);
+        generation,
+        ahead);
   }
 
   public SeenPostgres shutDown(Observation.Seen.Down last) {
@@ -137,7 +142,8 @@ public record SeenPostgres(
         shuttingDownSince,
         notStreamingSince,
         data.after(last),
-        generation);
+        generation,
+        ahead);
   }
 
   public SeenPostgres with(KnownData known) {
@@ -150,7 +156,8 @@ public record SeenPostgres(
         shuttingDownSince,
         notStreamingSince,
         known,
-        generation);
+        generation,
+        ahead);
   }
 
   /** An operation has ended, so earlier observations are out of date. */
@@ -164,7 +171,8 @@ public record SeenPostgres(
         Optional.empty(),
         notStreamingSince,
         data,
-        generation);
+        generation,
+        ahead);
   }
 
   public SeenPostgres numbered(long id) {
@@ -177,7 +185,8 @@ public record SeenPostgres(
         shuttingDownSince,
         notStreamingSince,
         data,
-        generation);
+        generation,
+        ahead);
   }
 
   public SeenPostgres exited() {
@@ -190,6 +199,7 @@ public record SeenPostgres(
         shuttingDownSince,
         notStreamingSince,
         data,
-        generation);
+        generation,
+        ahead);
   }
 }

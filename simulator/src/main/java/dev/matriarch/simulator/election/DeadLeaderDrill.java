@@ -90,7 +90,7 @@ record DeadLeaderDrill(ElectionWorld world, Recovery recovery, Dice dice) {
             WITHIN_US,
             () ->
                 world.hosts().stream()
-                    .filter(it -> it.agent.isUp() && it.agent.view() instanceof LeaseView.Theirs)
+                    .filter(it -> it.agent.isUp() && seesLeader(it))
                     .findAny()
                     .map(it -> it.id + " still has a leader"));
     world.commits.areAllOnVoters = true;
@@ -102,6 +102,12 @@ record DeadLeaderDrill(ElectionWorld world, Recovery recovery, Dice dice) {
             new SwitchoverRequest(
                 SwitchoverRequest.Kind.FAILOVER, Optional.empty(), Optional.of(lagging.id)),
             _ -> {});
+  }
+
+  /** The supervisor, which checks the request, learns of the loss after the election does. */
+  private static boolean seesLeader(ElectionHost host) {
+    return host.agent.view() instanceof LeaseView.Theirs
+        || host.agent.supervisor().node().lease() instanceof LeaseView.Theirs;
   }
 
   /** No standby has received the whole first segment of the new timeline. */

@@ -5,6 +5,7 @@ import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.MajorityRecovery;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.DataComparison;
@@ -154,9 +155,9 @@ public final class AcceptDataPolicy {
   }
 
   private static List<String> ofUnreachable(NodeId member, ClusterRecord record, boolean ignored) {
-    if (record.elected().equals(Optional.of(member))) {
+    if (MajorityRecovery.lastLeader(record).equals(Optional.of(member))) {
       return List.of(
-          "%s was the last leader and is unreachable, so it may still be running as primary. Start its agent."
+          "%s was the last leader and is unreachable, so it may still be running as primary. Start its agent. If its host is lost for good, run `matriarch recover-majority` first."
               .formatted(member));
     }
     return ignored

@@ -91,6 +91,7 @@ class YieldRulesTest {
             SwitchoverRequest.Kind.FAILOVER, Optional.empty(), Optional.of(DrivenNode.A));
 
     node.take(new NodeInput.SwitchoverAsked(node.now, 1, request, false, Duration.ZERO));
+    node.decide();
 
     assertThat(node.report().promotable()).isTrue();
     assertThat(node.drain(NodeEffect.ForceElection.class)).hasSize(1);

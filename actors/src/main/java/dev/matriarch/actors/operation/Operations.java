@@ -15,6 +15,8 @@ import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.election.state.ElectionOrders;
@@ -37,6 +39,7 @@ import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.timeline.Rejoin;
 import dev.matriarch.protocol.timeline.RestoreLimit;
+import dev.matriarch.protocol.timeline.TimelineOwnership;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Optional;
@@ -142,10 +145,19 @@ public final class Operations {
     };
   }
 
-  /** Part of an operation, so that it cannot overwrite the note of a promotion. */
+  /**
+   * Notes that the data is a standby's, unless an earlier promotion implies that. The control file
+   * must show it first, or a former primary whose start failed would pass for a manual one. This is
+   * part of an operation, so that it cannot overwrite the note of a promotion.
+   */
   private OperationResult notingStandby(OperationResult result) {
+    var file = host.promotionFile();
     if (result.outcome() instanceof Outcome.Done
-        && host.promotionFile().noteStandby() instanceof Outcome.Failed(var reason)) {
+        && file.read().isEmpty()
+        && ControlFile.read(host.dataDir())
+            .filter(it -> it.state() == ControlData.State.IN_ARCHIVE_RECOVERY)
+            .isPresent()
+        && file.write(TimelineOwnership.NEVER_PROMOTED) instanceof Outcome.Failed(var reason)) {
       LOG.warn("{}", reason);
     }
     return result;

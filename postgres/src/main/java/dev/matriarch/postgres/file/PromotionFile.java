@@ -1,10 +1,7 @@
 package dev.matriarch.postgres.file;
 
-import dev.matriarch.postgres.process.ControlData;
-import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.Outcome;
-import dev.matriarch.protocol.timeline.TimelineOwnership;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -46,19 +43,6 @@ public record PromotionFile(Path dataDir, NodeId node) {
     } catch (IOException e) {
       return new Outcome.Failed("could not write %s: %s".formatted(file(), e));
     }
-  }
-
-  /**
-   * Notes that the data is a standby's, unless an earlier promotion implies that. The control file
-   * must show it first, or a former primary whose start failed would pass for a manual one.
-   */
-  public Outcome noteStandby() {
-    var isNews =
-        read().isEmpty()
-            && ControlFile.read(dataDir)
-                .filter(it -> it.state() == ControlData.State.IN_ARCHIVE_RECOVERY)
-                .isPresent();
-    return isNews ? write(TimelineOwnership.NEVER_PROMOTED) : new Outcome.Done("nothing to note");
   }
 
   public Outcome sync() {

@@ -36,6 +36,17 @@ class StandbyCopyFailoverTest {
       var copy = startCopy(cluster, copied);
 
       leader.operate("pause", "--wait");
+      assertThat(other.stop(TIMEOUT)).isZero();
+      pgCtl(cluster, other.dataDir(), "restart");
+      cluster.await(
+          "a standby without an agent to stream again",
+          TIMEOUT,
+          () ->
+              other
+                  .tryQuery("SELECT status FROM pg_stat_wal_receiver")
+                  .equals(Optional.of("streaming")));
+      other.start();
+      cluster.awaitQuorum(cluster.awaitHealthy(), 2);
       pgCtl(cluster, copied.dataDir(), "stop");
       cluster.await(
           "the copy to try to connect",
@@ -61,7 +72,7 @@ class StandbyCopyFailoverTest {
           () -> !leader.query("SHOW synchronous_standby_names").getFirst().contains(copied.name()));
 
       leader.execute("INSERT INTO t VALUES (1)");
-      other.crash();
+      assertThat(other.stop(TIMEOUT)).isZero();
       var commit =
           CompletableFuture.runAsync(
               () -> leader.executeSlow("INSERT INTO t VALUES (2)"), Thread.ofPlatform()::start);

@@ -9,6 +9,7 @@ import dev.matriarch.simulator.etcd.mutation.EtcdRule;
 import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.stage.Stage;
+import dev.matriarch.simulator.world.CandidateDrill;
 import dev.matriarch.simulator.world.Clients;
 import dev.matriarch.simulator.world.DutyFaults;
 import dev.matriarch.simulator.world.Slots;
@@ -48,7 +49,11 @@ public final class SimulationRun {
                 String.format(
                     Locale.ROOT, "%9.3f s  %s  %s", world.time.nowUs() / 1e6, node, text))));
     return run(
-        seed, world, off.isEmpty() && Slots.areIn(seed), off.isEmpty() && Clients.areIn(seed));
+        seed,
+        world,
+        off.isEmpty() && Slots.areIn(seed),
+        off.isEmpty() && Clients.areIn(seed),
+        off.map(it -> it == EtcdRule.USABLE_FIRST).orElse(CandidateDrill.isIn(seed)));
   }
 
   private static RunReport run(long seed, ElectionWorld world) {
@@ -66,10 +71,14 @@ public final class SimulationRun {
         seed,
         world,
         world.mutation == Mutation.NONE ? Slots.areIn(seed) : world.mutation.needsSlots(),
-        world.mutation == Mutation.NONE ? Clients.areIn(seed) : world.mutation.needsClients());
+        world.mutation == Mutation.NONE ? Clients.areIn(seed) : world.mutation.needsClients(),
+        world.mutation == Mutation.NONE
+            ? CandidateDrill.isIn(seed)
+            : world.mutation == Mutation.UNUSABLE_STANDBY_CAMPAIGNS);
   }
 
-  private static RunReport run(long seed, World<?> world, boolean hasSlots, boolean hasClients) {
+  private static RunReport run(
+      long seed, World<?> world, boolean hasSlots, boolean hasClients, boolean drillsCandidates) {
     var failure = Optional.<RunReport.Failure>empty();
     try {
       if (hasSlots) {
@@ -84,6 +93,9 @@ public final class SimulationRun {
       world.run();
       world.slots.end();
       world.clients.end();
+      if (drillsCandidates && !world.injectsFaults) {
+        world.drillCandidates();
+      }
     } catch (RuntimeException e) {
       var kind =
           switch (e) {

@@ -2,6 +2,7 @@ package dev.matriarch.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.simulator.mark.CandidateMark;
 import dev.matriarch.simulator.mark.ClientMark;
 import dev.matriarch.simulator.mark.Feature;
 import dev.matriarch.simulator.mark.Mark;
@@ -57,6 +58,7 @@ class ElectionSimulationTest {
           Runs::withElection,
           Mark.values(),
           SlotMark.values(),
+          CandidateMark.values(),
           ClientMark.values(),
           ReplacementMark.values(),
           RemedyMark.values(),

@@ -22,4 +22,9 @@ public record HostClock(double rate, long offsetUs) {
   public HostClock rebooted(long trueUs, long showsUs) {
     return new HostClock(rate, showsUs - (long) (trueUs * rate));
   }
+
+  /** This clock without its drift from {@code trueUs} on. It does not go back. */
+  public HostClock exactFrom(long trueUs) {
+    return new HostClock(1, (long) Math.ceil(offsetUs + trueUs * rate) - trueUs);
+  }
 }

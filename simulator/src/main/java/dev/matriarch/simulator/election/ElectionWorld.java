@@ -24,6 +24,7 @@ import dev.matriarch.simulator.stage.Setup;
 import dev.matriarch.simulator.stage.Stage;
 import dev.matriarch.simulator.stage.Surroundings;
 import dev.matriarch.simulator.text.StateText;
+import dev.matriarch.simulator.world.CandidateDrill;
 import dev.matriarch.simulator.world.Cascades;
 import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.SourceCluster;
@@ -135,6 +136,11 @@ public final class ElectionWorld extends World<ElectionHost> {
     }
     walFaults.drill(new Recovery(this));
     new RewindDrill(this).run();
+  }
+
+  @Override
+  public void drillCandidates() {
+    new CandidateDrill(this, new DrilledCluster(this)).run();
   }
 
   /** A randomly chosen synchronous set may never have enough members for a demotion. */

@@ -18,13 +18,14 @@ import dev.matriarch.protocol.etcd.state.FailsafeAnswer;
 import dev.matriarch.protocol.etcd.state.PeerAnswer;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.simulator.etcd.mutation.EtcdRule;
 import dev.matriarch.simulator.etcd.mutation.Mutant;
 import dev.matriarch.simulator.mark.EtcdMark;
+import dev.matriarch.simulator.mutation.NodeMutant;
 import dev.matriarch.simulator.world.Gossip;
 import dev.matriarch.simulator.world.Leadership;
 import dev.matriarch.simulator.world.Supervisor;
@@ -127,7 +128,7 @@ final class EtcdAgent extends EtcdMember implements Leadership {
         host.postgres.primaryOn().isPresent(),
         machine.couldLead(state, host.now()),
         local.position(),
-        Tags.NONE,
+        host.tags(),
         local.replication().fencedFor().isPresent(),
         local.systemIdentifier(),
         machine.continuity(state));
@@ -158,7 +159,11 @@ final class EtcdAgent extends EtcdMember implements Leadership {
   }
 
   @Override
-  public void report(LocalPostgres local) {
+  public void report(LocalPostgres reported) {
+    var local =
+        world.off.equals(Optional.of(EtcdRule.USABLE_FIRST))
+            ? NodeMutant.despiteOutage(supervisor().node(), reported)
+            : reported;
     handle(now -> new EtcdInput.LocalChanged(now, local));
     own.take(new LeavingInput.LocalChanged(host.now(), local));
   }

@@ -13,6 +13,7 @@ import dev.matriarch.simulator.etcd.mutation.EtcdRule;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.stage.EtcdSetup;
 import dev.matriarch.simulator.stage.Layout;
+import dev.matriarch.simulator.world.CandidateDrill;
 import dev.matriarch.simulator.world.Cascades;
 import dev.matriarch.simulator.world.Clients;
 import dev.matriarch.simulator.world.Host;
@@ -100,6 +101,13 @@ public final class EtcdWorld extends World<EtcdHost> {
       new EtcdRecovery(this).awaited();
       new StandbyDrill(this, new DrilledCluster(this)).run();
       new EtcdRecovery(this).awaited();
+    }
+  }
+
+  @Override
+  public void drillCandidates() {
+    if (!leaves) { // a member may have been left behind
+      new CandidateDrill(this, new DrilledCluster(this)).run();
     }
   }
 

@@ -447,6 +447,11 @@ public enum Mutation {
       Shows.NOT_WELL,
       "slots-first",
       "a standby that has the logical slots is promoted first"),
+  UNUSABLE_STANDBY_CAMPAIGNS(
+      Needs.EITHER,
+      Shows.NOT_WELL,
+      "usable-first",
+      "a standby that clients can use is promoted first"),
 
   // PgBouncer and the virtual IP.
   STOPPED_BEFORE_THE_PAUSE(

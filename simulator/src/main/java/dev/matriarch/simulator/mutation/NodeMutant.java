@@ -23,6 +23,9 @@ public final class NodeMutant {
   }
 
   public static LocalPostgres report(Mutation mutation, NodeState node, LocalPostgres local) {
+    if (mutation == Mutation.UNUSABLE_STANDBY_CAMPAIGNS) {
+      return despiteOutage(node, local);
+    }
     if (mutation == Mutation.UNFENCED_PROMISE_COUNTS
         && node.readings().tags().isPassive()
         && node.postgres().standby().isPresent()) {
@@ -31,6 +34,14 @@ public final class NodeMutant {
     return mutation == Mutation.PRIMARY_RUNS_ON_WHEN_FENCED && local.primaryOn().isPresent()
         ? with(local, local.primaryOn(), node.orders().fenceFor())
         : local;
+  }
+
+  /** The report of a standby that campaigns although it should yield for its outage. */
+  public static LocalPostgres despiteOutage(NodeState node, LocalPostgres it) {
+    var yields = node.yielding().to().isPresent() && node.yielding().outage().isPresent();
+    return yields && it.position().isPresent()
+        ? with(it, true, it.primaryOn(), it.replication())
+        : it;
   }
 
   /**
@@ -59,8 +70,16 @@ public final class NodeMutant {
             was.receives(),
             was.settings(),
             was.proven());
+    return with(it, it.promotable(), primaryOn, replication);
+  }
+
+  private static LocalPostgres with(
+      LocalPostgres it,
+      boolean promotable,
+      Optional<Integer> primaryOn,
+      LocalPostgres.Replication replication) {
     return new LocalPostgres(
-        it.promotable(),
+        promotable,
         it.hasData(),
         primaryOn,
         it.position(),

@@ -45,6 +45,9 @@ public abstract class Host {
   /** Commits on its primary do not return. */
   public boolean commitsHang;
 
+  /** No client writes to its primary. */
+  boolean hasIdleClients;
+
   final World<?> world;
 
   protected Host(World<?> world, NodeId id, boolean witness) {

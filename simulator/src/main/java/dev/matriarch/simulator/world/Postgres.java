@@ -343,7 +343,7 @@ public final class Postgres {
     world.time.after(
         world.dice.between(20_000, 80_000),
         () -> {
-          if (run == thisRun) {
+          if (run == thisRun && !host.hasIdleClients) {
             write(world.dice.between(0, 40));
             serveClients(thisRun);
           }

@@ -63,6 +63,9 @@ public abstract class World<H extends Host> {
   /** Injects faults for a while, and then requires the cluster to recover. */
   public abstract void run();
 
+  /** After a run that has ended with a healthy cluster: runs the {@link CandidateDrill}. */
+  public abstract void drillCandidates();
+
   /** The dynamic configuration of a new cluster. */
   public abstract Map<String, Object> bootstrapConfig();
 

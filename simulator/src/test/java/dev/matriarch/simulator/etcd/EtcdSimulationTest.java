@@ -1,6 +1,7 @@
 package dev.matriarch.simulator.etcd;
 
 import dev.matriarch.simulator.Runs;
+import dev.matriarch.simulator.mark.CandidateMark;
 import dev.matriarch.simulator.mark.EtcdMark;
 import dev.matriarch.simulator.mark.Feature;
 import dev.matriarch.simulator.mark.SlotMark;
@@ -29,6 +30,12 @@ class EtcdSimulationTest {
     var marks = Runs.withEtcd(LongStream.range(FIRST_SEEDS, ALL_SEEDS));
 
     System.out.println("reached: " + marks);
-    Runs.assertReached(marks, ALL_SEEDS, Runs::withEtcd, EtcdMark.values(), SlotMark.values());
+    Runs.assertReached(
+        marks,
+        ALL_SEEDS,
+        Runs::withEtcd,
+        EtcdMark.values(),
+        SlotMark.values(),
+        CandidateMark.values());
   }
 }

@@ -33,6 +33,7 @@ public enum EtcdRule {
       "knows-it-left", "a member that does not know that the cluster has left etcd does not serve"),
   OWN_ATTEMPT(
       "own-attempt", "a vote is valid only for the attempt to leave etcd in which it was cast"),
+  USABLE_FIRST("usable-first", "a standby that clients can use is promoted first"),
   BOOTSTRAP_POSITION(
       "bootstrap-position", "a bootstrap waits for the WAL position of every member with data"),
   VOTES(

@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -48,17 +47,23 @@ final class PreVoteRules {
   }
 
   /**
-   * Asks a member again that still had a leader when it replied, but has now begun its own
-   * pre-vote.
+   * Another member has begun its own pre-vote, so it has lost the leader. If it had replied
+   * otherwise, it is asked again at once. So are other such members, at the next tick: a worse
+   * candidate would otherwise learn of the majority more than a rank step earlier than this one.
    */
   static void onPreVote(Transition turn, ElectionMessage.PreVote theirs) {
-    if (theirs.round() != ElectionMessage.PreVote.INQUIRY
-        && turn.role instanceof ElectionRole.PreVoting own
-        && Optional.ofNullable(own.replies().get(theirs.from()))
-            .filter(it -> !it.lost())
-            .isPresent()) {
+    if (theirs.round() == ElectionMessage.PreVote.INQUIRY
+        || !(turn.role instanceof ElectionRole.PreVoting own)) {
+      return;
+    }
+    var followers = withFollowers(Set.of(), own.replies());
+    if (followers.remove(theirs.from())) {
       turn.send(
           theirs.from(), new ElectionMessage.PreVote(turn.self(), own.round(), turn.highestTerm));
+    }
+    turn.voter.leader().ifPresent(followers::remove);
+    if (!followers.isEmpty()) {
+      turn.role = new ElectionRole.PreVoting(own.round(), own.startedAt(), own.replies(), turn.now);
     }
   }
 

@@ -30,13 +30,14 @@ final class CandidateCheck {
   /** How soon to check again while waiting for standbys to stop receiving WAL. */
   private static final Duration RECHECK_INTERVAL = Duration.ofMillis(200);
 
-  private static final Duration SITE_PREFERENCE_TIMEOUT = Duration.ofSeconds(5);
+  /**
+   * How long the site and the name break a tie: members with different views would wait for each
+   * other. It covers several queries, each of which waits for the dead leader.
+   */
+  private static final Duration TIE_TIMEOUT = Duration.ofSeconds(5);
 
   /** A successor has no position while it is being fenced, and cannot lead until then. */
   private static final Duration SUCCESSOR_TIMEOUT = Duration.ofSeconds(2);
-
-  /** The first of two equal members needs about as long for its checks as the other one. */
-  private static final Duration NAME_PREFERENCE_TIMEOUT = Duration.ofSeconds(2);
 
   private static final Position NOTHING = new Position(0, Lsn.ZERO);
 
@@ -291,11 +292,14 @@ final class CandidateCheck {
       if (canLead && ahead == 0 && theirs.tags().failoverPriority() > view.local().priority()) {
         return new RaceVerdict.Defer(node + " has a higher priority");
       }
-      if (canLead && ahead == 0 && theirs.tags().failoverPriority() == view.local().priority()) {
-        if (isNearerToLastLeader(node, view.self()) && isWithin(SITE_PREFERENCE_TIMEOUT)) {
+      if (canLead
+          && ahead == 0
+          && theirs.tags().failoverPriority() == view.local().priority()
+          && breaksTies()) {
+        if (isNearerToLastLeader(node, view.self())) {
           return new RaceVerdict.Defer(node + " is on the site of the last leader");
         }
-        if (precedesByName(node) && isWithin(NAME_PREFERENCE_TIMEOUT)) {
+        if (precedesByName(node)) {
           return new RaceVerdict.Wait(
               view.now().plus(RECHECK_INTERVAL),
               node + " is an equal candidate, and goes first by name");
@@ -310,9 +314,8 @@ final class CandidateCheck {
         && view.now().compareTo(view.memory().leaderSeenAt().plus(SUCCESSOR_TIMEOUT)) < 0;
   }
 
-  /** Ties are broken only briefly: members with different views would wait for each other. */
-  private boolean isWithin(Duration timeout) {
-    return view.now().compareTo(view.memory().leaseExpiry(Duration.ZERO).plus(timeout)) < 0;
+  private boolean breaksTies() {
+    return view.now().compareTo(view.memory().leaseExpiry(Duration.ZERO).plus(TIE_TIMEOUT)) < 0;
   }
 
   private boolean isNearerToLastLeader(NodeId one, NodeId other) {
@@ -321,13 +324,13 @@ final class CandidateCheck {
     return site.isPresent() && siteOf(one).equals(site) && !siteOf(other).equals(site);
   }
 
-  /** The last tie-break of the forecast. Patroni has none. */
+  /** The last tie-break of the forecast. Patroni has none, and the lost leader gets none. */
   private boolean precedesByName(NodeId other) {
     var member = keys.members().get(other);
     return other.compareTo(view.self()) < 0
         && member != null
         && member.runsMatriarch()
-        && hadLeader()
+        && view.memory().lastLeader().filter(it -> !it.name().equals(other.value())).isPresent()
         && !runsAsPrimary()
         && !isNearerToLastLeader(view.self(), other);
   }

@@ -381,12 +381,15 @@ public final class WritePathRules {
 
   /**
    * A primary may crash before any standby was seen streaming. The synchronous set still has every
-   * acknowledged commit, and the election finds the member that has them.
+   * acknowledged commit, and the election finds the member that has them. A member that still
+   * reports itself as primary is the lost predecessor.
    */
   private static boolean mayHaveStreamed(MemberStatus member, Requirements requirements) {
     return member.streams()
         || requirements.streamed().contains(member.node())
-        || (requirements.streamed().isEmpty() && requirements.sync().isPresent());
+        || (requirements.streamed().isEmpty()
+            && requirements.sync().isPresent()
+            && !member.role().leads());
   }
 
   /**

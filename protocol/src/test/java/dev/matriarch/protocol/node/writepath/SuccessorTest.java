@@ -7,6 +7,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.node.HaPolicySpace;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.Ability;
@@ -87,6 +88,14 @@ class SuccessorTest extends HaPolicySpace {
         .as("it had lost the stream before")
         .isEmpty();
     assertThat(WritePathRules.successor(members, after(Set.of(), Optional.empty()), RANKING))
+        .isEmpty();
+  }
+
+  @Test
+  void theLastStatusOfALostPredecessorMakesItNoSuccessor() {
+    var set = new SyncSet(Set.of(new Incarnation(ME, 1), new Incarnation(OTHER, 1)), 2);
+    var lost = StatusBuilder.standby(OTHER, 1000).running(PgRole.PRIMARY, 1).build();
+    assertThat(WritePathRules.successor(List.of(lost), after(Set.of(), Optional.of(set)), RANKING))
         .isEmpty();
   }
 

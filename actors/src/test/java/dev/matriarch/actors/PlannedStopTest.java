@@ -112,6 +112,7 @@ class PlannedStopTest {
               .replicationStream()
               .physical()
               .withStartPosition(start)
+              .withAutomaticFlush(false)
               .start();
       stream.setFlushedLSN(start);
       stream.forceUpdateStatus();
@@ -129,6 +130,7 @@ class PlannedStopTest {
       ask(request);
       completes(request);
       assertThat(reading).succeedsWithin(TestHost.PATIENCE);
+      assertThat(stream.getLastFlushedLSN()).isEqualTo(start);
     }
   }
 

@@ -49,6 +49,7 @@ final class ForceRules {
     if (turn.reached(endOfPatience(turn, fetch)) && !hasAdvanced(turn, fetch)) {
       // The fetch is no longer ordered. Only the fence that ends it shows whether it has advanced.
       return FenceRules.isFencedFor(turn, preparing.ballot())
+              && !turn.local.replication().fetching()
           ? Optional.empty()
           : Optional.of(new WinCheck.Waits());
     }

@@ -8,6 +8,7 @@ import dev.matriarch.protocol.lifecycle.state.server.KnownData;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.WalFenceRules;
 import dev.matriarch.protocol.node.state.HaView;
+import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.record.SyncSet;
@@ -113,7 +114,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
         settings,
         waitsFor.flatMap(SyncView.Postgres::proven),
         node.data() instanceof KnownData.Measured it ? it.covers() : Optional.empty(),
-        node.data() instanceof KnownData.Sampled sampled && !sampled.coversDisk());
+        node.data() instanceof KnownData.Sampled sampled && !sampled.coversDisk(),
+        work.is(Operation.FETCH));
   }
 
   /** Messages from the leader's PostgreSQL distinguish a dead agent from a dead host. */

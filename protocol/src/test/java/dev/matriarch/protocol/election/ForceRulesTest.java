@@ -11,11 +11,13 @@ import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.Incarnation;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** What a forced candidate fetches, and how long it waits. */
@@ -45,7 +47,18 @@ class ForceRulesTest {
   @Test
   void aFetchThatTurnsOutToHaveAdvancedContinues() {
     force(true).hears(promise(C, 200)).ticksAfter(1);
-    node.reports(held(100, Optional.empty())).ticksAfter(10_000);
+    var fetching =
+        new LocalPostgres.Replication(
+            Optional.of(1L),
+            Optional.of(node.ballot()),
+            Optional.empty(),
+            false,
+            Set.of(),
+            Optional.empty(),
+            Optional.empty(),
+            false,
+            true);
+    node.reports(Bench.with(Bench.standby(100), fetching)).ticksAfter(10_000);
     assertThat(node.orders().fetch()).as("ended, to measure it").isEmpty();
 
     fencedAt(150).ticksAfter(1).ticksAfter(9_900);

@@ -102,6 +102,8 @@ public record LocalPostgres(
    *     it requires
    * @param covers a later position than its own, up to which no further WAL record is complete
    * @param mayHaveMore whether the position is that of replay, with more WAL possibly on disk
+   * @param fetching whether a fetch is running. The fence and the position are reported as before
+   *     it until it has ended
    */
   public record Replication(
       Optional<Long> incarnation,
@@ -111,7 +113,8 @@ public record LocalPostgres(
       Set<Optional<SyncSet>> settings,
       Optional<SyncSet> proven,
       Optional<Position> covers,
-      boolean mayHaveMore) {
+      boolean mayHaveMore,
+      boolean fetching) {
     public static final Replication NONE =
         new Replication(
             Optional.empty(),
@@ -134,6 +137,28 @@ public record LocalPostgres(
         Optional<SyncSet> proven) {
       this(
           incarnation, fencedFor, streamsFrom, receives, settings, proven, Optional.empty(), false);
+    }
+
+    /** While no fetch is running. */
+    public Replication(
+        Optional<Long> incarnation,
+        Optional<Ballot> fencedFor,
+        Optional<WalSource> streamsFrom,
+        boolean receives,
+        Set<Optional<SyncSet>> settings,
+        Optional<SyncSet> proven,
+        Optional<Position> covers,
+        boolean mayHaveMore) {
+      this(
+          incarnation,
+          fencedFor,
+          streamsFrom,
+          receives,
+          settings,
+          proven,
+          covers,
+          mayHaveMore,
+          false);
     }
   }
 

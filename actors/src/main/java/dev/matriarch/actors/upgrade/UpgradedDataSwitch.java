@@ -6,6 +6,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.DataIdentity;
 import dev.matriarch.postgres.data.DirectorySwap;
 import dev.matriarch.postgres.file.DurableFiles;
+import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.process.ControlFile;
@@ -115,6 +116,10 @@ public final class UpgradedDataSwitch {
             "the data has changed since it was linked for the upgrade; this member will be cloned");
         UpgradeDirectories.deleteAll(host);
         return;
+      }
+      if (hasOldData) {
+        // The synchronous set names the data by its ID, and goes on counting on it.
+        IncarnationFile.restore(directories.next(), IncarnationFile.contentOf(host.dataDir()));
       }
       swap.run();
     }

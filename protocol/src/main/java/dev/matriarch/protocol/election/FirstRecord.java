@@ -88,7 +88,7 @@ final class FirstRecord {
     return new WinCheck.Wins(
         first.withSync(
             skipsComparison && adopted.sync().isPresent()
-                ? Optional.of(SynchronousWinRules.alone(turn))
+                ? Optional.of(SynchronousWinRules.withoutComparison(turn, adopted))
                 : sync.map(it -> SynchronousWinRules.joined(turn, it))));
   }
 

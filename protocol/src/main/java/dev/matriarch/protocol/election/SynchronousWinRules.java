@@ -3,10 +3,12 @@ package dev.matriarch.protocol.election;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.record.SyncSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -101,8 +103,23 @@ final class SynchronousWinRules {
     return new SyncSet(members, sync.copies());
   }
 
+  /**
+   * The set of a winner that has compared no WAL. After a major upgrade, the members that hold the
+   * converted data count from the start. Data that has replaced the cluster's in another way has a
+   * new ID, which the set does not name.
+   */
+  static SyncSet withoutComparison(Transition turn, ClusterRecord adopted) {
+    var sync = adopted.sync().orElseThrow();
+    var holders = adopted.generation().map(Generation::holders).orElse(List.of());
+    var isOfHolders =
+        adopted.awaitsFirstLeader()
+            && sync.members().contains(turn.voter.incarnation())
+            && sync.members().stream().allMatch(it -> holders.contains(it.node()));
+    return isOfHolders ? sync : alone(turn);
+  }
+
   /** A set of this node alone, for when no other member is known to have its WAL. */
-  static SyncSet alone(Transition turn) {
+  private static SyncSet alone(Transition turn) {
     return new SyncSet(Set.of(turn.voter.incarnation()), 1);
   }
 }

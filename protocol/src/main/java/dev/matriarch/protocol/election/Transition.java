@@ -154,7 +154,20 @@ final class Transition {
   }
 
   boolean isLessThanReported(Position position) {
-    return isSynchronous() && voter.reported().filter(it -> position.compareTo(it) < 0).isPresent();
+    return isSynchronous()
+        && voter
+            .reported()
+            .filter(it -> position.compareTo(it) < 0 && !isConvertedSince(it, position))
+            .isPresent();
+  }
+
+  /** A major upgrade keeps the data's ID, but its WAL begins on the first timeline again. */
+  private boolean isConvertedSince(Position reported, Position position) {
+    return position.timeline() < reported.timeline()
+        && voter
+            .record()
+            .filter(it -> local.hasDataOf(it) && !it.isInGeneration(reported.timeline()))
+            .isPresent();
   }
 
   /** The length of the leader's lease, from the send time of a heartbeat that a quorum answered. */

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade;
 import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade.Outage;
 import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
@@ -9,8 +10,12 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.PreparedUpgrade;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.status.MemberStatus;
+import java.util.HashSet;
 import java.util.Optional;
 
 /**
@@ -110,12 +115,39 @@ final class OutageRules {
     turn.report();
     turn.emit(
         new NodeEffect.ProposeUpgrade(
-            new RecordChange.Upgrade(data.change(), outage.get().term())));
+            new RecordChange.Upgrade(
+                data.change(),
+                outage.get().term(),
+                turn.node().syncSet().flatMap(it -> ofHolders(turn.node(), it, data)))));
     turn.emitLast(
         new NodeEffect.Answer(
             outage.get().id(),
             new OperatorAnswer(OperatorAnswer.Result.DONE, "the upgrade is proposed")));
     return true;
+  }
+
+  /**
+   * The synchronous set for the converted data: the members that hold it, with the other holders if
+   * these are too few.
+   */
+  private static Optional<SyncSet> ofHolders(NodeState node, SyncSet before, PreparedUpgrade data) {
+    var holders = data.change().holders();
+    var members = new HashSet<>(before.members());
+    members.removeIf(it -> !holders.contains(it.node()));
+    for (var holder : holders) {
+      if (members.size() < before.copies()
+          && !before.names(holder)
+          && StandbyRules.tags(node, holder).syncPriority() > 0) {
+        node.members()
+            .of(holder)
+            .flatMap(MemberStatus::incarnation)
+            .filter(Incarnation::isAssigned)
+            .ifPresent(it -> members.add(new Incarnation(holder, it)));
+      }
+    }
+    return members.size() < 2
+        ? Optional.empty()
+        : Optional.of(new SyncSet(members, Math.min(before.copies(), members.size())));
   }
 
   /** Stops the primary in place of {@code intended}, and lets nothing start it. */

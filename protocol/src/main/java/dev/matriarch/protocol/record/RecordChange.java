@@ -237,8 +237,15 @@ public sealed interface RecordChange {
    * A {@link Replace} without a pause, by a leader that has stopped its primary and converted the
    * data. It applies only to the record of that leader's {@code term}: any later leader may have
    * acknowledged commits that the converted data lacks.
+   *
+   * @param sync the synchronous set of the holders, whose data keeps its ID. If it is empty, the
+   *     first leader begins alone
    */
-  record Upgrade(Replace replace, long term) implements RecordChange {
+  record Upgrade(Replace replace, long term, Optional<SyncSet> sync) implements RecordChange {
+    public Upgrade(Replace replace, long term) {
+      this(replace, term, Optional.empty());
+    }
+
     public Optional<String> obstacle(ClusterRecord record) {
       if (record.term() != term || record.leader().isEmpty()) {
         return Optional.of("an election has taken place since the primary was stopped");
@@ -248,7 +255,7 @@ public sealed interface RecordChange {
 
     @Override
     public ClusterRecord apply(ClusterRecord record) {
-      return replace.apply(record);
+      return replace.apply(record).withSync(record.sync().map(sync::orElse));
     }
   }
 

@@ -126,6 +126,7 @@ final class Upgrades {
         .isEmpty()) {
       return;
     }
+    loseFirstLeader(recovery);
     isDrilling = true;
     world.pauses.areWanted = true;
     regretted = Optional.empty();
@@ -143,6 +144,60 @@ final class Upgrades {
     var _ = recovery.await(DRILL_US, this::unfinished);
     recovery.await();
     awaited(recovery);
+  }
+
+  /**
+   * Upgrades without any crash, until the first leader of the new data dies and stays off. With
+   * three members, the linked standby must take over.
+   */
+  private void loseFirstLeader(Recovery recovery) {
+    var owner = recovery.leader().orElseThrow();
+    var view = owner.agent.supervisor().view();
+    var plan = plan(view, Optional.empty());
+    if (world.hosts().size() != 3
+        || world.syncConfig.policy().isEmpty()
+        || !world.layout.isFlat()
+        || world.layout.passive()
+        || plan.linked().stream().anyMatch(it -> world.host(it).tags().syncPriority() <= 0)
+        || view.record().flatMap(ClusterRecord::sync).filter(it -> it.copies() == 2).isEmpty()) {
+      return;
+    }
+    start(owner, UpgradeState.of(plan, UpgradeState.Step.CHECKING));
+    var run = run(owner).orElseThrow();
+    var endUs = world.time.nowUs() + DRILL_US;
+    while (run.steps.isRunning() && firstLeader(plan).isEmpty() && world.time.nowUs() < endUs) {
+      world.time.runUntil(world.time.nowUs() + 10_000, world.referee::check);
+    }
+    firstLeader(plan)
+        .ifPresent(first -> {
+          first.note(() -> "*** the first leader of the upgraded data dies, and stays off");
+          first.isKeptOff = true;
+          first.crash(100_000);
+          recovery
+              .await(
+                  DRILL_US,
+                  () ->
+                      recovery.leader().isPresent()
+                          ? Optional.empty()
+                          : Optional.of("no leader, although a linked standby is running"))
+              .ifPresent(it -> {
+                throw new LivenessFailure(it);
+              });
+          world.marks.reached(ReplacementMark.FIRST_LEADER_LOST);
+          first.isKeptOff = false;
+          first.start();
+        });
+    var _ = recovery.await(DRILL_US, this::unfinished);
+    recovery.await();
+  }
+
+  private Optional<ElectionHost> firstLeader(UpgradePlan plan) {
+    return world
+        .referee
+        .newestChosen()
+        .filter(it -> it.generation().filter(data -> data.id() == plan.id()).isPresent())
+        .flatMap(ClusterRecord::leader)
+        .map(world::host);
   }
 
   private Optional<String> unfinished() {

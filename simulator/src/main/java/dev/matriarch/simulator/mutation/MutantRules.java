@@ -14,6 +14,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.StoreId;
+import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterState;
 import dev.matriarch.simulator.basis.Violation;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** The election machine, with at most one rule switched off by changing its input or output. */
@@ -120,8 +122,14 @@ public final class MutantRules {
       case ElectionInput.Propose(var now, var id, RecordChange.Upgrade upgrade)
           when mutation == Mutation.UPGRADED_AFTER_AN_ELECTION -> {
         var term = state.voter().record().orElseThrow().term();
-        var current = new RecordChange.Upgrade(upgrade.replace(), term);
+        var current = new RecordChange.Upgrade(upgrade.replace(), term, upgrade.sync());
         yield machine.step(state, new ElectionInput.Propose(now, id, current));
+      }
+      case ElectionInput.Propose(var now, var id, RecordChange.Upgrade upgrade)
+          when mutation == Mutation.FIRST_LEADER_ALONE -> {
+        var alone = Optional.of(new SyncSet(Set.of(state.voter().incarnation()), 1));
+        var change = new RecordChange.Upgrade(upgrade.replace(), upgrade.term(), alone);
+        yield machine.step(state, new ElectionInput.Propose(now, id, change));
       }
       case ElectionInput.Tick _,
           ElectionInput.Probed _,

@@ -506,6 +506,11 @@ public enum Mutation {
       Shows.VIOLATION,
       "upgrade-copies",
       "an upgrade is aborted unless enough standbys have the new data"),
+  FIRST_LEADER_ALONE(
+      Needs.UPGRADES,
+      Shows.NOT_WELL,
+      "upgrade-holders",
+      "after an upgrade, the linked standbys are in the synchronous set from the start"),
   UPGRADED_AFTER_AN_ELECTION(
       Needs.UPGRADES,
       Shows.RARELY,
@@ -576,7 +581,7 @@ public enum Mutation {
    * Whether the mutation needs synchronous or asynchronous mode to show; empty if either will do.
    */
   public Optional<Boolean> needsSynchronousMode() {
-    return needs == Needs.EITHER || needsReplacements()
+    return needs == Needs.EITHER || (needsReplacements() && this != FIRST_LEADER_ALONE)
         ? Optional.empty()
         : Optional.of(needs != Needs.ASYNCHRONOUS);
   }

@@ -72,6 +72,7 @@ public record Surroundings(
     if (mutation == Mutation.SECOND_SITE_OPTIONAL
         || mutation == Mutation.SLOW_STANDBY_GIVEN_UP
         || mutation == Mutation.REWOUND_WHILE_COUNTED_ON
+        || mutation == Mutation.FIRST_LEADER_ALONE
         || mutation == Mutation.DEMOTED_WITHOUT_WAITING) {
       return new Surroundings(Optional.of(policy(dice)), 0, false, false, false, false, false);
     }

@@ -52,7 +52,11 @@ public final class ConvertedData {
           host.postgres.wal.equals(content.map(Content::converted)),
           () -> host.id + " uses table files that differ from those that were converted");
       host.note(() -> "switches to the upgraded data");
-      host.postgres.provided(Wal.initial(change.systemIdentifier()), true, change.id());
+      var id = host.postgres.replication.incarnation;
+      // pg_upgrade returns to the first timeline, but continues the WAL positions.
+      var wal = Wal.initial(change.systemIdentifier()).grown(host.postgres.replication.walEnd());
+      host.postgres.provided(wal, true, change.id());
+      host.postgres.numbered(id);
     }
     discard();
   }

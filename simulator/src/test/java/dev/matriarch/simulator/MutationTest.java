@@ -3,7 +3,6 @@ package dev.matriarch.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.simulator.etcd.mutation.EtcdRule;
-import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.mutation.Rulebook;
 import java.io.IOException;
@@ -84,7 +83,7 @@ class MutationTest {
         seed ->
             SimulationRun.withEtcd(seed, Optional.of(rule), Optional.empty())
                 .failure()
-                .filter(it -> it.kind() == RunReport.Kind.VIOLATION)
+                .filter(it -> rule.isNoticedBy(it.kind()))
                 .isPresent());
   }
 

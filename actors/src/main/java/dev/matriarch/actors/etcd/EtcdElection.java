@@ -249,7 +249,7 @@ public final class EtcdElection extends AbstractBehavior<EtcdElection.Command> {
       case LeadershipRequest.GiveUp(var successor, var walEnd, var because, var occasion, _) ->
           new EtcdInput.GiveUp(now(), successor, walEnd, because.or(() -> occasion));
       case LeadershipRequest.Resign() -> new EtcdInput.Resign(now());
-      case LeadershipRequest.Force _ -> new EtcdInput.Force(now());
+      case LeadershipRequest.Force(_, var fetches) -> new EtcdInput.Force(now(), fetches);
     };
   }
 

@@ -85,7 +85,7 @@ sealed interface Simulated {
 
     @Override
     public boolean isNoticedBy(RunReport.Kind kind) {
-      return off.isEmpty() || kind == RunReport.Kind.VIOLATION;
+      return off.isEmpty() || off.get().isNoticedBy(kind);
     }
 
     @Override

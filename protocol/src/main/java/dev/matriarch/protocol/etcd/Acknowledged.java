@@ -1,12 +1,16 @@
 package dev.matriarch.protocol.etcd;
 
+import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.etcd.key.SyncKey;
 import dev.matriarch.protocol.etcd.state.Continuity;
 import dev.matriarch.protocol.etcd.state.PeerAnswer;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.sync.SyncMode;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
@@ -18,6 +22,9 @@ import java.util.function.Predicate;
  * never acknowledged, and the history key may not show that fork yet.
  */
 record Acknowledged(RaceView view, SyncKey sync) {
+  /** How long members that need no other's WAL have to win, after the last lease has ended. */
+  private static final Duration HEAD_START = Duration.ofSeconds(5);
+
   /** Empty if the sync key names no leader, as in asynchronous mode. */
   static Optional<Acknowledged> of(RaceView view) {
     return view.memory()
@@ -28,10 +35,19 @@ record Acknowledged(RaceView view, SyncKey sync) {
         .map(it -> new Acknowledged(view, it));
   }
 
-  /** Why this member cannot be promoted, as far as that is clear without querying the others. */
+  /**
+   * Why this member cannot be promoted, as far as that is clear without querying the others. In
+   * priority mode, Patroni promotes only members of the set. Without Patroni, another member only
+   * lets them go first.
+   */
   Optional<String> obstacle() {
     var isOutsideSet = view.timing().mode() == SyncMode.PRIORITY && !isMember(view.self());
-    return isOutsideSet
+    var yields =
+        view.mayHavePatroni(sync)
+            || view.answers()
+                .filter(it -> !enoughAnswered(it) || yieldsTo(members(it)))
+                .isPresent();
+    return isOutsideSet && yields
         ? Optional.of("this member was not a synchronous standby and may be missing commits")
         : Optional.empty();
   }
@@ -71,6 +87,45 @@ record Acknowledged(RaceView view, SyncKey sync) {
         || votes(answers, trusted) > sync.quorum();
   }
 
+  /**
+   * The WAL that this member lacks for the proof, if enough members are fenced and none of those
+   * that have more is about to be promoted itself.
+   *
+   * @param isRequested whether an operator has named this member, which then does not wait
+   */
+  Optional<ElectionOrders.Fetch> missingWal(Map<NodeId, PeerAnswer> answers, boolean isRequested) {
+    var mine = reached();
+    if (mine.isEmpty()) {
+      return Optional.empty();
+    }
+    var fenced = members(answers);
+    fenced
+        .values()
+        .removeIf(it ->
+            !it.fenced() || it.position().isEmpty() || it.continuity() == Continuity.RECREATED);
+    if (fenced.size() + ownVote() <= sync.quorum()) {
+      return Optional.empty();
+    }
+    fenced.values().removeIf(it -> it.position().orElseThrow().compareTo(mine.get()) <= 0);
+    return !isRequested && yieldsTo(fenced) ? Optional.empty() : FetchRules.fromBest(fenced);
+  }
+
+  private Map<NodeId, PeerAnswer> members(Map<NodeId, PeerAnswer> answers) {
+    var members = new TreeMap<>(answers);
+    members.keySet().removeIf(it -> it.equals(view.self()) || !isMember(it));
+    return members;
+  }
+
+  private boolean yieldsTo(Map<NodeId, PeerAnswer> better) {
+    var until = view.memory().leaseExpiry(view.timing().ttl()).plus(HEAD_START);
+    return view.now().compareTo(until) < 0
+        && better.values().stream().anyMatch(it -> it.tags().mayLead());
+  }
+
+  private Optional<Position> reached() {
+    return FetchRules.reached(view.local());
+  }
+
   /** Whether enough members have answered for a proof, although some may not be fenced yet. */
   boolean enoughAnswered(Map<NodeId, PeerAnswer> answers) {
     return answers.keySet().stream().filter(this::isMember).count() + ownVote() > sync.quorum();
@@ -107,7 +162,7 @@ record Acknowledged(RaceView view, SyncKey sync) {
    * they are.
    */
   private boolean counts(NodeId node, PeerAnswer answer) {
-    var mine = view.local().position();
+    var mine = reached();
     var isPatroni =
         Optional.ofNullable(view.memory().keys().members().get(node))
             .filter(it -> !it.runsMatriarch())

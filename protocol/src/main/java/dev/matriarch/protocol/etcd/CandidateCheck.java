@@ -149,6 +149,10 @@ final class CandidateCheck {
                 ? compare(answers)
                 : new RaceVerdict.Defer(LAGS, hasDiverged());
           }
+          var missing = rules.missingWal(answers, isRequested(view.self()));
+          if (missing.isPresent()) {
+            return new RaceVerdict.Fetch(missing.get());
+          }
           return rules.enoughAnswered(answers)
               ? new RaceVerdict.Wait(view.now().plus(RECHECK_INTERVAL), TOO_FEW)
               : new RaceVerdict.Defer(TOO_FEW);

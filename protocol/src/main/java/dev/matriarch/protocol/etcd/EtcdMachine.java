@@ -84,9 +84,10 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
       case EtcdInput.GiveUp(_, var successor, var walEnd, var reason) ->
           LeaderKeyRules.stepDown(turn, successor, walEnd, reason);
       case EtcdInput.Resign _ -> LeaderKeyRules.resign(turn);
-      case EtcdInput.Force _ -> LeaderRaceRules.force(turn);
+      case EtcdInput.Force(_, var fetches) -> LeaderRaceRules.force(turn, fetches);
     }
     CatchUpRules.advance(turn, state);
+    FetchRules.advance(turn);
     startDueCalls(turn);
     PauseRules.count(turn, state);
     return turn.end();

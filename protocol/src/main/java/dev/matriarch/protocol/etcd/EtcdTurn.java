@@ -17,6 +17,7 @@ import dev.matriarch.protocol.etcd.state.EtcdStep;
 import dev.matriarch.protocol.etcd.state.FailsafeState;
 import dev.matriarch.protocol.etcd.state.HeldLease;
 import dev.matriarch.protocol.etcd.state.PauseState;
+import dev.matriarch.protocol.etcd.state.WalFetch;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
@@ -56,6 +57,7 @@ final class EtcdTurn {
   FailsafeState failsafe;
   PauseState pause;
   CatchUp catchUp;
+  WalFetch fetch;
 
   private final List<EtcdEffect> effects = new ArrayList<>();
 
@@ -79,6 +81,7 @@ final class EtcdTurn {
     failsafe = before.failsafe();
     pause = before.pause();
     catchUp = before.catchUp();
+    fetch = before.fetch();
   }
 
   NodeId self() {
@@ -199,7 +202,8 @@ final class EtcdTurn {
             failsafe,
             pause,
             endedRequest,
-            catchUp),
+            catchUp,
+            fetch),
         effects);
   }
 }

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.etcd.state.EtcdEffect;
 import dev.matriarch.protocol.etcd.state.EtcdRole;
 import dev.matriarch.protocol.etcd.state.PeerAnswer;
 import dev.matriarch.protocol.etcd.state.RaceVerdict;
+import dev.matriarch.protocol.etcd.state.WalFetch;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
@@ -27,7 +28,11 @@ final class LeaderRaceRules {
 
   /** Decides whether to campaign. {@code answers} is empty until the members have been asked. */
   static void compete(EtcdTurn turn, Optional<Map<NodeId, PeerAnswer>> answers) {
-    switch (CandidateCheck.judge(view(turn, answers))) {
+    var view = view(turn, answers);
+    switch (FetchRules.apply(turn, view, CandidateCheck.judge(view))) {
+      case RaceVerdict.Fetch(var order) ->
+          turn.follow(
+              turn.now.plus(RECHECK_INTERVAL), "fetching the missing WAL from " + order.from());
       case RaceVerdict.Defer(var because, var leftLog) -> {
         turn.follow(turn.now.plus(RECHECK_INTERVAL), because);
         turn.role = new EtcdRole.Following(leftLog);
@@ -89,7 +94,7 @@ final class LeaderRaceRules {
     turn.keys()
         .flatMap(it -> it.sync().value())
         .filter(_ -> turn.local.primaryOn().isEmpty() && !turn.local.hasNoData())
-        .map(it -> SyncKeys.ledBy(turn.self(), it, turn.timing().mode()))
+        .map(it -> SyncKeys.ledBy(view(turn, Optional.empty()), it))
         .ifPresent(it -> changes.add(new EtcdChange.PutSync(it)));
     turn.write(EtcdCall.LEAD, new EtcdWrite(write.conditions(), changes));
   }
@@ -146,7 +151,7 @@ final class LeaderRaceRules {
   }
 
   /** An earlier agent's key with this member's name is no leader, and is left to expire. */
-  static void force(EtcdTurn turn) {
+  static void force(EtcdTurn turn, boolean fetches) {
     var keys = turn.keys();
     var leftOver = turn.ownKey().filter(_ -> turn.role instanceof EtcdRole.Following);
     if (keys.isEmpty()
@@ -163,6 +168,7 @@ final class LeaderRaceRules {
     conditions.add(
         new EtcdWrite.Condition.Unmodified(EtcdKey.FAILOVER, keys.get().failover().modified()));
     turn.role = new EtcdRole.Forcing();
+    turn.fetch = fetches ? WalFetch.NONE : new WalFetch.Finished();
     turn.write(
         EtcdCall.LEAD,
         new EtcdWrite(

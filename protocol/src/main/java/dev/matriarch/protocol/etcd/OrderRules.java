@@ -7,6 +7,7 @@ import dev.matriarch.protocol.etcd.key.LeaderKey;
 import dev.matriarch.protocol.etcd.state.Continuity;
 import dev.matriarch.protocol.etcd.state.EtcdMachineState;
 import dev.matriarch.protocol.etcd.state.EtcdMemory;
+import dev.matriarch.protocol.etcd.state.WalFetch;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
@@ -18,7 +19,8 @@ import java.util.Optional;
 /**
  * What synchronous mode requires of the local PostgreSQL. While there is no leader, a standby is
  * fenced: it receives no WAL. Otherwise a primary that has lost its lease could acknowledge commits
- * beyond the positions that the standbys have reported to a candidate.
+ * beyond the positions that the standbys have reported to a candidate. Only a fenced standby can
+ * fetch WAL, so the candidate of a forced failover is fenced in any mode.
  */
 final class OrderRules {
   private OrderRules() {}
@@ -31,10 +33,11 @@ final class OrderRules {
     var memory = state.memory().get();
     var isSynchronous =
         machine.timing().mode() != SyncMode.OFF || SyncKeys.set(memory.keys().sync()).isPresent();
-    return isSynchronous
-        ? new ElectionOrders(
-            fence(machine, state, lease, memory, now), Optional.empty(), incarnation(state))
-        : ElectionOrders.NONE;
+    var fence = fence(machine, state, lease, memory, now);
+    return new ElectionOrders(
+        fence,
+        fence.isPresent() ? FetchRules.order(state.fetch(), now) : Optional.empty(),
+        isSynchronous ? incarnation(state) : Optional.empty());
   }
 
   /**
@@ -59,14 +62,16 @@ final class OrderRules {
       EtcdMemory memory,
       Duration now) {
     var keys = memory.keys();
+    var mayConfirm =
+        SyncKeys.set(keys.sync()).isPresent()
+            && !isPaused(keys)
+            && !CandidateCheck.backsOff(memory, state.local(), machine.timing(), now);
     var mustFence =
         lease instanceof LeaseView.Vacant
             && keys.leader().isEmpty()
-            && SyncKeys.set(keys.sync()).isPresent()
-            && !isPaused(keys)
             && state.local().primaryOn().isEmpty()
             && !state.local().hasNoData()
-            && !CandidateCheck.backsOff(memory, state.local(), machine.timing(), now);
+            && (mayConfirm || state.fetch() instanceof WalFetch.Forced);
     return mustFence
         ? Optional.of(
             EtcdRecord.ballot(

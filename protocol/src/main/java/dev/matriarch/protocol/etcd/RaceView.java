@@ -1,10 +1,12 @@
 package dev.matriarch.protocol.etcd;
 
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.etcd.key.SyncKey;
 import dev.matriarch.protocol.etcd.state.Continuity;
 import dev.matriarch.protocol.etcd.state.EtcdMemory;
 import dev.matriarch.protocol.etcd.state.PeerAnswer;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -34,6 +36,13 @@ record RaceView(
           });
           return ours;
         });
+  }
+
+  /** Whether a member runs Patroni, or one in {@code sync} is not known to run Matriarch. */
+  boolean mayHavePatroni(SyncKey sync) {
+    var known = memory.knownMembers();
+    return !known.keySet().containsAll(sync.members())
+        || !known.values().stream().allMatch(MemberStatus::runsMatriarch);
   }
 
   /**

@@ -5,7 +5,6 @@ import dev.matriarch.protocol.etcd.key.SyncKey;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
-import dev.matriarch.protocol.sync.SyncMode;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -44,14 +43,28 @@ final class SyncKeys {
 
   /**
    * The sync key that a new leader writes with the leader key, before its promotion. The leader has
-   * every acknowledged commit. Outside quorum mode a listed standby can be promoted without
-   * comparing positions, so none is listed until it has caught up with this leader.
+   * every acknowledged commit. The previous members stay listed, so that one of them can take over
+   * if the leader fails before it has chosen its own standbys.
    */
-  static SyncKey ledBy(NodeId self, SyncKey before, SyncMode mode) {
+  static SyncKey ledBy(RaceView view, SyncKey before) {
+    var self = view.self();
     var standbys = new HashSet<>(before.members());
     standbys.remove(self);
-    return mode == SyncMode.QUORUM && standbys.size() > before.quorum()
+    return keepsMembers(view, before) && standbys.size() > before.quorum()
         ? new SyncKey(Optional.of(self), standbys, before.quorum())
         : new SyncKey(Optional.of(self), Set.of(), 0);
+  }
+
+  /**
+   * In priority mode, Patroni promotes a listed standby whatever the quorum, and perhaps to the
+   * timeline that this leader has taken. After a forced failover the members may have lost their
+   * data.
+   */
+  private static boolean keepsMembers(RaceView view, SyncKey before) {
+    return switch (view.timing().mode()) {
+      case OFF -> false;
+      case QUORUM -> true;
+      case PRIORITY -> !view.mayHavePatroni(before) && !CandidateCheck.isForced(view);
+    };
   }
 }

@@ -47,8 +47,9 @@ final class CatchUpRules {
   }
 
   /**
-   * Whether a new leader's set is itself alone although it may have a standby. That is so with etcd
-   * in priority mode, where a listed standby must have every commit.
+   * Whether a new leader's set can be itself alone although it may have a standby. That is so with
+   * etcd in priority mode, where a listed standby must have every commit if Patroni may read the
+   * set.
    */
   static boolean expectsStandby(NodeState node) {
     var policy = node.dynamic().synchronous();

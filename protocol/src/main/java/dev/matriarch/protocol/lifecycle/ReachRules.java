@@ -131,7 +131,7 @@ public final class ReachRules {
         && others(node).anyMatch(it -> Access.works(it, member.node()));
   }
 
-  /** With etcd, only a member of the synchronous set can win. */
+  /** With etcd, the members of the synchronous set go first, and this leader is one of them. */
   private static boolean getsAllCommits(NodeState node, MemberStatus member, Lsn end) {
     var canFetch =
         isElected(node)

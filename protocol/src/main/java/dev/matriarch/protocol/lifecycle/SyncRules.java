@@ -9,6 +9,7 @@ import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPlan;
@@ -159,6 +160,7 @@ public final class SyncRules {
             standbys,
             omitted,
             catchingUp,
+            mayHavePatroni(turn.node()),
             turn.now);
     var step = plan(turn.node(), view);
     var suspects =
@@ -182,6 +184,14 @@ public final class SyncRules {
       case SyncStep.Nothing _ ->
           observeAfter(turn, suspects ? OBSERVE_SOON : observesEvery(turn.node()).orElseThrow());
     }
+  }
+
+  private static boolean mayHavePatroni(NodeState node) {
+    var members = node.members().all();
+    return !members.values().stream().allMatch(MemberStatus::runsMatriarch)
+        || node.syncSet().stream()
+            .flatMap(it -> it.members().stream())
+            .anyMatch(it -> !it.node().equals(node.self()) && !members.containsKey(it.node()));
   }
 
   private static SyncStep plan(NodeState node, SyncView view) {

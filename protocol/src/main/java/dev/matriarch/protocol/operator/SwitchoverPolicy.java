@@ -186,7 +186,7 @@ public final class SwitchoverPolicy {
       if (!Access.fails(member, view.self())) {
         return Optional.of("%s is not streaming from the leader".formatted(node));
       }
-      // Only the built-in election transfers the missing WAL.
+      // With etcd, this leader would win again before the successor has fetched the missing WAL.
       var canFetch =
           view.sync()
               .filter(it -> it.members().stream().noneMatch(Incarnation::isOfMember))

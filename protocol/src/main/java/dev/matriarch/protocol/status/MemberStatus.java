@@ -144,6 +144,11 @@ public record MemberStatus(
         && incarnation.filter(it -> set.members().contains(new Incarnation(node, it))).isPresent();
   }
 
+  /** Patroni does not report whether it could be promoted. */
+  public boolean runsMatriarch() {
+    return ability.isPresent();
+  }
+
   /**
    * Whether the change is urgent for other members, which choose their upstream or route clients by
    * it.

@@ -86,12 +86,12 @@ public final class SyncPlan {
   }
 
   /**
-   * The next set on the route. With etcd in priority mode, any member of the set may be promoted
-   * without comparing positions, so each member must have every commit.
+   * The next set on the route. In priority mode, Patroni promotes any member of the set without
+   * comparing positions, so each member must then have every commit.
    */
   private SyncSet next(SyncSet wanted) {
     var leader = view.leader().node();
-    return view.leader().isOfMember() && policy.mode() == SyncMode.PRIORITY
+    return view.leader().isOfMember() && policy.mode() == SyncMode.PRIORITY && view.mayHavePatroni()
         ? SyncRoute.nextFullyReplicated(leader, view.record(), wanted)
         : SyncRoute.next(leader, view.record(), wanted, view::retentionRank);
   }

@@ -27,7 +27,7 @@ final class SyncTarget {
     var placement = policy.placement();
     var eligible = withoutSpareCascaded(policy, eligible(policy, view));
     if (eligible.isEmpty()) {
-      return policy.strict() || mayReturn(view, _ -> true) || awaitsCatchUp(policy, view)
+      return policy.strict() || awaitsMember(policy, view) || awaitsCatchUp(policy, view)
           ? view.record()
           : Optional.of(new SyncSet(Set.of(view.leader()), 1));
     }
@@ -63,6 +63,25 @@ final class SyncTarget {
       }
     }
     return eligible.stream().filter(it -> kept.contains(it.node())).toList();
+  }
+
+  /** As with Patroni, a new leader commits alone at once if it may not wait for a standby. */
+  private static boolean awaitsMember(SyncPolicy policy, SyncView view) {
+    return mayReturn(
+        view,
+        it ->
+            policy.catchUpTimeout().isPositive()
+                || !isInherited(policy, view, Incarnation.ofMember(it)));
+  }
+
+  /**
+   * With etcd in priority mode, whether a member is listed only for the commits of an earlier
+   * leader. It gets no time to reconnect if another standby can confirm commits sooner.
+   */
+  private static boolean isInherited(SyncPolicy policy, SyncView view, Incarnation member) {
+    return policy.mode() == SyncMode.PRIORITY
+        && member.isOfMember()
+        && view.omitted().contains(member);
   }
 
   /**
@@ -123,6 +142,7 @@ final class SyncTarget {
             && (standby.incarnationFinal() || view.isMember(standby.incarnation())))
         || (standby.mayReturn(view.now(), policy.gracePeriod())
             && view.isMember(standby.incarnation())
+            && !isInherited(policy, view, standby.incarnation())
             && view.standbys().stream()
                 .noneMatch(it -> it.isHealthy() && it.incarnation().node().equals(node)));
   }

@@ -23,6 +23,8 @@ import java.util.Set;
  * @param omitted standbys that no setting may name, because they may not hold the leader's WAL, or
  *     another server uses their name
  * @param catchingUp standbys that cannot confirm commits yet, but are making progress
+ * @param mayHavePatroni whether a member runs Patroni, or one in the set is unreachable and may
+ *     return with it
  * @param now monotonic, on the clock of {@link Standby#suspectedSince}
  */
 public record SyncView(
@@ -33,6 +35,7 @@ public record SyncView(
     List<Standby> standbys,
     Set<Incarnation> omitted,
     Set<NodeId> catchingUp,
+    boolean mayHavePatroni,
     Duration now) {
 
   public SyncView {

@@ -85,6 +85,7 @@ class SitePlanTest extends SyncViews {
             was.standbys(),
             Set.of(incarnation("b")),
             Set.of(),
+            true,
             NOW);
 
     assertAsks(on(STRICT, CrossSite.REMOTE_ONLY, "xy", new NodeId("a")), view, HELD);

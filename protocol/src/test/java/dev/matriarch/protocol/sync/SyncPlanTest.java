@@ -45,6 +45,7 @@ class SyncPlanTest extends SyncViews {
             seen.standbys(),
             Set.of(),
             Set.of(),
+            true,
             seen.now());
     assertWaits(ONE, seen);
     assertAsks(ONE, view, first(set));
@@ -185,6 +186,7 @@ class SyncPlanTest extends SyncViews {
             view.standbys(),
             Set.of(),
             Set.of(),
+            true,
             NOW);
     assertWaits(ONE, busy);
     assertWaits(SyncPolicy.ASYNCHRONOUS, busy);

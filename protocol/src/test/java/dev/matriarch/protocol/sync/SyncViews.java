@@ -84,6 +84,7 @@ abstract class SyncViews {
         List.of(standbys),
         Set.of(),
         Set.of(),
+        true,
         NOW);
   }
 

@@ -108,6 +108,7 @@ final class SyncWorld {
         rows,
         Set.of(),
         Set.of(),
+        true,
         NOW);
   }
 

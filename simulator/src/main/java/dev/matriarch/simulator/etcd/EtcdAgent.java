@@ -232,7 +232,9 @@ final class EtcdAgent extends EtcdMember implements Leadership {
 
   @Override
   public void force(String reason, boolean fetches) {
-    ask(EtcdInput.Force::new, now -> new ElectionInput.Force(now, reason, fetches));
+    ask(
+        now -> new EtcdInput.Force(now, fetches),
+        now -> new ElectionInput.Force(now, reason, fetches));
   }
 
   private void ask(

@@ -21,6 +21,7 @@ final class EtcdFaults {
 
   private final EtcdWorld world;
   private final Dice dice;
+  private Optional<EtcdHost> tagged = Optional.empty();
 
   EtcdFaults(EtcdWorld world) {
     this.world = world;
@@ -36,8 +37,21 @@ final class EtcdFaults {
     if (world.leaves) {
       world.time.after(dice.between(8 * SECOND_US, 40 * SECOND_US), this::leaveEtcd);
     }
+    var tags = dice.stream("nofailover");
+    if (world.setup.patroni() == 0 && world.off.isEmpty() && tags.hits(0.3)) {
+      var host = tags.of(world.hosts());
+      world.time.after(tags.between(10 * SECOND_US, 30 * SECOND_US), () -> tagNofailover(host));
+    }
     if (world.fills) {
       world.time.after(dice.between(5 * SECOND_US, 35 * SECOND_US), this::fillStore);
+    }
+  }
+
+  /** Candidates then have to fetch its WAL, in the middle of the other faults. */
+  private void tagNofailover(EtcdHost host) {
+    if (world.injectsFaults && host.fileTags.mayLead()) {
+      host.tag("nofailover", true);
+      tagged = Optional.of(host);
     }
   }
 
@@ -172,7 +186,7 @@ final class EtcdFaults {
       case 0 -> {
         if (!hasPrimaryBeside(host)) {
           world.marks.reached(EtcdMark.FORCED);
-          agent.force("an operator", true);
+          agent.force("an operator", dice.stream("fetches").hits(0.7));
         }
       }
       case 1 -> agent.resign();
@@ -238,6 +252,7 @@ final class EtcdFaults {
   /** Ends all outages, partitions and hangs. */
   void end() {
     world.service.heals();
+    tagged.ifPresent(it -> it.tag("nofailover", false));
     for (var host : world.hosts()) {
       host.cutOff = false;
       host.partitioned = false;

@@ -55,9 +55,9 @@ final class EtcdRecovery {
   }
 
   /**
-   * Forces a failover after an excessive loss of data, or repeats one whose candidate failed before
-   * its promotion. That candidate's WAL position is now the reference, and all others may exceed
-   * the lag limit.
+   * Forces a failover after an excessive loss of data, or in asynchronous mode repeats one whose
+   * candidate failed before its promotion. That candidate's WAL position is now the reference, and
+   * all others may exceed the lag limit.
    */
   private boolean forcesFailover() {
     var keys = world.service.model.keys();
@@ -74,7 +74,10 @@ final class EtcdRecovery {
             .lastResort()
             .or(() ->
                 world.hosts().stream()
-                    .filter(it -> !wasPromoted && it.agent.answer().running())
+                    .filter(it ->
+                        !wasPromoted
+                            && keys.sync().value().isEmpty()
+                            && it.agent.answer().running())
                     .findFirst());
     if (keys.leader().isPresent() || able.isEmpty()) {
       return false;

@@ -101,7 +101,18 @@ public final class EtcdWorld extends World<EtcdHost> {
       new EtcdRecovery(this).awaited();
       new StandbyDrill(this, new DrilledCluster(this)).run();
       new EtcdRecovery(this).awaited();
+    } else if (hasFailoverDrill()) {
+      new FailoverDrill(this).run();
+      new EtcdRecovery(this).awaited();
     }
+  }
+
+  private boolean hasFailoverDrill() {
+    return setup.patroni() == 0
+        && !leaves
+        && layout.isFlat()
+        && !layout.passive()
+        && off.map(EtcdRule::needsDrill).orElse(true);
   }
 
   @Override

@@ -40,7 +40,10 @@ public enum EtcdMark implements Situation {
   LEFT_THE_STORE,
   STORE_NOT_LEFT,
   VOTE_OF_ANOTHER_ATTEMPT,
-  SYNCHRONOUS_HEIR;
+  SYNCHRONOUS_HEIR,
+  FETCHED_FOR_THE_PROOF,
+  FETCHED_BEFORE_FORCE,
+  SUCCESSOR_LOST;
 
   @Override
   public boolean isRare() {

@@ -17,7 +17,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.record.RecordChange;
-import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.simulator.etcd.EtcdModel;
@@ -114,6 +114,7 @@ final class EtcdBench {
     final List<EtcdWrite> written = new ArrayList<>();
     EtcdMachineState state = EtcdMachineState.started();
     LocalPostgres local;
+    Tags tags = Tags.NONE;
 
     /** How long etcd takes to answer a renewal. */
     Duration slowness = Duration.ZERO;
@@ -160,12 +161,15 @@ final class EtcdBench {
 
     private void begin() {
       reports(local);
-      takes(new EtcdInput.Announce(now, status()));
+      takes(new EtcdInput.Announce(now, status().ability(Optional.of(Ability.FREE)).build()));
     }
 
-    private MemberStatus status() {
-      return StatusBuilder.standby(id, local.position().map(it -> it.lsn().bytes()).orElse(0L))
-          .build();
+    void announcesLikePatroni() {
+      takes(new EtcdInput.Announce(now, status().build()));
+    }
+
+    private StatusBuilder status() {
+      return StatusBuilder.standby(id, local.position().map(it -> it.lsn().bytes()).orElse(0L));
     }
 
     void reports(LocalPostgres newest) {
@@ -279,7 +283,7 @@ final class EtcdBench {
                   its.primaryOn().isPresent(),
                   node.machine.couldLead(node.state, now),
                   its.position(),
-                  Tags.NONE,
+                  node.tags,
                   node.isFenced(),
                   Optional.empty(),
                   node.machine.continuity(node.state)));

@@ -452,7 +452,7 @@ class LeadershipTest {
     bench.passes(TTL.multipliedBy(4));
     assertThat(node("b").leads() || node("c").leads()).isFalse();
 
-    node("c").takes(new EtcdInput.Force(bench.now));
+    node("c").takes(new EtcdInput.Force(bench.now, false));
 
     assertThat(bench.untilLeads(node("c"))).isLessThan(SECOND);
   }
@@ -463,7 +463,7 @@ class LeadershipTest {
     bench.store.revoke(a.state.lease().orElseThrow().id());
     a.cutOff = true;
     bench.passes(Duration.ofMillis(200));
-    node("b").takes(new EtcdInput.Force(bench.now));
+    node("b").takes(new EtcdInput.Force(bench.now, true));
 
     bench.passes(TTL.multipliedBy(2));
 

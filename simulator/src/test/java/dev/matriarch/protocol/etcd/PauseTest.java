@@ -211,7 +211,7 @@ class PauseTest {
     bench.nodes.remove(a.id);
     bench.passes(TTL.multipliedBy(2));
 
-    c.takes(new EtcdInput.Force(bench.now));
+    c.takes(new EtcdInput.Force(bench.now, false));
 
     assertThat(bench.untilLeads(c)).isLessThan(TTL);
     assertThat(unbound()).isEmpty();

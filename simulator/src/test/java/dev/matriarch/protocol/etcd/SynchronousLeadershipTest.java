@@ -182,7 +182,7 @@ class SynchronousLeadershipTest {
     bench.untilLeads(node("b"));
 
     assertThat(a.arrives()).isNotEmpty().allMatch(EtcdWrite.Outcome.Refused.class::isInstance);
-    assertThat(stored()).contains(key(0, "b"));
+    assertThat(stored()).contains(key(0, "b", "a"));
   }
 
   @Test
@@ -208,13 +208,25 @@ class SynchronousLeadershipTest {
     assertThat(node("c").state.because()).contains("this member was not a synchronous standby");
   }
 
-  /**
-   * With etcd there are no votes, so a standby may count only after it has confirmed WAL to this
-   * leader.
-   */
   @Test
-  void aNewLeaderIsAloneInTheSetBeforeItsPostgresqlIsPromoted() {
+  void aPreviousMemberOfTheSetReplacesAWinnerThatDiesAtOnce() {
     settled(SyncMode.PRIORITY, 3, "a", "b", "c");
+    node("b").reports(standby(2, 150));
+    dies("a");
+    bench.untilLeads(node("b"));
+    assertThat(stored()).contains(key(0, "b", "a", "c"));
+
+    dies("b");
+
+    bench.untilLeads(node("c"));
+  }
+
+  /** Patroni would promote a listed standby to the timeline that this leader has taken. */
+  @Test
+  void besidePatroniANewLeaderIsAloneInTheSetBeforeItsPostgresqlIsPromoted() {
+    settled(SyncMode.PRIORITY, 3, "a", "b", "c");
+    node("c").announcesLikePatroni();
+    bench.passes(SECOND.multipliedBy(2));
     node("b").reports(standby(2, 150));
     dies("a");
 
@@ -328,7 +340,7 @@ class SynchronousLeadershipTest {
     assertThat(b.state.because()).contains("has not caught up with a leader");
     assertThat(orders(b).incarnation()).isEmpty();
     assertThat(b.machine.isRival(b.state)).isFalse();
-    b.takes(new EtcdInput.Force(bench.now));
+    b.takes(new EtcdInput.Force(bench.now, true));
     bench.untilLeads(b);
     assertThat(orders(b).incarnation()).contains(Incarnation.OF_MEMBER);
   }
@@ -354,7 +366,7 @@ class SynchronousLeadershipTest {
     bench.passes(Duration.ofSeconds(1));
     assertThat(a.state.because()).contains("the leader key has this member's name");
 
-    a.takes(new EtcdInput.Force(bench.now));
+    a.takes(new EtcdInput.Force(bench.now, true));
     bench.passes(Duration.ofMillis(500));
     assertThat(a.leads()).isFalse();
 
@@ -526,7 +538,7 @@ class SynchronousLeadershipTest {
     dies("a");
     var b = bench.starts("b", empty());
     bench.passes(LONG);
-    b.takes(new EtcdInput.Force(bench.now));
+    b.takes(new EtcdInput.Force(bench.now, true));
     bench.untilLeads(b);
 
     assertThat(stored()).isEmpty();

@@ -101,8 +101,12 @@ public sealed interface EtcdInput {
    */
   record FailoverRequestEnded(Duration now, long modified) implements EtcdInput {}
 
-  /** An operator makes this node the leader, and accepts that commits are lost. */
-  record Force(Duration now) implements EtcdInput {}
+  /**
+   * An operator makes this node the leader, and accepts that commits are lost.
+   *
+   * @param fetches whether the node first fetches the WAL of the members that answer
+   */
+  record Force(Duration now, boolean fetches) implements EtcdInput {}
 
   /** The result of a {@link EtcdEffect.CheckAgent}. */
   record AgentChecked(Duration now, NodeId member, boolean responded) implements EtcdInput {}

@@ -42,7 +42,8 @@ public record EtcdMachineState(
     FailsafeState failsafe,
     PauseState pause,
     long endedRequest,
-    CatchUp catchUp) {
+    CatchUp catchUp,
+    WalFetch fetch) {
   public EtcdMachineState {
     calls = OrderedCopy.set(calls);
     due = OrderedCopy.map(due);
@@ -68,6 +69,7 @@ public record EtcdMachineState(
         FailsafeState.NONE,
         PauseState.NONE,
         0,
-        CatchUp.NOT_STARTED);
+        CatchUp.NOT_STARTED,
+        WalFetch.NONE);
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.etcd.state;
 
+import dev.matriarch.protocol.election.state.ElectionOrders;
 import java.time.Duration;
 
 /** What a member does while the leader key is vacant. {@code because} is shown to operators. */
@@ -23,6 +24,9 @@ public sealed interface RaceVerdict {
 
   /** Read the keys, because the known ones are too old for a decision. */
   record Read(Duration recheckAt) implements RaceVerdict {}
+
+  /** Get missing WAL from another member, and check again. */
+  record Fetch(ElectionOrders.Fetch order) implements RaceVerdict {}
 
   /** Query the other members' WAL positions. */
   record Ask() implements RaceVerdict {}

@@ -1,5 +1,7 @@
 package dev.matriarch.simulator.etcd.mutation;
 
+import dev.matriarch.simulator.mark.RunReport;
+
 /** A safety rule that can be disabled, which the simulation must then detect. */
 public enum EtcdRule {
   RENEWAL_CONFIRMED(
@@ -45,7 +47,12 @@ public enum EtcdRule {
   COPY_HAS_NO_VOTE(
       "copy-has-no-vote",
       "cloned or restored data confirms no candidate's WAL until it has caught up"),
-  SET_OF_HEIR("synchronous-set", "a new leader joins the synchronous set before it is promoted");
+  SET_OF_HEIR("synchronous-set", "a new leader joins the synchronous set before it is promoted"),
+  FETCH("fetch", "a candidate fetches the WAL of a standby that is ahead but cannot be promoted"),
+  FORCED_FETCH(
+      "forced-fetch", "a forced candidate first fetches the WAL of the members that answer"),
+  KEEPS_HOLDERS(
+      "keeps-holders", "a new leader keeps the previous members of the synchronous set listed");
 
   private final String text;
   private final String sentence;
@@ -60,6 +67,20 @@ public enum EtcdRule {
     return switch (this) {
       case TOLD_LEASE, FROM_SENDING, EARLIER_OF_BOTH, TOLD_UNBOUND, OWN_ATTEMPT -> true;
       default -> false;
+    };
+  }
+
+  /** Whether it matters only while a host stays off. */
+  public boolean needsDrill() {
+    return this == FETCH || this == FORCED_FETCH || this == KEEPS_HOLDERS;
+  }
+
+  /** Most rules are for safety. Without the others, the cluster stays without a primary. */
+  public boolean isNoticedBy(RunReport.Kind kind) {
+    return switch (kind) {
+      case VIOLATION -> true;
+      case NOT_WELL -> this == FETCH || this == KEEPS_HOLDERS;
+      case ERROR -> false;
     };
   }
 

@@ -8,6 +8,7 @@ import dev.matriarch.protocol.etcd.key.EtcdKey;
 import dev.matriarch.protocol.etcd.key.EtcdWrite;
 import dev.matriarch.protocol.etcd.key.EtcdWrite.Condition;
 import dev.matriarch.protocol.etcd.key.StatusKey;
+import dev.matriarch.protocol.etcd.key.SyncKey;
 import dev.matriarch.protocol.etcd.leaving.LeavingEffect;
 import dev.matriarch.protocol.etcd.leaving.LeavingInput;
 import dev.matriarch.protocol.etcd.leaving.LeavingMachine;
@@ -23,10 +24,12 @@ import dev.matriarch.protocol.etcd.state.EtcdMemory;
 import dev.matriarch.protocol.etcd.state.EtcdRole;
 import dev.matriarch.protocol.etcd.state.EtcdStep;
 import dev.matriarch.protocol.etcd.state.PeerAnswer;
+import dev.matriarch.protocol.etcd.state.WalFetch;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -57,9 +60,16 @@ public record Mutant(Optional<EtcdRule> off) {
       return machine.step(before, input);
     }
     var known = is(EtcdRule.HEIRS_WAIT) ? withLeaderSeenLongAgo(before) : before;
+    if (is(EtcdRule.FORCED_FETCH)) {
+      known = with(known, known.memory(), known.role(), known.due(), withoutForcedFetch(known));
+    }
     var step = machine.step(known, input(input, everybody(before)));
     var after = state(before, input, step.state());
     return new EtcdStep(after, step.effects().stream().map(it -> effect(it, machine)).toList());
+  }
+
+  private static WalFetch withoutForcedFetch(EtcdMachineState state) {
+    return state.memory().isPresent() ? new WalFetch.Finished() : state.fetch();
   }
 
   public LeavingStep step(LeavingMachine machine, LeavingState before, LeavingInput input) {
@@ -196,6 +206,9 @@ public record Mutant(Optional<EtcdRule> off) {
   }
 
   private EtcdMachineState state(EtcdMachineState before, EtcdInput input, EtcdMachineState after) {
+    if (is(EtcdRule.FETCH) && after.fetch() instanceof WalFetch.ForProof) {
+      return with(after, after.memory(), after.role(), after.due(), WalFetch.NONE);
+    }
     if (is(EtcdRule.FIRST_READING) && before.memory().isEmpty()) {
       return withLeaderSeenLongAgo(after);
     }
@@ -207,7 +220,8 @@ public record Mutant(Optional<EtcdRule> off) {
           after,
           after.memory(),
           new EtcdRole.Leading(tenure, renewal.get().until(), renewal, retake),
-          after.due());
+          after.due(),
+          after.fetch());
     }
     return after;
   }
@@ -230,14 +244,15 @@ public record Mutant(Optional<EtcdRule> off) {
                     it.full()));
     var due = new HashMap<>(state.due());
     due.remove(EtcdCall.LEAD);
-    return with(state, memory, state.role(), due);
+    return with(state, memory, state.role(), due, state.fetch());
   }
 
   private static EtcdMachineState with(
       EtcdMachineState it,
       Optional<EtcdMemory> memory,
       EtcdRole role,
-      Map<EtcdCall, Duration> due) {
+      Map<EtcdCall, Duration> due,
+      WalFetch fetch) {
     return new EtcdMachineState(
         it.local(),
         it.ownStatus(),
@@ -255,7 +270,8 @@ public record Mutant(Optional<EtcdRule> off) {
         it.failsafe(),
         it.pause(),
         it.endedRequest(),
-        it.catchUp());
+        it.catchUp(),
+        fetch);
   }
 
   private EtcdEffect effect(EtcdEffect effect, EtcdMachine machine) {
@@ -267,7 +283,7 @@ public record Mutant(Optional<EtcdRule> off) {
                 write.changes().stream()
                     .filter(it -> !(dropsSyncKey(write) && it instanceof EtcdChange.PutSync))
                     .filter(it -> !hidesStoppedPrimary(it))
-                    .map(it -> change(it, machine))
+                    .map(it -> dropsHolders(write, machine) ? alone(it) : change(it, machine))
                     .toList()))
         : effect;
   }
@@ -281,6 +297,18 @@ public record Mutant(Optional<EtcdRule> off) {
   private boolean dropsSyncKey(EtcdWrite write) {
     return is(EtcdRule.SET_OF_HEIR)
         && write.changes().stream().anyMatch(EtcdChange.PutLeader.class::isInstance);
+  }
+
+  private boolean dropsHolders(EtcdWrite write, EtcdMachine machine) {
+    return is(EtcdRule.KEEPS_HOLDERS)
+        && machine.timing().mode() == SyncMode.PRIORITY
+        && write.changes().stream().anyMatch(EtcdChange.PutLeader.class::isInstance);
+  }
+
+  private static EtcdChange alone(EtcdChange change) {
+    return change instanceof EtcdChange.PutSync(var key)
+        ? new EtcdChange.PutSync(new SyncKey(key.leader(), Set.of(), 0))
+        : change;
   }
 
   private boolean isKept(Condition condition) {

@@ -113,7 +113,8 @@ class LeavingMachineTest {
                 started.failsafe(),
                 started.pause(),
                 0,
-                started.catchUp())));
+                started.catchUp(),
+                started.fetch())));
   }
 
   private void takes(LeavingInput input) {

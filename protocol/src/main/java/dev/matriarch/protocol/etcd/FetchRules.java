@@ -1,0 +1,174 @@
+package dev.matriarch.protocol.etcd;
+
+import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.etcd.state.EtcdCall;
+import dev.matriarch.protocol.etcd.state.EtcdRole;
+import dev.matriarch.protocol.etcd.state.PeerAnswer;
+import dev.matriarch.protocol.etcd.state.RaceVerdict;
+import dev.matriarch.protocol.etcd.state.WalFetch;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.StandbyCluster;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * When a candidate streams WAL from another member, as in the built-in election.
+ *
+ * <p>A fetch proves nothing. It ends with a fence, and the candidate then queries the members again
+ * and repeats the proof of {@link Acknowledged}. A forced failover needs no proof, but first
+ * fetches from the member with the most WAL, for as long as that makes progress.
+ */
+final class FetchRules {
+  private static final Duration STANDSTILL = Duration.ofSeconds(10);
+
+  /** A member has no position while it is being started or fenced. */
+  private static final Duration POSITION_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Duration RECHECK_INTERVAL = Duration.ofMillis(200);
+
+  private FetchRules() {}
+
+  /** What the local PostgreSQL has to fetch at {@code now}. */
+  static Optional<ElectionOrders.Fetch> order(WalFetch fetch, Duration now) {
+    return switch (fetch) {
+      case WalFetch.ForProof(var order) -> Optional.of(order);
+      // Progress shows only when the transfer ends, so it is interrupted at the deadline.
+      case WalFetch.Forced(var order, _, var until) ->
+          now.compareTo(until) < 0 ? Optional.of(order) : Optional.empty();
+      case WalFetch.None _, WalFetch.AwaitingPositions _, WalFetch.Finished _ -> Optional.empty();
+    };
+  }
+
+  /** Starts or ends the fetch that {@code verdict} calls for, and returns the verdict to act on. */
+  static RaceVerdict apply(EtcdTurn turn, RaceView view, RaceVerdict verdict) {
+    if (verdict instanceof RaceVerdict.Fetch(var order)) {
+      turn.fetch = new WalFetch.ForProof(order);
+    } else if (turn.fetch instanceof WalFetch.ForProof && !(verdict instanceof RaceVerdict.Ask)) {
+      turn.fetch = WalFetch.NONE;
+    }
+    if (!(verdict instanceof RaceVerdict.Campaign) || !mayLoseWal(view)) {
+      return verdict;
+    }
+    if (turn.fetch instanceof WalFetch.None || turn.fetch instanceof WalFetch.AwaitingPositions) {
+      if (view.answers().isEmpty()) {
+        return new RaceVerdict.Ask();
+      }
+      turn.fetch = beforeForcedFailover(turn.fetch, view, view.answers().get());
+    }
+    return switch (turn.fetch) {
+      case WalFetch.Forced forced -> new RaceVerdict.Fetch(forced.order());
+      case WalFetch.AwaitingPositions _ ->
+          new RaceVerdict.Wait(
+              view.now().plus(RECHECK_INTERVAL), "another member's WAL position is not known yet");
+      case WalFetch.None _, WalFetch.ForProof _, WalFetch.Finished _ -> verdict;
+    };
+  }
+
+  /** A standby leader gets what it lacks from the source. */
+  private static boolean mayLoseWal(RaceView view) {
+    var keys = view.memory().keys();
+    return CandidateCheck.isForced(view)
+        && keys.initialize().value().isPresent()
+        && view.local().primaryOn().isEmpty()
+        && view.local().position().isPresent()
+        && (SyncKeys.set(keys.sync()).isPresent()
+            || !StandbyCluster.isIn(keys.config().value().orElse(Map.of())));
+  }
+
+  private static WalFetch beforeForcedFailover(
+      WalFetch before, RaceView view, Map<NodeId, PeerAnswer> answers) {
+    var keys = view.memory().keys();
+    var until =
+        before instanceof WalFetch.AwaitingPositions(var end)
+            ? end
+            : view.now().plus(POSITION_TIMEOUT);
+    var isUnmeasured =
+        answers.values().stream()
+            .anyMatch(it ->
+                it.position().isEmpty() && it.systemIdentifier().equals(keys.initialize().value()));
+    // In a pause, no agent starts its PostgreSQL.
+    if (isUnmeasured && !PauseRules.isPaused(keys) && view.now().compareTo(until) < 0) {
+      return new WalFetch.AwaitingPositions(until);
+    }
+    return fromBest(answers)
+        .filter(it -> !has(view.local(), it))
+        .<WalFetch>map(it -> new WalFetch.Forced(it, Optional.empty(), view.now().plus(STANDSTILL)))
+        .orElseGet(WalFetch.Finished::new);
+  }
+
+  /** All WAL of the standby that has the most. */
+  static Optional<ElectionOrders.Fetch> fromBest(Map<NodeId, PeerAnswer> answers) {
+    return answers.entrySet().stream()
+        .filter(it -> !it.getValue().primary())
+        .flatMap(it ->
+            it
+                .getValue()
+                .position()
+                .map(end -> new ElectionOrders.Fetch(it.getKey(), end))
+                .stream())
+        .max(
+            Comparator.comparing(ElectionOrders.Fetch::upTo)
+                .thenComparing(ElectionOrders.Fetch::from));
+  }
+
+  /** Ends a fetch that is complete, has stalled, or is no longer wanted. */
+  static void advance(EtcdTurn turn) {
+    if (turn.fetch instanceof WalFetch.None || turn.role instanceof EtcdRole.Forcing) {
+      return;
+    }
+    if (!isWanted(turn)) {
+      turn.fetch = WalFetch.NONE;
+    } else if (turn.fetch instanceof WalFetch.ForProof(var order) && has(turn.local, order)) {
+      end(turn, WalFetch.NONE);
+    } else if (turn.fetch instanceof WalFetch.Forced forced) {
+      advance(turn, forced);
+    }
+  }
+
+  /** An earlier agent's key with this member's name only delays a forced failover. */
+  private static boolean isWanted(EtcdTurn turn) {
+    var leader = turn.keys().orElseThrow().leader();
+    return turn.fetch instanceof WalFetch.ForProof
+        ? leader.isEmpty()
+        : leader.equals(turn.ownKey())
+            && CandidateCheck.isForced(LeaderRaceRules.view(turn, Optional.empty()));
+  }
+
+  private static void advance(EtcdTurn turn, WalFetch.Forced forced) {
+    var replication = turn.local.replication();
+    var position = turn.local.position();
+    if (position.isEmpty() || replication.fetching()) {
+      return;
+    }
+    var hasAdvanced =
+        replication.fencedFor().isPresent()
+            && forced.reached().filter(it -> position.get().compareTo(it) <= 0).isEmpty();
+    if (has(turn.local, forced.order()) || (!hasAdvanced && turn.reached(forced.until()))) {
+      end(turn, new WalFetch.Finished());
+    } else if (hasAdvanced) {
+      turn.fetch = new WalFetch.Forced(forced.order(), position, turn.now.plus(STANDSTILL));
+    }
+  }
+
+  private static void end(EtcdTurn turn, WalFetch next) {
+    turn.fetch = next;
+    if (turn.role instanceof EtcdRole.Following) {
+      turn.due(EtcdCall.LEAD, turn.now);
+    }
+  }
+
+  private static boolean has(LocalPostgres local, ElectionOrders.Fetch order) {
+    return reached(local).filter(it -> it.compareTo(order.upTo()) >= 0).isPresent();
+  }
+
+  /** Up to where this member has every complete record. */
+  static Optional<Position> reached(LocalPostgres local) {
+    return local
+        .position()
+        .map(end -> local.replication().covers().filter(it -> it.compareTo(end) > 0).orElse(end));
+  }
+}

@@ -1,0 +1,31 @@
+package dev.matriarch.protocol.etcd.state;
+
+import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.model.Position;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Whether this member, as a candidate, is fetching WAL from another. */
+public sealed interface WalFetch {
+  WalFetch NONE = new None();
+
+  record None() implements WalFetch {}
+
+  /** Without this WAL, the member cannot prove that it has every acknowledged commit. */
+  record ForProof(ElectionOrders.Fetch order) implements WalFetch {}
+
+  /** A forced failover waits for members that have answered without a WAL position. */
+  record AwaitingPositions(Duration until) implements WalFetch {}
+
+  /**
+   * A forced failover fetches what it can.
+   *
+   * @param reached this member's last position behind the fence; empty before it is fenced
+   * @param until when the fetch is given up, unless it has made progress
+   */
+  record Forced(ElectionOrders.Fetch order, Optional<Position> reached, Duration until)
+      implements WalFetch {}
+
+  /** A forced failover has completed or given up its fetch, or the operator has waived it. */
+  record Finished() implements WalFetch {}
+}

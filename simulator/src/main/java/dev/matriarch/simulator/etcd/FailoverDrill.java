@@ -9,6 +9,7 @@ import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
+import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.etcd.mutation.EtcdRule;
 import dev.matriarch.simulator.mark.EtcdMark;
 import dev.matriarch.simulator.world.Postgres;
@@ -39,6 +40,11 @@ final class FailoverDrill {
   }
 
   void run() {
+    // A member whose bootstrap was overtaken keeps the data of another cluster.
+    var clusters = world.hosts().stream().map(it -> it.postgres.wal.map(Wal::systemIdentifier));
+    if (clusters.distinct().count() > 1) {
+      return;
+    }
     passes(3 * SECOND_US);
     await("the synchronous set does not settle", this::isSettled);
     var leader = primary().orElseThrow();

@@ -136,7 +136,7 @@ final class RebuildRules {
       return new RebuildWait(node.timeline(), turn.now, turn.now, seen, Optional.empty());
     }
     var wait = before.get();
-    var advances = standbys.stream().anyMatch(it -> makesProgress(node, it, wait.seen()));
+    var advances = standbys.stream().anyMatch(it -> makesProgress(it, wait.seen()));
     return new RebuildWait(
         wait.timeline(),
         wait.since(),
@@ -145,17 +145,12 @@ final class RebuildRules {
         Optional.empty());
   }
 
-  /** A server that is starting or being rebuilt cannot report its position. */
-  private static boolean makesProgress(
-      NodeState node, MemberStatus standby, Map<NodeId, Progress> seen) {
-    var hasCaughtUp =
-        standby.streams()
-            && standby.runsOn(node.timeline())
-            && node.leaderStatus()
-                .flatMap(MemberStatus::newest)
-                .flatMap(end -> standby.newest().filter(it -> it.compareTo(end) >= 0))
-                .isPresent();
-    return hasCaughtUp
+  /**
+   * A server that is starting or being rebuilt cannot report its position. That of a connected one
+   * stands still once it has caught up, and while it receives a timeline's first segment again.
+   */
+  private static boolean makesProgress(MemberStatus standby, Map<NodeId, Progress> seen) {
+    return standby.streams()
         || standby.rebuilding().isPresent()
         || standby.state() == PgState.STARTING
         || (standby.newest().isPresent() && !position(standby).equals(seen.get(standby.node())));

@@ -116,6 +116,13 @@ class RebuildRulesTest {
   }
 
   @Test
+  void aConnectedStandbyIsAwaitedAlthoughItsPositionStandsStill() {
+    var connected = standby(0).streaming().build();
+
+    assertThat(secondsUntilRewind(_ -> connected)).isEqualTo(TIMEOUT_SECONDS);
+  }
+
+  @Test
   void aVoterThatHasNotReportedIsAwaitedBriefly() {
     assertThat(secondsUntilRewind(_ -> LEADER)).isEqualTo(STALL_SECONDS);
   }

@@ -82,18 +82,21 @@ final class Operations {
   }
 
   /**
-   * Some checkpoints last longer than a lease. On a hung disk, not even the limit ends the wait.
+   * Some checkpoints last longer than a lease. While the disk hangs, not even the limit ends the
+   * wait.
    */
   private void checkpoint(Duration limit) {
+    if (postgres.faults.hangs()) {
+      host.agent().later(100_000, () -> checkpoint(limit));
+      return;
+    }
     var takesUs = world.delayUs(100_000, 0.1, 3_000_000) + postgres.faults.checkpointUs;
     var limitUs = limit.toMillis() * 1_000;
-    if (!postgres.faults.hangs()) {
-      supervisor.later(
-          Math.min(takesUs, limitUs),
-          now ->
-              new NodeInput.CheckpointEnded(
-                  now, takesUs <= limitUs && postgres.phase == Postgres.Phase.PRIMARY));
-    }
+    supervisor.later(
+        Math.min(takesUs, limitUs),
+        now ->
+            new NodeInput.CheckpointEnded(
+                now, takesUs <= limitUs && postgres.phase == Postgres.Phase.PRIMARY));
   }
 
   private void begin(Decision decision, NodeState node) {

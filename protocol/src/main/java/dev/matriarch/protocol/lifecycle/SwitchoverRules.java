@@ -266,7 +266,10 @@ final class SwitchoverRules {
               .loss()
               .map(it -> new OperatorAnswer(done.result(), done.text() + ". " + it))
               .orElse(done));
-    } else if (turn.node().orders().fetch().isEmpty() && hasLasted(timeout)) {
+    } else if (turn.node().orders().fetch().isPresent()) {
+      turn.switchover =
+          Optional.of(current.withStepRestarted(turn.now)); // a fetch has its own limit
+    } else if (hasLasted(timeout)) {
       fail("no member was promoted in time");
     } else if (leader.equals(Optional.of(successor)) && !current.elected()) {
       var loss = self.equals(successor) ? ForcedLoss.of(turn.node()) : Optional.<String>empty();

@@ -6,6 +6,7 @@ import static dev.matriarch.protocol.lifecycle.DrivenNode.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.Departure;
+import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
@@ -341,6 +342,20 @@ class SwitchoverRulesTest {
     assertThat(node.answers()).isEmpty();
     node.see(Samples.primary(4, Instant.EPOCH));
     assertOver(new OperatorAnswer(Result.DONE, "Successfully failed over to \"a\""));
+  }
+
+  @Test
+  void aForcedFailoverDoesNotTimeOutBetweenTwoTransfersOfALongFetch() {
+    node = new DrivenNode();
+    node.lease(new LeaseView.Vacant(Optional.of(RECORD)));
+    ask(new SwitchoverRequest(Kind.FAILOVER, Optional.empty(), Optional.of(A)), false);
+    var fetch = new ElectionOrders.Fetch(B, new Position(3, new Lsn(900)));
+    node.orders(new ElectionOrders(Optional.empty(), Optional.of(fetch), Optional.empty()));
+    node.pass(PATIENCE.plus(STOP_TIMEOUT));
+
+    node.orders(ElectionOrders.NONE);
+
+    assertThat(node.answers()).isEmpty();
   }
 
   @Test

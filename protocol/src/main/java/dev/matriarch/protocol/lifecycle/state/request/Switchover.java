@@ -44,6 +44,10 @@ public record Switchover(
     return new Switchover(plan, index + 1, now, elected, loss);
   }
 
+  public Switchover withStepRestarted(Duration now) {
+    return new Switchover(plan, index, now, elected, loss);
+  }
+
   public Switchover withSuccessorElected(Optional<String> lost) {
     return new Switchover(plan, index, since, true, lost);
   }

@@ -33,13 +33,32 @@ public record Ranking(Optional<SyncSet> sync, boolean getsMissingWal, boolean ne
       Comparator.comparing(it -> it.newest().orElse(Lsn.ZERO));
 
   /** For an election after the loss of the leader. */
-  public static Ranking of(Optional<ClusterRecord> record, SyncMode mode) {
+  public static Ranking of(
+      Optional<ClusterRecord> record, SyncMode mode, Collection<MemberStatus> members) {
     var sync = record.flatMap(ClusterRecord::sync);
     var isElected = record.filter(ClusterRecord::isElected).isPresent();
     return new Ranking(
         sync,
         sync.isPresent() && isElected,
-        sync.isPresent() && !isElected && mode == SyncMode.PRIORITY);
+        sync.isPresent()
+            && !isElected
+            && mode == SyncMode.PRIORITY
+            && !onlyProvidesWal(record.orElseThrow(), members));
+  }
+
+  /**
+   * Whether the synchronous standbys are reachable but barred, so that another member fetches their
+   * WAL and wins. Patroni does neither.
+   */
+  private static boolean onlyProvidesWal(ClusterRecord record, Collection<MemberStatus> members) {
+    var listed =
+        members.stream()
+            .filter(it -> record.sync().orElseThrow().names(it.node()))
+            .filter(it -> !record.elected().equals(Optional.of(it.node())))
+            .toList();
+    return members.stream().allMatch(MemberStatus::runsMatriarch)
+        && !listed.isEmpty()
+        && listed.stream().noneMatch(it -> Candidate.of(it).isEligibleOnceMeasured());
   }
 
   /** For a switchover, whose leader sends all of its WAL first, and chooses the winner itself. */

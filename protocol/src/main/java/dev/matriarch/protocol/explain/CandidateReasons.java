@@ -164,7 +164,7 @@ final class CandidateReasons {
     return cluster.ranking().admits(status)
         ? Optional.empty()
         : Optional.of(
-            "it is not a synchronous standby, which synchronous_mode on requires with etcd");
+            "it is not a synchronous standby, and with etcd in synchronous_mode on those go first");
   }
 
   private static List<String> facts(ExplanationFacts cluster, MemberStatus status) {

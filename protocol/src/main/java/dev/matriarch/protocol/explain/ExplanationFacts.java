@@ -59,7 +59,7 @@ record ExplanationFacts(
   }
 
   Ranking ranking() {
-    return Ranking.of(record(), limits.synchronous().mode());
+    return Ranking.of(record(), limits.synchronous().mode(), view.members().values());
   }
 
   /** The configured policy, with the sites as the leader sees them. */

@@ -2,11 +2,13 @@ package dev.matriarch.protocol.candidate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.lifecycle.Samples;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.Hindrance;
@@ -14,12 +16,14 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.SlotReport;
 import dev.matriarch.protocol.status.StatusBuilder;
+import dev.matriarch.protocol.sync.SyncMode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -59,13 +63,34 @@ class RankingTest {
   }
 
   @Test
-  void withEtcdInModeOnOnlyASynchronousStandbyIsChosen() {
+  void withEtcdInModeOnASynchronousStandbyGoesFirst() {
     var set = new SyncSet(Set.of(new Incarnation(A, 1), new Incarnation(C, 1)), 2);
     var members = List.of(member(B, 901, 2).build(), lacking(C, Preference.ARCHIVE).build());
     assertThat(
             new Ranking(Optional.of(set), false, true)
                 .best(A, members, _ -> true, Ranking.BY_REPORTED_POSITION))
         .contains(C);
+  }
+
+  @Test
+  void withEtcdInModeOnAnotherStandbyIsChosenIfItCanFetchFromABarredSynchronousOne() {
+    var set = new SyncSet(Set.of(Incarnation.ofMember(A), Incarnation.ofMember(C)), 2);
+    var record =
+        Samples.record(1)
+            .ledBy(1, A, 1)
+            .withVoters(VoterSet.withUnknownStores(List.of()), Optional.empty())
+            .withSync(Optional.of(set));
+    var outside = lacking(B).build();
+    var barred = lacking(C).tags(new Tags(Map.of("nofailover", true))).build();
+    var patroni = member(C, 900, 0).ability(Optional.empty()).build();
+    Function<List<MemberStatus>, Optional<NodeId>> best =
+        members ->
+            Ranking.of(Optional.of(record), SyncMode.PRIORITY, members)
+                .best(A, members, _ -> true, Ranking.BY_REPORTED_POSITION);
+
+    assertThat(best.apply(List.of(outside, barred))).contains(B);
+    assertThat(best.apply(List.of(outside, patroni))).isEmpty();
+    assertThat(best.apply(List.of(outside))).isEmpty();
   }
 
   @Test

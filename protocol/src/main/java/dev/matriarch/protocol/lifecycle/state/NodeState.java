@@ -195,7 +195,7 @@ public record NodeState(
   }
 
   public Ranking ranking() {
-    return Ranking.of(record(), dynamic.synchronous().mode());
+    return Ranking.of(record(), dynamic.synchronous().mode(), members().all().values());
   }
 
   /** The configured policy, with the sites as {@code leader} would see them. */

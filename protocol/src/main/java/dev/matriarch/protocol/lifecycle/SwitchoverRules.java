@@ -261,11 +261,7 @@ final class SwitchoverRules {
       fail("%s %s; %s is the leader again".formatted(successor, why, self));
     } else if (leader.filter(this::isPrimary).isPresent()) {
       var done = OperatorAnswer.done(plan.request().kind(), successor, leader.get());
-      end(
-          current
-              .loss()
-              .map(it -> new OperatorAnswer(done.result(), done.text() + ". " + it))
-              .orElse(done));
+      end(done.withNote(current.loss()));
     } else if (turn.node().orders().fetch().isPresent()) {
       turn.switchover =
           Optional.of(current.withStepRestarted(turn.now)); // a fetch has its own limit

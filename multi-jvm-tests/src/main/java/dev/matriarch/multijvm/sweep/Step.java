@@ -34,7 +34,7 @@ enum Step implements Choice {
   CONSISTENT(Role.JOINER, "consistent recovery state reached"),
   STREAMING(Role.JOINER, "started streaming WAL"),
   SYNCHRONOUS(Role.PRIMARY, "\"synchronous_standby_names\" changed to .*,"),
-  ADOPTED(Role.PRIMARY, "this member is the new leader"),
+  ADOPTED(Role.PRIMARY, "this member is the leader"),
   /** pgBackRest removes the control file first, and restores it last. */
   OVERWRITING(Role.JOINER, new Sign.Removed("global/pg_control")),
   VOTE_GRANTED(Role.STANDBY, Sign.State.JOINER_VOTES),

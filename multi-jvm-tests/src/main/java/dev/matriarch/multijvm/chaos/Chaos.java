@@ -154,8 +154,8 @@ final class Chaos extends ClusterProgram {
       names = "--sweep",
       description =
           "cut the power of each role at each step of a failover, a switchover, a rejoin and a"
-              + " clone, and leave the host dead; then the aimed cases. Takes about two hours, and"
-              + " resumes from the results in multi-jvm-tests/target/sweep; goes with --seed"
+              + " clone, and leave the host dead; then the aimed cases. Takes about 100 minutes,"
+              + " and resumes from the results in multi-jvm-tests/target/sweep; goes with --seed"
               + " (default: 1), --minutes (default: no limit), --part, --case, --repository, --list"
               + " and --again")
   private boolean sweep;

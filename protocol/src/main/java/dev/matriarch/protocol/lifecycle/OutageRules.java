@@ -133,10 +133,10 @@ final class OutageRules {
   private static Optional<SyncSet> ofHolders(NodeState node, SyncSet before, PreparedUpgrade data) {
     var holders = data.change().holders();
     var members = new HashSet<>(before.members());
-    members.removeIf(it -> !holders.contains(it.node()));
+    members.removeIf(it -> !holders.contains(it.node()) || isOutdated(node, it));
     for (var holder : holders) {
       if (members.size() < before.copies()
-          && !before.names(holder)
+          && members.stream().noneMatch(it -> it.node().equals(holder))
           && StandbyRules.tags(node, holder).syncPriority() > 0) {
         node.members()
             .of(holder)
@@ -148,6 +148,15 @@ final class OutageRules {
     return members.size() < 2
         ? Optional.empty()
         : Optional.of(new SyncSet(members, Math.min(before.copies(), members.size())));
+  }
+
+  /** Whether the member has had other data since the set named it. */
+  private static boolean isOutdated(NodeState node, Incarnation named) {
+    return node.members()
+        .of(named.node())
+        .flatMap(MemberStatus::incarnation)
+        .filter(it -> it != named.number())
+        .isPresent();
   }
 
   /** Stops the primary in place of {@code intended}, and lets nothing start it. */

@@ -12,6 +12,7 @@ import dev.matriarch.protocol.status.Procedure;
 import dev.matriarch.protocol.upgrade.UpgradeState.Step;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.stream.Stream;
 
@@ -138,16 +139,23 @@ public record UpgradeSteps(UpgradeState state, Phase phase)
     }
     return perform(
         new UpgradeWork.Link(
-            replayed(data), prepared(data), data.notes(), it -> at(new Counting(data, it))));
+            replayed(data),
+            prepared(data, Set.of()),
+            data.notes(),
+            it -> at(new Counting(data, it))));
   }
 
   private List<NodeId> replayed(UpgradeWork.Converted data) {
     return state.plan().linked().stream().filter(it -> !data.behind().containsKey(it)).toList();
   }
 
-  private PreparedUpgrade prepared(UpgradeWork.Converted data) {
+  /** The synchronous set counts on the holders, so one that could not link its data is none. */
+  private PreparedUpgrade prepared(UpgradeWork.Converted data, Set<NodeId> unlinked) {
     var plan = state.plan();
-    var holders = Stream.concat(Stream.of(plan.owner()), replayed(data).stream()).toList();
+    var holders =
+        Stream.concat(Stream.of(plan.owner()), replayed(data).stream())
+            .filter(it -> !unlinked.contains(it))
+            .toList();
     return new PreparedUpgrade(
         new RecordChange.Replace(
             plan.id(), data.systemIdentifier(), plan.to(), data.timeline(), holders),
@@ -169,7 +177,7 @@ public record UpgradeSteps(UpgradeState state, Phase phase)
         UpgradeState.of(plan, Step.SWITCHING)
             .withNotes(data.notes())
             .withNotes(reasons.stream().map(it -> it + " It is cloned instead.").toList());
-    return new UpgradeSteps(switching, new Announcing(prepared(data)));
+    return new UpgradeSteps(switching, new Announcing(prepared(data, unlinked.keySet())));
   }
 
   private Action<UpgradeSteps, UpgradeWork> follow(NodeView view) {

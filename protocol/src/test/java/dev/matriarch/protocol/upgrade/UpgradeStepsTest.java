@@ -6,7 +6,9 @@ import static dev.matriarch.protocol.explain.Members.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.explain.Members;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.procedure.Action;
 import dev.matriarch.protocol.record.RecordChange;
@@ -14,7 +16,9 @@ import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.upgrade.UpgradeState.Step;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** The member a is the primary on the upgraded data; b has linked it. */
@@ -58,6 +62,34 @@ class UpgradeStepsTest {
     var state = finish("statistics");
     assertThat(state.problems()).isEmpty();
     assertThat(state.notes()).singleElement().asString().contains("ANALYZE");
+  }
+
+  @Test
+  void aStandbyThatCouldNotLinkItsDataIsNoHolder() {
+    var plan =
+        new UpgradePlan(PLAN.id(), ".x", 15, PLAN.options(), A, List.of(B, C), Optional.empty());
+    var view = Members.healthy().view();
+    var converted =
+        new UpgradeWork.Converted(
+            "8002", 1, new Position(3, new Lsn(9)), List.of(), new TreeMap<>());
+    var steps = UpgradeSteps.of(UpgradeState.of(plan, Step.CONVERTING), true);
+    Optional<List<NodeId>> holders = Optional.empty();
+
+    while (holders.isEmpty()) {
+      switch (steps.next(view)) {
+        case Action.Proceed(var next) -> steps = next;
+        case Action.Perform(UpgradeWork.Prepare(var next)) -> steps = next;
+        case Action.Perform(UpgradeWork.StopPrimary(var next)) -> steps = next;
+        case Action.Perform(UpgradeWork.Convert convert) -> steps = convert.next().apply(converted);
+        case Action.Perform(UpgradeWork.Link link) ->
+            steps = link.next().apply(new TreeMap<>(Map.of(C, "its disk is full.")));
+        case Action.Perform(UpgradeWork.Announce(var upgrade, _)) ->
+            holders = Optional.of(upgrade.change().holders());
+        default -> throw new AssertionError(steps);
+      }
+    }
+
+    assertThat(holders).contains(List.of(A, B));
   }
 
   /** Every action succeeds, except that of the {@code failing} activity. */

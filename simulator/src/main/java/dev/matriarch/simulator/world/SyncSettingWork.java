@@ -96,7 +96,10 @@ final class SyncSettingWork {
     return names;
   }
 
-  /** A standby on a later timeline, or with other data, cannot connect at all. */
+  /**
+   * A standby on a later timeline, or with other data, cannot connect at all. Data that was run as
+   * a primary by hand since its proof is judged only if it runs as a standby again.
+   */
   private static void requireProven(
       Host leader, int timeline, StandbyNames names, StandbyNames before) {
     var own = leader.postgres.wal.orElseThrow();
@@ -106,8 +109,9 @@ final class SyncSettingWork {
       var diverged =
           other.postgres.wal.filter(
               it -> it.timeline() < timeline && it.isServedBy(own) && !it.isPrefixOf(own));
+      var isKeptDown = other.postgres.foreign && other.postgres.phase != Postgres.Phase.STANDBY;
       Violation.require(
-          diverged.isEmpty() || !names.names(name) || before.names(name),
+          diverged.isEmpty() || isKeptDown || !names.names(name) || before.names(name),
           () ->
               "%s lets %s confirm commits, whose WAL has diverged".formatted(leader.id, other.id));
     }

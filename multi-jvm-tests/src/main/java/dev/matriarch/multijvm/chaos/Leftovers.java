@@ -21,7 +21,7 @@ public final class Leftovers {
       Pattern.compile(
           "data|state|pgpass|lost[+]found|\\.s\\.PGSQL\\.[0-9]+(\\.lock)?"
               + "|state/(voter\\.json(\\.lock|\\.reserve)?|pgpass|(members|passwords)\\.json|control)"
-              + "|state/pgbackrest\\.conf|state/control/(events\\.jsonl|started-with)"
+              + "|state/(pgbackrest|pg_service)\\.conf|state/control/(events\\.jsonl|started-with)"
               + "|state/control/(guardian\\.(fifo|pid|log)|postgresql\\.log(\\.1)?|reserved-timelines"
               + "|synchronous-standby-names|own-directories|member-slots|replaced-slots|data-volume)");
 

@@ -16,6 +16,7 @@ class LeftoversTest {
         "data.20260101T120000.replaced",
         "state/secret-7d0a5f0e-0b7c-4a51-9a57-3c1b1f0a2f6e",
         "state/voter.json.tmp",
+        "state/pgsql_tmp.pg_service.conf",
         "state/control/pgsql_tmp.rebuild",
         "state/control/rebuild"
       })
@@ -33,6 +34,7 @@ class LeftoversTest {
         "pgpass",
         ".s.PGSQL.5432.lock",
         "state/voter.json",
+        "state/pg_service.conf",
         "state/control/guardian.fifo",
         "state/control/member-slots"
       })

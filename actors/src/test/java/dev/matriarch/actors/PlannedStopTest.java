@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.os.PosixCalls;
+import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.Endpoint;
@@ -136,15 +138,24 @@ class PlannedStopTest {
 
   @Test
   void inAsynchronousModeAnAgentThatStopsWaitsUntilAStandbyHasAllWal() throws Exception {
-    try (var standby = new TestHost("b")) {
+    try (var standby = new TestHost("b");
+        var failing = new TestHost("c")) {
       var b = new TestAgent(kit, standby, hub);
+      var c = new TestAgent(kit, failing, hub);
       b.hears(new LeaseView.Theirs(A, record));
+      c.hears(new LeaseView.Theirs(A, record));
       b.streams();
+      c.streams();
       freeze(standby.process("walreceiver"));
+      var broken = ProcessId.of((int) failing.process("walreceiver")).orElseThrow();
+      broken.signal(PosixCalls.SIGSTOP);
       host.execute("INSERT INTO t VALUES (2)");
       a.forgetTold();
       ask(Request.AGENT_STOP);
       TestHost.eventually("the shutdown checkpoint", () -> host.control().equals("SHUT_DOWN"));
+      // The end of this stream must not be taken for a standby that has all WAL.
+      kit.stop(c.supervisor);
+      broken.signal(PosixCalls.SIGKILL);
       answers.expectNoMessage(PAST_THE_LIMIT);
       a.forgetTold(LeadershipRequest.GiveUp.class);
 

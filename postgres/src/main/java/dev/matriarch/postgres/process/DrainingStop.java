@@ -69,8 +69,7 @@ public record DrainingStop(
    *     others, and once more to all after the checkpoint
    * @param slots the slots before the shutdown
    * @param dispensable the PIDs of those that are terminated at once
-   * @param awaited the PIDs of those of which one must finish before the limit after the checkpoint
-   *     ends the server
+   * @param awaited the PIDs of those to which that limit does not apply
    */
   public record Senders(
       Duration drain,
@@ -99,7 +98,8 @@ public record DrainingStop(
     private final long began = System.nanoTime();
     private final long ends = began + timeout.toNanos();
     private long nextPoll = began + POLL_EVERY.toNanos();
-    private final SenderDrain blockers = new SenderDrain(senders.drain(), senders.slots());
+    private final SenderDrain blockers =
+        new SenderDrain(senders.drain(), senders.slots(), senders.awaited());
     private List<ProcessId> awaited = List.of();
     private long drainEnds = ends;
     private boolean checkpointed;
@@ -162,10 +162,12 @@ public record DrainingStop(
           "stopped; " + (isLacking ? LACKING : "the archiver or another process had not exited"));
     }
 
-    /** A WAL sender exits when its standby has confirmed all WAL. */
+    /**
+     * A WAL sender exits when its standby has confirmed all WAL, but also when its connection
+     * breaks. The exit of one therefore does not end the wait for the others.
+     */
     private boolean isAwaitingStandby() {
-      var left = awaited.stream().filter(it -> !blockers.hasTerminated(it)).toList();
-      return !left.isEmpty() && left.stream().allMatch(ProcessId::alive);
+      return awaited.stream().anyMatch(ProcessId::alive);
     }
 
     /**

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * Stops the server. Killed processes that are stuck on a hung disk count as stopped, because they
@@ -57,7 +58,7 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
     }
     var postmaster = running.get().process();
     var began = System.nanoTime();
-    var blockers = new SenderDrain(drain, slots);
+    var blockers = new SenderDrain(drain, slots, Set.of());
     postmaster.signal(mode.signal);
     postmaster.signal(PosixCalls.SIGCONT); // a suspended postmaster would not handle the signal
     try {

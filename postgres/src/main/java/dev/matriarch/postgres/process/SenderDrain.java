@@ -19,6 +19,7 @@ final class SenderDrain {
 
   private final Duration limit;
   private final List<ReplicationSlot> slots;
+  private final Set<Integer> spared;
   private final Set<ProcessId> terminated = new HashSet<>();
   private final SortedSet<String> names = new TreeSet<>();
   private Optional<Long> blockedSince = Optional.empty();
@@ -26,8 +27,10 @@ final class SenderDrain {
   /**
    * @param limit for logical senders and those that are behind; the others get twice as long
    * @param slots as they were before the shutdown, during which no query is possible
+   * @param spared the PIDs of senders that are never terminated
    */
-  SenderDrain(Duration limit, List<ReplicationSlot> slots) {
+  SenderDrain(Duration limit, List<ReplicationSlot> slots, Set<Integer> spared) {
+    this.spared = spared;
     this.limit = limit;
     this.slots = slots;
   }
@@ -45,6 +48,9 @@ final class SenderDrain {
     }
     var behind = ShutdownBlockers.behind(postmaster);
     for (var sender : ShutdownBlockers.all(postmaster)) {
+      if (spared.contains(sender.pid())) {
+        continue;
+      }
       var slot =
           slots.stream().filter(it -> it.sender().equals(Optional.of(sender.pid()))).findAny();
       if (behind.contains(sender)
@@ -66,10 +72,6 @@ final class SenderDrain {
 
   boolean hasTerminated() {
     return !terminated.isEmpty();
-  }
-
-  boolean hasTerminated(ProcessId sender) {
-    return terminated.contains(sender);
   }
 
   /** To be appended to the result of the stop. */

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * @param limit applies before the shutdown checkpoint, and again after it
  * @param dispensable the PIDs of the senders of logical slots that the next leader has. Their
  *     consumers get the remaining changes from there, and are not waited for
- * @param awaited the limit does not end the shutdown until one of these members has all WAL
+ * @param awaited the members to whose WAL senders the limit does not apply
  */
 public record WalSenderWait(Duration limit, Set<Integer> dispensable, Set<NodeId> awaited) {
   /** The last WAL holds no acknowledged commit. */

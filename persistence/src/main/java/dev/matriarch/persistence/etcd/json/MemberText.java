@@ -128,13 +128,15 @@ final class MemberText {
     // Patroni's standby leader never runs that checkpoint, and keeps reporting it as missing.
     var isCheckpointed =
         leads && !written.equals("promoted") && !fields.has("checkpoint_after_promote");
+    // Until its promotion ends, Patroni reports the old timeline. No promotion leads to the first.
+    var firstTimeline = written.equals("promoted") ? 2 : 1;
     return MemberStatus.builder(name)
         .version(LenientJson.text(fields.path("version")).orElse(""))
         .apiUrl(LenientJson.text(fields.path("api_url")).orElse(""))
         .postgres(postgres(fields))
         .state(state)
         .role(role)
-        .timeline(LenientJson.small(fields.path("timeline")).filter(it -> it > 0))
+        .timeline(LenientJson.small(fields.path("timeline")).filter(it -> it >= firstTimeline))
         .location(newest.filter(_ -> leads))
         .received(received.filter(_ -> !leads))
         .replayed(replayed.filter(_ -> !leads))

@@ -96,6 +96,12 @@ class KeyFormsTest {
     assertThat(status.scheduledRestart()).contains(Map.of("schedule", "2027-01-01T02:00:00+00:00"));
   }
 
+  @Test
+  void aMemberThatIsBeingPromotedIsNotThePrimaryOfTheFirstTimeline() {
+    assertThat(member("{\"role\":\"promoted\",\"timeline\":1}").timeline()).isEmpty();
+    assertThat(member("{\"role\":\"promoted\",\"timeline\":2}").timeline()).contains(2);
+  }
+
   @ParameterizedTest
   @CsvSource({"master,true", "primary,true", "promoted,false"})
   void aPrimaryOfAnyVersionIsOne(String role, boolean ready) {

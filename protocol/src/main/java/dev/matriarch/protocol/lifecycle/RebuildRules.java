@@ -12,6 +12,7 @@ import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Progress;
+import dev.matriarch.protocol.sync.SyncMode;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,9 +87,19 @@ final class RebuildRules {
     return wait.timeline() == node.timeline() && !hasRejoined;
   }
 
+  /**
+   * With etcd in mode {@code on}, a winner may list itself alone for Patroni's sake, although this
+   * member has the only other copy of earlier commits.
+   */
   private static boolean isCountedOn(NodeState node) {
-    return !node.holdsLease()
-        && node.syncSet().filter(it -> it.copies() > 1 && it.names(node.self())).isPresent();
+    var set = node.syncSet();
+    if (node.holdsLease() || set.isEmpty()) {
+      return false;
+    }
+    return set.get().copies() > 1
+        ? set.get().names(node.self())
+        : node.dynamic().synchronous().mode() == SyncMode.PRIORITY
+            && !node.record().orElseThrow().isElected();
   }
 
   /** The reachable standbys that could take this member's place in the set. */

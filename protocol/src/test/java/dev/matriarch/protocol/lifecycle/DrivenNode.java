@@ -99,15 +99,20 @@ public final class DrivenNode {
   public static DynamicSettings settings(Map<String, Object> config) {
     Function<String, Optional<Duration>> seconds =
         key -> Optional.ofNullable(config.get(key)).map(it -> Duration.ofSeconds((Integer) it));
+    var mode =
+        switch (String.valueOf(config.get("synchronous_mode"))) {
+          case "quorum" -> SyncMode.QUORUM;
+          case "on" -> SyncMode.PRIORITY;
+          default -> SyncMode.OFF;
+        };
     return new DynamicSettings(
         seconds.apply("ttl").orElse(Duration.ofSeconds(5)),
         Duration.ofSeconds(1),
         DetectionSettings.DEFAULT,
         1 << 20,
-        "quorum".equals(config.get("synchronous_mode"))
-            ? new SyncPolicy(
-                SyncMode.QUORUM, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD)
-            : SyncPolicy.ASYNCHRONOUS,
+        mode == SyncMode.OFF
+            ? SyncPolicy.ASYNCHRONOUS
+            : new SyncPolicy(mode, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD),
         seconds.apply("primary_start_timeout"),
         Duration.ofSeconds(10),
         OnDiskFull.HAND_OVER,

@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -78,6 +79,21 @@ class RebuildRulesTest {
     node.leads(record(A, B, C));
 
     assertThat(node.state.tasks().asked()).isEmpty();
+  }
+
+  @Test
+  void withEtcdInModeOnAMemberWaitsUntilTheLeaderHasASynchronousStandby() {
+    var etcd =
+        Samples.record(5, B, Samples.TIMELINE).withConfig(Map.of("synchronous_mode", "on"), 5_000);
+    var leader = Incarnation.ofMember(B);
+    diverge(
+        Rejoin.REWIND, etcd.withSync(Optional.of(new SyncSet(Set.of(leader), 1))), replaying(0));
+    assertThat(node.state.work().isIdle()).isTrue();
+
+    var joined = new SyncSet(Set.of(leader, Incarnation.ofMember(C)), 2);
+    node.lease(new LeaseView.Theirs(B, etcd.withSync(Optional.of(joined))));
+
+    assertThat(node.state.work().rebuildsData()).isTrue();
   }
 
   @Test

@@ -172,7 +172,7 @@ final class StallRules {
   private static String advice(NodeState node, String cause) {
     return ServerLog.showsOtherWal(cause) && !node.holdsLease()
         ? "Its WAL may differ from the leader's. Before you reinitialize it, see \"Standby is ahead"
-              + " of the leader\" in the manual"
+            + " of the leader\" in the manual"
         : "Fix the cause, and the member recovers automatically";
   }
 

@@ -61,7 +61,7 @@ public record StandbyIdentity(PostgresHost host) {
       } else {
         return conninfo;
       }
-      return ServiceFile.canHold(conninfo.applicationName()) ? conninfo.byService() : conninfo;
+      return names().contains(conninfo.applicationName()) ? conninfo.byService() : conninfo;
     } catch (IOException _) {
       return conninfo; // reported by maintain, which fails too
     }

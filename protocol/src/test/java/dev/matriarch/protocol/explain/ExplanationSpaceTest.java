@@ -150,7 +150,9 @@ class ExplanationSpaceTest {
         && it.heard()
         && !b.witness
         && b.tags.mayLead()
-        && b.ability.map(ability -> ability.hindrances().isEmpty()).orElse(true)
+        && b.ability
+            .map(ability -> Set.of(Hindrance.CRASHED).containsAll(ability.hindrances()))
+            .orElse(true)
         && b.system.equals(Optional.of(Members.SYSTEM))
         && b.end.isPresent()
         && (!asynchronous || (near && b.timeline <= 3))

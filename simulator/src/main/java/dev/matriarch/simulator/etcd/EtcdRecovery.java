@@ -39,6 +39,7 @@ final class EtcdRecovery {
         hasForced = true;
         bound = world.time.nowUs() + HEALTHY_WITHIN_US;
       }
+      reinitializeAhead();
       passes(LOOK_EVERY_US);
       missing = missing();
     }
@@ -52,6 +53,19 @@ final class EtcdRecovery {
         .findFirst()
         .ifPresent(leader ->
             world.cascades.awaited(leader, it -> isSynchronous(leader, it), world.referee::check));
+  }
+
+  /**
+   * Patroni can begin a timeline whose number another leader has used. That member is then ahead of
+   * the leader, and the operator follows the hint of the condition.
+   */
+  private void reinitializeAhead() {
+    for (var host : world.hosts()) {
+      if (!world.numbersTimelines() && host.postgres.ahead.isPresent() && !host.postgres.runs()) {
+        host.note(() -> "an operator reinitializes it");
+        host.postgres.wiped();
+      }
+    }
   }
 
   /**

@@ -240,7 +240,7 @@ class SupervisorTest {
     assertThat(Files.exists(hostA.dataDir().resolve("postmaster.pid"))).isFalse();
     var record =
         again
-            .record(2, B, 1, Optional.of(identifier))
+            .record(2, B, 2, Optional.of(identifier))
             .withConfig(
                 parameters(
                     Map.ofEntries(

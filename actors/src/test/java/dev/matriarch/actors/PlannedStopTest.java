@@ -133,6 +133,7 @@ class PlannedStopTest {
       completes(request);
       assertThat(reading).succeedsWithin(TestHost.PATIENCE);
       assertThat(stream.getLastFlushedLSN()).isEqualTo(start);
+      connection.abort(Runnable::run); // close would send a message to the server, which has ended
     }
   }
 

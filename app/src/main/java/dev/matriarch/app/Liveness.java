@@ -32,7 +32,7 @@ record Liveness(
   private static final int FRAMES_SHOWN = 12;
 
   /** Each has one thread, so an actor that hangs there stops the lease. */
-  private static final List<String> DISPATCHERS =
+  static final List<String> DISPATCHERS =
       List.of("matriarch.election-dispatcher", "pekko.actor.internal-dispatcher");
 
   /** Longer than the lease, so that no agent is ended while it could still keep its primary. */
@@ -55,7 +55,9 @@ record Liveness(
     var silence = Duration.ZERO;
     try {
       while (!terminated.await(every.toNanos(), TimeUnit.NANOSECONDS)) {
-        var isAnswered = answer.isDone() && !answer.isCompletedExceptionally();
+        // Read once: an answer that arrives during this round counts in the next.
+        var isDone = answer.isDone();
+        var isAnswered = isDone && !answer.isCompletedExceptionally();
         hasStarted |= isAnswered;
         silence =
             isAnswered || !hasStarted || isStopping.getAsBoolean()
@@ -67,7 +69,7 @@ record Liveness(
                   .formatted(silence.toSeconds(), stacks()));
         }
         ServiceNotice.watchdog(hasStarted ? limit.get() : Duration.ZERO);
-        answer = answer.isDone() && !isStopping.getAsBoolean() ? ask(system) : answer;
+        answer = isDone && !isStopping.getAsBoolean() ? ask(system) : answer;
       }
     } finally {
       ServiceNotice.watchdog(Duration.ZERO);

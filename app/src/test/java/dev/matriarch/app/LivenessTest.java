@@ -41,6 +41,28 @@ final class LivenessTest {
   }
 
   @Test
+  void aFirstAnswerThatArrivesInTheMiddleOfARoundEndsTheStart() {
+    var first = new CompletableFuture<Boolean>();
+    var rounds = new AtomicInteger();
+    Supplier<Duration> limit =
+        () -> {
+          if (first.complete(true)) {
+            Liveness.DISPATCHERS.forEach(this::awaitIdle);
+          }
+          assertThat(rounds.incrementAndGet()).isLessThan(10 * ROUNDS);
+          return EVERY.multipliedBy(ROUNDS);
+        };
+    var liveness =
+        new Liveness(() -> pings.getAndIncrement() == 0 ? first : never, EVERY, limit, () -> false);
+    assertThatIllegalStateException().isThrownBy(() -> liveness.awaitTermination(system));
+  }
+
+  private void awaitIdle(String dispatcher) {
+    var executor = system.dispatchers().lookup(DispatcherSelector.fromConfig(dispatcher));
+    CompletableFuture.runAsync(() -> {}, executor).join();
+  }
+
+  @Test
   void aHungElectionEndsTheWaitAlthoughTheOtherActorsAnswer() {
     var election = DispatcherSelector.fromConfig("matriarch.election-dispatcher");
     assertFails(() -> {

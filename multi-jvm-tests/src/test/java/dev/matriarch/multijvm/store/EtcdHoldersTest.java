@@ -84,6 +84,11 @@ class EtcdHoldersTest {
       assertThat(promotion.awaitWinner()).isEqualTo(successor);
       successor.crash();
       var primary = cluster.awaitPrimary(cluster.others(successor), TestCluster.TIMEOUT);
+      // The health check passes as soon as the member has the lease.
+      cluster.await(
+          "the end of the promotion",
+          TestCluster.TIMEOUT,
+          () -> primary.tryQuery("SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent());
 
       assertThat(primary.query(COUNT)).containsExactly("1000");
       primary.executeSlow("INSERT INTO acknowledged VALUES (0)");

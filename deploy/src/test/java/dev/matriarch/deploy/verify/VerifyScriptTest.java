@@ -66,6 +66,21 @@ class VerifyScriptTest {
   }
 
   @Test
+  void aClassThatDidNotEndIsNamed() throws Exception {
+    write(
+        "maven.log",
+        """
+        [INFO] Running dev.matriarch.HangingTest
+        [INFO] Running dev.matriarch.FailingTest
+        [ERROR] Tests run: 1, Failures: 1, Time elapsed: 7 s <<< FAILURE! -- in dev.matriarch.FailingTest
+        """);
+    assertThat(run(0, "awk -f deploy/lib/verify/unfinished.awk maven.log"))
+        .singleElement()
+        .asString()
+        .startsWith("failed\tdev.matriarch.HangingTest\t");
+  }
+
+  @Test
   void documentationTouchesNoSuite() throws Exception {
     write("docs/new page.md", "");
     assertThat(run(0, "deploy/verify --list --changed HEAD"))

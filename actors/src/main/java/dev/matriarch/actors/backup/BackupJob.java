@@ -171,7 +171,7 @@ final class BackupJob {
   }
 
   private PgBackRest.Failure damaged(Stanza.Backup backup) {
-    var files = pgBackRest.damagedFiles(backup);
+    var files = BackupManifest.read(pgBackRest, backup).damagedFiles();
     return new PgBackRest.Failure(
         "backup %s has pages with invalid checksums in %s%s. Earlier good backups and their WAL are kept until the next good one. Repair or drop these relations, or switch over to an undamaged member and reinitialize this one"
             .formatted(

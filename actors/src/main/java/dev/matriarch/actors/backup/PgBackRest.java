@@ -1,13 +1,12 @@
 package dev.matriarch.actors.backup;
 
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.model.Endpoint;
-import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -16,15 +15,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
-import java.util.SortedSet;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.function.Consumer;
+import java.util.Optional;
 import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,54 +29,89 @@ import org.slf4j.LoggerFactory;
  * agent's environment, as they are for {@code archive_command}. Each call blocks until the program
  * exits, and an interrupt kills the program.
  *
+ * @param member empty for a command on a host that need not be a member; it can only read
  * @param overrides environment variables that override the configuration
  */
-public record PgBackRest(PostgresHost host, String stanza, Map<String, String> overrides) {
+public record PgBackRest(
+    Optional<PostgresHost> member, String stanza, Map<String, String> overrides) {
   private static final Logger LOG = LoggerFactory.getLogger(PgBackRest.class);
 
   /** A large or distant repository may take any time, as long as pgBackRest is not blocked. */
-  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(3);
+  static final Duration IDLE_TIMEOUT = Duration.ofMinutes(3);
 
   static final Duration TRIAL_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Errors in the configuration can go to standard output. */
-  private static final String TO_FILE = "\"$@\" >\"$0\" || { code=$?; tail \"$0\"; exit $code; }";
+  private static final int ERROR_BYTES_MAX = 1000;
 
-  /** A segment has its checksum appended. Partial segments and backup labels do not match. */
-  private static final Pattern WAL_FILE =
-      Pattern.compile("^(?:[0-9A-F]{24}(?=-)|[0-9A-F]{8}\\.history$)", Pattern.MULTILINE);
-
-  private static final Pattern WAL_DIRECTORY = Pattern.compile("(?m)^[0-9A-F]{16}$");
-
-  private static final Pattern TABLESPACE = Pattern.compile("(?m)^ +.* \\((\\d+)\\) => (/.*)$");
-
-  private static final Pattern TABLESPACE_FILE =
-      Pattern.compile("pg_tblspc/(\\d+)/.*[{,]\"size\":(\\d+)");
-
-  private static final Pattern DAMAGED_FILE =
-      Pattern.compile("^(?:pg_data/)?([\\w./]+)=\\{.*\"checksum-page\":false");
-
-  /** A command failed; the message is public, so it never quotes pgBackRest. */
+  /** A command failed. The message is public, so only the detail quotes pgBackRest. */
   public static final class Failure extends RuntimeException {
     private static final long serialVersionUID = 1;
+    private final String detail;
 
-    Failure(String message) {
-      super(message);
+    public Failure(String message) {
+      this(message, "");
     }
+
+    public Failure(String message, String detail) {
+      super(message);
+      this.detail = detail;
+    }
+
+    public String detail() {
+      return detail;
+    }
+  }
+
+  /** Reads a command's output, which can be too large for the heap. */
+  public interface Parser<T> {
+    T parse(Path output) throws IOException;
   }
 
   public PgBackRest(PostgresHost host, String stanza) {
     this(host, stanza, Map.of());
   }
 
+  public PgBackRest(PostgresHost host, String stanza, Map<String, String> overrides) {
+    this(Optional.of(host), stanza, overrides);
+  }
+
+  public PostgresHost host() {
+    return member.orElseThrow();
+  }
+
+  /** With another value for an option, such as {@code process-max}. */
+  public PgBackRest with(String option, String value) {
+    var all = new HashMap<>(overrides);
+    all.put(variable(option), value);
+    return new PgBackRest(member, stanza, all);
+  }
+
+  /** The environment variable that sets an option. */
+  public static String variable(String option) {
+    return "PGBACKREST_" + option.toUpperCase(Locale.ROOT).replace('-', '_');
+  }
+
   /** Puts a file that is not a segment into the archive, or replaces it there. */
   public void archive(Path file) {
     var _ =
         read(
-            List.of(),
             "archive-push",
             "--no-archive-async",
             "--reset-archive-push-queue-max",
+            file.toString());
+  }
+
+  /**
+   * Copies a segment from any repository into a file, which PostgreSQL's user must be able to
+   * write. The member must have data.
+   */
+  public void fetch(String segment, Path file) {
+    var _ =
+        read(
+            "archive-get",
+            "--no-archive-async",
+            "--pg1-path=" + host().dataDir(),
+            segment,
             file.toString());
   }
 
@@ -92,12 +122,14 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
     var _ = run(List.of(), "repo-ls", all, "error", TRIAL_TIMEOUT, PgCommand.Listener.NONE);
   }
 
-  /** The output goes through a file, because it can be too large for the agent's heap. */
-  public Stanza info() throws IOException {
-    try (var output = SecretFile.of(host.agentDir(), "", OsUser.of(host.dataDir()).switchTo())) {
-      var _ = read(shell(TO_FILE, output), "info", "--output=json");
-      return StanzaJson.read(stanza, output.path());
-    }
+  /** The stanza's current data, and its backups. */
+  public Stanza info() {
+    return parse(it -> StanzaJson.read(stanza, it), "info", "--output=json");
+  }
+
+  /** Also has the data from before each {@code stanza-upgrade}, oldest first, and its backups. */
+  public Stanza infoWithFormerData() {
+    return parse(it -> StanzaJson.readWithFormerData(stanza, it), "info", "--output=json");
   }
 
   /** Makes the stanza accept the version and the system identifier of the running primary. */
@@ -105,87 +137,11 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
     write("stanza-upgrade", options, _ -> {});
   }
 
-  /** The names of the WAL files in one directory of the archive. */
-  public Set<String> archived(Stanza.Database database, String directory) {
-    return list(database, directory, WAL_FILE);
-  }
-
-  /** The directories of the archive's segments. */
-  public Set<String> directories(Stanza.Database database) {
-    return list(database, "", WAL_DIRECTORY);
-  }
-
-  private Set<String> list(Stanza.Database database, String directory, Pattern wanted) {
-    var path = "archive/%s/%s/%s".formatted(stanza, database.archiveId(), directory);
-    var listing =
-        read(List.of(), "repo-ls", "--repo=" + database.repository(), path.replaceFirst("/$", ""));
-    return wanted.matcher(listing).results().map(it -> it.group()).collect(Collectors.toSet());
-  }
-
-  /** Reads a timeline history file of the archive. */
-  public TimelineHistory history(Stanza.Database database, String file) {
-    var path = "archive/%s/%s/%s".formatted(stanza, database.archiveId(), file);
-    return TimelineHistory.parse(
-        read(List.of(), "repo-get", "--repo=" + database.repository(), path));
-  }
-
-  /** The directories of a backup's tablespaces, by OID. Older versions list them only as text. */
-  public Map<String, String> tablespaces(Stanza.Backup backup) {
-    var repository = "--repo=" + backup.database().repository();
-    return TABLESPACE
-        .matcher(read(List.of(), "info", repository, "--set=" + backup.summary().label()))
-        .results()
-        .collect(Collectors.toMap(it -> it.group(1), it -> it.group(2)));
-  }
-
-  /** The size of each tablespace in a backup, by OID. Only its manifest has that. */
-  public Map<String, Long> tablespaceBytes(int repository, String label) {
-    var bytes = new ConcurrentHashMap<String, Long>();
-    readManifest(
-        repository,
-        label,
-        line -> {
-          var file = TABLESPACE_FILE.matcher(line);
-          if (file.lookingAt()) {
-            bytes.merge(file.group(1), Long.parseLong(file.group(2)), Long::sum);
-          }
-        });
-    return bytes;
-  }
-
-  /** The files of a backup that have invalid page checksums, relative to the data directory. */
-  SortedSet<String> damagedFiles(Stanza.Backup backup) {
-    var files = new ConcurrentSkipListSet<String>();
-    readManifest(
-        backup.database().repository(),
-        backup.summary().label(),
-        line -> DAMAGED_FILE.matcher(line).results().forEach(it -> files.add(it.group(1))));
-    return files;
-  }
-
-  private void readManifest(int repository, String label, Consumer<String> lines) {
-    var listener =
-        new PgCommand.Listener() {
-          @Override
-          public boolean consumeProgress(String line) {
-            return false;
-          }
-
-          @Override
-          public void printed(String line) {
-            lines.accept(line);
-          }
-        };
-    var options =
-        List.of("--repo=" + repository, "backup/%s/%s/backup.manifest".formatted(stanza, label));
-    var _ = run(List.of(), "repo-get", options, "error", IDLE_TIMEOUT, listener);
-  }
-
   /**
    * Whether the operator has left {@code expire-auto} on. Only the help shows an option's value.
    */
   boolean expiresAutomatically() {
-    return read(List.of(), "help", "backup", "expire-auto")
+    return read("help", "backup", "expire-auto")
         .lines()
         .noneMatch(it -> it.matches("current: (false|n)"));
   }
@@ -215,83 +171,47 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
         _ -> {});
   }
 
-  /**
-   * Copies a backup into empty directories, without recovery settings. Whatever pgBackRest's
-   * configuration says, it writes to no directory that has content.
-   *
-   * @param tablespaces the directory for each OID
-   */
-  public void restore(
-      int repository,
-      String label,
-      Path target,
-      Map<String, Path> tablespaces,
-      IntConsumer progress)
-      throws IOException {
-    var options = restoreOptions(repository, label, target);
-    options.add("--no-delta");
-    tablespaces.forEach((oid, it) -> options.add("--tablespace-map=%s=%s".formatted(oid, it)));
-    restore(options, target, progress);
+  /** Returns the standard output, which must be short. */
+  String read(String command, String... options) {
+    return run(
+        List.of(), command, List.of(options), "error", IDLE_TIMEOUT, PgCommand.Listener.NONE);
   }
 
-  /** Sets the data directory back to the backup that {@link #restore} has just copied into it. */
-  public void restoreAgain(int repository, String label, IntConsumer progress) throws IOException {
-    var options = restoreOptions(repository, label, host.dataDir());
-    options.add("--delta");
-    restore(options, host.dataDir(), progress);
+  /** The output stays in a file of this process, so root never reads what postgres can replace. */
+  <T> T parse(Parser<T> parser, String command, String... options) {
+    try (var output = SecretFile.of(scratch(), "", Optional.empty())) {
+      var result =
+          program(shell("\"$@\"", output), command, List.of(options), "error")
+              .runInto(output.path(), IDLE_TIMEOUT, it -> member.isEmpty() && it.startsWith(" "));
+      if (result instanceof PgCommand.Result.Exited(var code, _, var said)
+          && said.equals(PgCommand.SILENT)) {
+        result = new PgCommand.Result.Exited(code, "", errorIn(output.path()));
+      }
+      var _ = outputOf(command, result);
+      return parser.parse(output.path());
+    } catch (IOException | IllegalArgumentException e) {
+      throw failure("could not read the output of pgbackrest " + command, e.toString());
+    }
   }
 
-  private void restore(List<String> options, Path target, IntConsumer progress) throws IOException {
-    options.add("--reset-link-map");
-    write("restore", options, progress);
-    var file = target.resolve("postgresql.auto.conf");
-    var settings = Files.readString(file, StandardCharsets.ISO_8859_1);
-    var generated = settings.lastIndexOf("# Recovery settings generated by pgBackRest");
-    if (generated >= 0) {
+  /** Errors in the configuration go to standard output. Its other content can be secret. */
+  private static String errorIn(Path output) throws IOException {
+    try (var in = Files.newInputStream(output)) {
+      return new String(in.readNBytes(ERROR_BYTES_MAX), StandardCharsets.UTF_8)
+          .lines()
+          .filter(it -> it.contains("ERROR: ["))
+          .map(it -> it.replaceFirst("( at line \\d+): .*", "$1"))
+          .findFirst()
+          .orElse(PgCommand.SILENT);
+    }
+  }
+
+  /** Runs a command that copies data, and fails if it is blocked. */
+  void copy(String command, List<String> options, IntConsumer progress) throws IOException {
+    try (var name = SecretFile.of(scratch(), "", user())) {
       var _ =
-          OwnedFile.replace(
-              file, settings.substring(0, generated).getBytes(StandardCharsets.ISO_8859_1), target);
+          run(shell("\"$@\"", name), command, options, "detail", IDLE_TIMEOUT, new Log(progress));
     }
-  }
-
-  /**
-   * Makes the stopped member's data directory equal to a backup, and deletes all else in it.
-   *
-   * @param links where the member has {@code pg_wal} and its tablespaces, by the name of the link
-   */
-  public void overwrite(Stanza.Backup backup, Map<String, Path> links, IntConsumer progress)
-      throws IOException {
-    var options =
-        restoreOptions(backup.database().repository(), backup.summary().label(), host.dataDir());
-    options.add("--delta");
-    links.forEach((name, it) ->
-        options.add(
-            "--%s-map=%s=%s".formatted(name.equals("pg_wal") ? "link" : "tablespace", name, it)));
-    if (!links.containsKey("pg_wal")) {
-      options.add("--reset-link-map");
-    }
-    try (var name = SecretFile.of(host.agentDir(), "", OsUser.of(host.dataDir()).switchTo())) {
-      var _ =
-          run(shell("\"$@\"", name), "restore", options, "detail", IDLE_TIMEOUT, new Log(progress));
-    }
-  }
-
-  private static List<String> restoreOptions(int repository, String label, Path target) {
-    return new ArrayList<>(
-        List.of(
-            "--repo=" + repository,
-            "--set=" + label,
-            "--pg1-path=" + target,
-            // From 2.55 on, the type none requires the backup to lead to the latest timeline.
-            "--type=default",
-            "--target-timeline=current",
-            "--reset-db-include",
-            "--reset-link-all",
-            "--reset-recovery-option"));
-  }
-
-  private String read(List<String> prefix, String command, String... options) {
-    return run(prefix, command, List.of(options), "error", IDLE_TIMEOUT, PgCommand.Listener.NONE);
   }
 
   /**
@@ -300,13 +220,10 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
    * @param progress gets the percentage of the data that is copied
    */
   void write(String command, List<String> options, IntConsumer progress) throws IOException {
-    var settings = host.settings();
+    var settings = host().settings();
     try (var passwords =
         SecretFile.passFile(
-            host.agentDir(),
-            new Endpoint("*", settings.port()),
-            settings.superuser(),
-            OsUser.of(host.dataDir()).switchTo())) {
+            scratch(), new Endpoint("*", settings.port()), settings.superuser(), user())) {
       var shell = shell("PGPASSFILE=$0 \"$@\"", passwords);
       var _ = run(shell, command, options, "detail", Duration.ofDays(365), new Log(progress));
     }
@@ -327,27 +244,35 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
       String logLevel,
       Duration timeout,
       PgCommand.Listener listener) {
+    return outputOf(
+        command, program(prefix, command, options, logLevel).runWhileActive(timeout, listener));
+  }
+
+  private PgCommand program(
+      List<String> prefix, String command, List<String> options, String logLevel) {
     var argv = new ArrayList<>(prefix);
     argv.addAll(
         List.of(
             "pgbackrest",
             "--stanza=" + stanza,
             "--log-level-console=off",
+            "--no-log-timestamp",
             "--log-level-stderr=" + logLevel,
             command));
     argv.addAll(options);
-    var user = OsUser.of(host.dataDir());
-    var environment = new HashMap<>(user.environment());
+    var owner = member.map(it -> OsUser.of(it.dataDir()));
+    var environment = new HashMap<>(owner.map(OsUser::environment).orElse(Map.of()));
     environment.putAll(overrides);
-    return switch (new PgCommand(user.switchTo(), argv, environment)
-        .runWhileActive(timeout, listener)) {
+    return new PgCommand(owner.map(OsUser::switchTo).orElseGet(this::user), argv, environment);
+  }
+
+  private String outputOf(String command, PgCommand.Result result) {
+    return switch (result) {
       case PgCommand.Result.Exited(var code, var output, _) when code == 0 -> output;
-      case PgCommand.Result.Exited(var code, _, var said) -> {
-        LOG.warn("pgbackrest {} exited with status {}: {}", command, code, said);
-        throw new Failure(
-            "pgbackrest %s exited with status %d%s. See the agent's log on %s"
-                .formatted(command, code, meaning(code), host.agent().name()));
-      }
+      case PgCommand.Result.Exited(var code, _, var said) ->
+          throw failure(
+              "pgbackrest %s exited with status %d%s".formatted(command, code, meaning(code)),
+              said);
       case PgCommand.Result.TimedOut(var after, _) ->
           throw new Failure(
               "pgbackrest %s timed out after %d s without activity"
@@ -356,8 +281,37 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
     };
   }
 
+  private Failure failure(String what, String said) {
+    // Further lines quote the request.
+    var detail = said.lines().findFirst().orElse("");
+    if (member.isEmpty()) {
+      return new Failure(
+          "could not read the repository: %s. Check its address and keys, and that user postgres may read it."
+              .formatted(what),
+          detail);
+    }
+    LOG.warn("{}: {}", what, said);
+    return new Failure(
+        "%s. See the agent's log on %s".formatted(what, host().agent().name()), detail);
+  }
+
+  /** The user to switch to; recent versions of pgBackRest refuse to run as root. */
+  Optional<String> user() {
+    if (member.isPresent()) {
+      return OsUser.of(host().dataDir()).switchTo();
+    }
+    return RootAccess.isRoot() ? Optional.of("postgres") : Optional.empty();
+  }
+
+  /** The directory for temporary files. */
+  Path scratch() {
+    return member
+        .map(PostgresHost::agentDir)
+        .orElseGet(() -> Path.of(System.getProperty("java.io.tmpdir")));
+  }
+
   /** What an exit status means, in parentheses; "" if that is not known. */
-  public static String meaning(int status) {
+  private static String meaning(int status) {
     return switch (status) {
       case 29 -> " (a file has invalid syntax)";
       case 31, 32, 37 -> " (an option is invalid or missing)";
@@ -397,7 +351,8 @@ public record PgBackRest(PostgresHost host, String stanza, Map<String, String> o
             PERCENT
                 .matcher(line)
                 .results()
-                .forEach(it -> progress.accept(Integer.parseInt(it.group(1))));
+                .reduce((_, last) -> last) // a path comes first
+                .ifPresent(it -> progress.accept(Integer.parseInt(it.group(1))));
         case "INFO" -> LOG.info("pgbackrest: {}", line.strip());
         case "WARN" -> LOG.warn("pgbackrest: {}", line.strip());
         default -> {

@@ -144,7 +144,11 @@ final class RepositoryWatch {
     Function<Stanza.Backup, Optional<String>> hole =
         backup ->
             BackupRules.hole(
-                backup, primary, backlog, it -> pgBackRest.archived(backup.database(), it));
+                backup,
+                primary,
+                backlog,
+                new ListedArchive(pgBackRest, List.of(backup.database()), primary.segmentBytes())
+                    ::names);
     return new Repository(
         last.map(Stanza.Backup::summary),
         last.flatMap(hole),

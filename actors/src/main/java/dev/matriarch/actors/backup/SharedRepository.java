@@ -3,7 +3,6 @@ package dev.matriarch.actors.backup;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.status.BackupReport;
-import java.io.IOException;
 import java.util.Optional;
 
 /**
@@ -18,7 +17,7 @@ public record SharedRepository(
   public Optional<String> problemOn(PostgresHost host) {
     try {
       return BackupRules.notShared(new PgBackRest(host, stanza).info(), systemIdentifier, last);
-    } catch (IOException | RuntimeException e) {
+    } catch (RuntimeException e) {
       return Optional.of(RepositoryWatch.reason(e));
     }
   }

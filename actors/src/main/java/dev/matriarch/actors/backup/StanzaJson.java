@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reads the output of {@code pgbackrest info --output=json} for one stanza. */
-public final class StanzaJson {
+final class StanzaJson {
   private static final Logger LOG = LoggerFactory.getLogger(StanzaJson.class);
   private static final Pattern ERROR_TYPE = Pattern.compile("\\[(\\w+Error)]");
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -33,11 +33,7 @@ public final class StanzaJson {
 
   private StanzaJson() {}
 
-  /**
-   * Also has the databases from before each {@code stanza-upgrade}, oldest first, and their
-   * backups.
-   */
-  public static Stanza readWithFormerData(String name, Path output) throws IOException {
+  static Stanza readWithFormerData(String name, Path output) throws IOException {
     return read(name, output, true);
   }
 

@@ -1,5 +1,8 @@
 package dev.matriarch.actors.operation;
 
+import dev.matriarch.actors.backup.BackupManifest;
+import dev.matriarch.actors.backup.BackupRestore;
+import dev.matriarch.actors.backup.ListedArchive;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.postgres.PostgresHost;
@@ -131,7 +134,9 @@ final class DeltaRestore {
             streamed,
             it -> {
               readingSince = Optional.of(HostClock.now());
-              return pgBackRest.archived(backup.database(), it);
+              return new ListedArchive(
+                      pgBackRest, List.of(backup.database()), lineage.segmentBytes())
+                  .names(it);
             });
     if (hole.filter(it -> !it.endsWith(".history")).isPresent()) {
       throw new StepFailure("the archive lacks " + hole.get());
@@ -151,7 +156,7 @@ final class DeltaRestore {
     }
     var tablespaces = new TreeSet<>(links.keySet());
     tablespaces.remove("pg_wal");
-    if (!tablespaces.equals(pgBackRest.tablespaces(backup).keySet())) {
+    if (!tablespaces.equals(BackupManifest.read(pgBackRest, backup).tablespaces().keySet())) {
       throw new StepFailure("the backup has other tablespaces than this member");
     }
     return links;
@@ -187,10 +192,11 @@ final class DeltaRestore {
           PgCommand.of(tools.user().switchTo(), argv).runToSuccess(PostgresHost.LOCAL_WORK));
     }
     var total = backup.bytes() / 1024;
-    pgBackRest.overwrite(
-        backup,
-        links,
-        it -> watch.consumeProgress("%d/%d kB (%d%%)".formatted(total * it / 100, total, it)));
+    new BackupRestore(
+            pgBackRest,
+            backup,
+            it -> watch.consumeProgress("%d/%d kB (%d%%)".formatted(total * it / 100, total, it)))
+        .over(dataDir, links);
     IncarnationFile.markAsCopy(dataDir);
     configuration.putBack();
     configuration.delete();

@@ -109,7 +109,7 @@ final class ArchiveReplay {
   }
 
   private Map<String, String> environment() {
-    return RepositoryReader.environment(source.repository(), "");
+    return SelectedRepository.environment(source.repository(), "");
   }
 
   private void requireEnd() {

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.recovery;
 
+import dev.matriarch.actors.backup.BackupRestore;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
@@ -15,7 +16,6 @@ import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -56,11 +56,6 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
   private static Outcome attempt(ClusterBootstrap.Attempt work) {
     try {
       return work.run();
-    } catch (RepositoryReader.Failure e) {
-      if (!e.detail().isEmpty()) {
-        LOG.warn("pgbackrest: {}", e.detail());
-      }
-      return new Outcome.Failed(String.valueOf(e.getMessage()));
     } catch (StepFailure | PgBackRest.Failure e) {
       return new Outcome.Failed(String.valueOf(e.getMessage()));
     } catch (IOException e) {
@@ -69,9 +64,7 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
   }
 
   private RecoveryPlan plan() {
-    var plan =
-        RecoveryPlan.read(
-            RepositoryReader.on(host, source.stanza(), environment()), source.request());
+    var plan = RecoveryPlan.read(pgBackRest(), source.request());
     if (source.lastWrite().filter(plan.lastWrite()::isAfter).isPresent()) {
       throw new StepFailure(
           "a cluster wrote to stanza %s at %s, after this member's folder was made. If it is running, this one must not start. Otherwise run `matriarch init --from-backup` again."
@@ -80,8 +73,9 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
     return plan;
   }
 
-  private Map<String, String> environment() {
-    return RepositoryReader.environment(source.repository(), "");
+  private PgBackRest pgBackRest() {
+    return new PgBackRest(
+        host, source.stanza(), SelectedRepository.environment(source.repository(), ""));
   }
 
   private Outcome restore(
@@ -104,12 +98,13 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
         plan.label(),
         source.stanza(),
         plan.route().timeline());
-    var parallel = new HashMap<>(environment());
-    parallel.put(
-        "PGBACKREST_PROCESS_MAX",
-        Integer.toString(Math.clamp(Runtime.getRuntime().availableProcessors(), 2, 16)));
-    var pgBackRest = new PgBackRest(host, source.stanza(), parallel);
-    pgBackRest.restore(1, plan.label(), data, Map.of(), progress(plan));
+    var processes = Math.clamp(Runtime.getRuntime().availableProcessors(), 2, 16);
+    var restore =
+        new BackupRestore(
+            pgBackRest().with("process-max", Integer.toString(processes)),
+            plan.route().backup(),
+            progress(plan));
+    restore.into(data, Map.of());
     prepare(tools, dynamic);
     var replay = new ArchiveReplay(tools, data, source, plan.route());
     var reached = replay.run();
@@ -119,7 +114,7 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
     if (drop.isPresent()) {
       LOG.info(
           "restoring backup {} again, to stop before the DROP at {}", plan.label(), drop.get());
-      pgBackRest.restoreAgain(1, plan.label(), progress(plan));
+      restore.over(data, Map.of());
       prepare(tools, dynamic);
       reached = replay.runUntil(drop.get());
     }

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.recovery;
 
 import dev.matriarch.actors.backup.PgBackRest;
+import dev.matriarch.actors.backup.StoredConfiguration;
 import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.actors.replacement.StepFailure;

@@ -1,21 +1,17 @@
 package dev.matriarch.actors.recovery;
 
+import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.protocol.backup.StanzaMismatch;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Keeps an empty database from taking the place of a cluster whose backups exist. */
 public final class EmptyClusterCheck {
-  private static final Logger LOG = LoggerFactory.getLogger(EmptyClusterCheck.class);
-
   private EmptyClusterCheck() {}
 
   /** Why this member must not run initdb. Blocks while it reads the repository. */
@@ -26,18 +22,12 @@ public final class EmptyClusterCheck {
 
     var stanza = dynamic.backup().get().stanza();
     var repository = dynamic.backup().get().repository();
-    var environment =
-        new HashMap<>(repository.map(it -> RepositoryReader.environment(it, "")).orElse(Map.of()));
-    environment.put("PGBACKREST_REPO1_CIPHER_TYPE", "none");
+    var environment = repository.map(it -> SelectedRepository.environment(it, "")).orElse(Map.of());
     try {
       return refusal(
           stanza,
-          RepositoryReader.on(host, stanza, environment)
-              .list("backup/" + stanza)
-              .keySet()
-              .stream());
-    } catch (RepositoryReader.Failure e) {
-      LOG.warn("could not look for backups in stanza {}: {}", stanza, e.detail());
+          new SelectedRepository(new PgBackRest(host, stanza, environment)).backupFiles().stream());
+    } catch (PgBackRest.Failure e) {
       // Operators may configure their own pgBackRest only once the cluster runs.
       return repository.map(_ ->
           "stanza %s may have backups, so no empty cluster is created yet: %s"

@@ -1,10 +1,15 @@
 package dev.matriarch.actors.recovery;
 
+import dev.matriarch.actors.backup.BackupManifest;
+import dev.matriarch.actors.backup.ListedArchive;
+import dev.matriarch.actors.backup.PgBackRest;
+import dev.matriarch.actors.backup.StoredConfiguration;
 import dev.matriarch.protocol.backup.RecoveryRequest;
 import dev.matriarch.protocol.backup.RecoveryRules;
 import dev.matriarch.protocol.backup.Stanza;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -21,31 +26,44 @@ public record RecoveryPlan(
     Optional<StoredConfiguration> configuration,
     Instant lastWrite,
     boolean isOfFormerData) {
+  private static final long DEFAULT_SEGMENT_BYTES = 16 << 20;
 
   /**
    * Blocks while it reads the repository.
    *
-   * @throws RepositoryReader.Failure also if the request cannot be fulfilled
+   * @throws PgBackRest.Failure also if the request cannot be fulfilled
    */
-  public static RecoveryPlan read(RepositoryReader reader, RecoveryRequest request) {
-    var stanza = reader.info();
+  public static RecoveryPlan read(PgBackRest pgBackRest, RecoveryRequest request) {
+    var stanza = new SelectedRepository(pgBackRest).info();
     var listed = new HashMap<Stanza.Database, ListedArchive>();
     Function<Stanza.Database, ListedArchive> archives =
-        it -> listed.computeIfAbsent(it, _ -> new ListedArchive(reader, stanza, it));
+        it -> listed.computeIfAbsent(it, _ -> archive(pgBackRest, stanza, it));
 
     return switch (RecoveryRules.choose(stanza, archives::apply, request)) {
-      case RecoveryRules.Refused(var reason) -> throw new RepositoryReader.Failure(reason, "");
+      case RecoveryRules.Refused(var reason) -> throw new PgBackRest.Failure(reason);
       case RecoveryRules.Route route -> {
         var database = route.backup().database();
         var current = stanza.databases().getLast();
         yield new RecoveryPlan(
             route,
-            new BackupManifest(reader, route.backup()),
-            archives.apply(database).configuration(),
+            BackupManifest.read(pgBackRest, route.backup()),
+            StoredConfiguration.last(archives.apply(database)),
             archives.apply(current).lastWrite(),
             !database.equals(current));
       }
     };
+  }
+
+  private static ListedArchive archive(
+      PgBackRest pgBackRest, Stanza stanza, Stanza.Database database) {
+    var segmentBytes =
+        stanza.backups().reversed().stream()
+            .filter(it -> it.database().equals(database))
+            .flatMap(
+                it -> BackupManifest.read(pgBackRest, it).segmentBytes(it.firstSegment()).stream())
+            .findFirst()
+            .orElse(DEFAULT_SEGMENT_BYTES);
+    return new ListedArchive(pgBackRest, List.of(database), segmentBytes);
   }
 
   public int major() {

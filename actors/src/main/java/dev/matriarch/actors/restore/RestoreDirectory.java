@@ -1,5 +1,7 @@
 package dev.matriarch.actors.restore;
 
+import dev.matriarch.actors.backup.BackupManifest;
+import dev.matriarch.actors.backup.BackupRestore;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.DataLayout;
 import dev.matriarch.actors.replacement.DiskReserve;
@@ -75,9 +77,11 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
   private Map<Path, Long> needed(long bytes) throws IOException {
     var needed = new HashMap<Path, Long>();
     if (!plan.tablespaces().isEmpty()) {
-      var sizes =
-          new PgBackRest(host, plan.stanza()).tablespaceBytes(plan.repository(), plan.backup());
-      plan.tablespaces().forEach((oid, it) -> needed.put(Path.of(it), sizes.getOrDefault(oid, 0L)));
+      var manifest =
+          BackupManifest.read(
+              new PgBackRest(host, plan.stanza()), plan.repository(), plan.backup());
+      plan.tablespaces()
+          .forEach((oid, it) -> needed.put(Path.of(it), manifest.tablespaceBytes(oid)));
     }
     needed.put(path(), bytes - needed.values().stream().mapToLong(it -> it).sum());
     needed.merge(walDirectory().orElse(path()), WAL_BYTES, Long::sum);
@@ -116,8 +120,9 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
     }
     var tablespaces = new TreeMap<String, Path>();
     plan.tablespaces().forEach((oid, it) -> tablespaces.put(oid, beside(Path.of(it))));
-    new PgBackRest(host, plan.stanza())
-        .restore(plan.repository(), plan.backup(), path(), tablespaces, progress);
+    new BackupRestore(
+            new PgBackRest(host, plan.stanza()), plan.repository(), plan.backup(), progress)
+        .into(path(), tablespaces);
     var wal = walDirectory();
     if (wal.isPresent()) {
       var link = path().resolve("pg_wal");

@@ -1,5 +1,7 @@
 package dev.matriarch.actors.restore;
 
+import dev.matriarch.actors.backup.BackupManifest;
+import dev.matriarch.actors.backup.ListedArchive;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.postgres.PostgresHost;
@@ -12,14 +14,12 @@ import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.backup.StanzaMismatch;
-import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.restore.RestorePlan;
 import dev.matriarch.protocol.restore.RestoreRules;
 import dev.matriarch.protocol.restore.RestoreTestRules;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -80,7 +80,7 @@ record RestorePlanner(PostgresHost host, NodeView view) {
             RestoreRules.newTimeline(record),
             data.orElseThrow().major(),
             MoveAside.suffix(purpose, LocalDateTime.now(ZoneId.systemDefault())),
-            pgBackRest.tablespaces(backup),
+            BackupManifest.read(pgBackRest, backup).tablespaces(),
             Optional.empty());
     var problems = new RestoreDirectory(host, plan).problems(backup.bytes());
 
@@ -107,8 +107,8 @@ record RestorePlanner(PostgresHost host, NodeView view) {
       Lineage data,
       RestoreRules.Timelines timelines) {
     var directories =
-        databases(stanza).stream()
-            .flatMap(it -> pgBackRest.directories(it).stream())
+        archive(pgBackRest, databases(stanza)).names("").stream()
+            .filter(it -> !it.contains("."))
             .collect(Collectors.toSet());
     var span =
         RestoreRules.span(
@@ -136,10 +136,16 @@ record RestorePlanner(PostgresHost host, NodeView view) {
 
   /** Lists a directory of the archive. A recovery takes each segment from any repository. */
   Function<String, Set<String>> archived(PgBackRest pgBackRest, Stanza stanza) {
-    return directory ->
-        databases(stanza).stream()
-            .flatMap(it -> pgBackRest.archived(it, directory).stream())
-            .collect(Collectors.toSet());
+    return archive(pgBackRest, databases(stanza))::names;
+  }
+
+  private ListedArchive archive(PgBackRest pgBackRest, List<Stanza.Database> databases) {
+    return new ListedArchive(
+        pgBackRest,
+        databases,
+        ControlFile.read(host.dataDir())
+            .map(ControlData::walSegmentBytes)
+            .orElse(DEFAULT_SEGMENT_BYTES));
   }
 
   private Stanza.Database database(Stanza stanza) {
@@ -154,21 +160,11 @@ record RestorePlanner(PostgresHost host, NodeView view) {
   /** The newest of the timelines that the archive has; a skipped number has an empty history. */
   Optional<Lineage> lineage(
       PgBackRest pgBackRest, Stanza.Database database, RestoreRules.Timelines timelines) {
-    var archived = pgBackRest.archived(database, "");
+    var archive = archive(pgBackRest, List.of(database));
     for (var timeline = timelines.last(); timeline >= timelines.first(); timeline--) {
-      var file = WalName.history(timeline);
-      var history =
-          archived.contains(file) ? pgBackRest.history(database, file) : TimelineHistory.EMPTY;
-      if (!history.ancestors().isEmpty() || timeline == 1) {
-        return Optional.of(
-            new Lineage(
-                database.systemIdentifier(),
-                Integer.parseInt(database.major()),
-                timeline,
-                history,
-                ControlFile.read(host.dataDir())
-                    .map(ControlData::walSegmentBytes)
-                    .orElse(DEFAULT_SEGMENT_BYTES)));
+      var lineage = archive.lineage(timeline);
+      if (!lineage.history().ancestors().isEmpty() || timeline == 1) {
+        return Optional.of(lineage);
       }
     }
     return Optional.empty();

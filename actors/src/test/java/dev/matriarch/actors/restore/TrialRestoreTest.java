@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.actors.ChildJvm;
+import dev.matriarch.actors.backup.BackupManifest;
+import dev.matriarch.actors.backup.ListedArchive;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
@@ -137,6 +139,7 @@ class TrialRestoreTest {
       asOwner("mkdir", folder + "/space/a");
       host.execute("CREATE TABLESPACE s LOCATION '%s/space/a'".formatted(folder));
       fill("t", "s", 20);
+      host.execute("CREATE DATABASE \"copy (2) => /archive\"");
       var backup = backUp();
       fill("growth", "pg_default", 80);
       new WalSwitch(host.postgres).run();
@@ -244,7 +247,8 @@ class TrialRestoreTest {
                   }))
           .isPresent();
       assertThat(seen).contains("checking database 3 of 3", "verifying page checksums: 100%");
-      assertThat(pgBackRest.archived(backup.database(), "")).isEmpty();
+      assertThat(new ListedArchive(pgBackRest, List.of(backup.database()), 16 << 20).names(""))
+          .noneMatch(it -> it.endsWith(".history"));
 
       // As if it had appeared after the plan was made. A replay would bring the dropped table back.
       host.execute("CREATE TABLESPACE late LOCATION '%s/space/b'".formatted(folder));
@@ -385,7 +389,7 @@ class TrialRestoreTest {
           11,
           Integer.parseInt(backup.database().major()),
           ".20270314T020000." + purpose,
-          pgBackRest.tablespaces(backup),
+          BackupManifest.read(pgBackRest, backup).tablespaces(),
           Optional.empty());
     }
 

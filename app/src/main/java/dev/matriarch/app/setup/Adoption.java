@@ -1,6 +1,6 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.recovery.RepositoryReader;
+import dev.matriarch.actors.recovery.SelectedRepository;
 import dev.matriarch.app.generate.RunningServer;
 import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.config.dynamic.SettingsRisks;
@@ -9,7 +9,6 @@ import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotNames;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -91,13 +90,12 @@ final class Adoption implements DataOrigin {
         .backup()
         .ifPresent(backup -> {
           var environment =
-              new HashMap<>(
-                  RepositoryReader.environment(
-                      backup.repository().orElseThrow(), options.s3Keys().orElse("")));
-          environment.put("PGBACKREST_REPO1_CIPHER_TYPE", "none");
-          var reader = FromBackupOptions.reader(backup.stanza(), environment);
+              SelectedRepository.environment(
+                  backup.repository().orElseThrow(), options.s3Keys().orElse(""));
+          var repository =
+              new SelectedRepository(FromBackupOptions.pgBackRest(backup.stanza(), environment));
           AdoptableServer.require(
-              FromBackupOptions.reading(() -> reader.list("backup/" + backup.stanza())).isEmpty(),
+              FromBackupOptions.reading(repository::backupFiles).isEmpty(),
               "the repository already has a stanza %s, whose backups the cluster could expire. Use another path in --backup."
                   .formatted(backup.stanza()));
         });

@@ -1,7 +1,7 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.actors.backup.StoredConfiguration;
 import dev.matriarch.actors.recovery.RecoveryPlan;
-import dev.matriarch.actors.recovery.StoredConfiguration;
 import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
@@ -133,6 +133,7 @@ record BackupOrigin(
     }
     plan.manifest()
         .tablespaces()
+        .values()
         .forEach(it ->
             notes.add(
                 "each member needs the empty directory %s for a tablespace, owned by postgres."

@@ -1,13 +1,13 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.actors.backup.BackupKey;
+import dev.matriarch.actors.backup.PgBackRest;
+import dev.matriarch.actors.backup.StoredConfiguration;
 import dev.matriarch.actors.recovery.EmptyClusterCheck;
 import dev.matriarch.actors.recovery.RecoveryPlan;
-import dev.matriarch.actors.recovery.RepositoryReader;
-import dev.matriarch.actors.recovery.StoredConfiguration;
+import dev.matriarch.actors.recovery.SelectedRepository;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
-import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.protocol.backup.RecoveryRequest;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.settings.BackupSettings;
@@ -167,30 +167,26 @@ final class FromBackupOptions {
   private static RecoveryPlan read(
       BackupSettings backup, RecoveryRequest request, ClusterOptions options) {
     var secrets = options.s3Keys().orElse("") + options.backupKey().map(BackupKey::text).orElse("");
-    var reader =
-        reader(
+    var pgBackRest =
+        pgBackRest(
             backup.stanza(),
-            RepositoryReader.environment(backup.repository().orElseThrow(), secrets));
-    return reading(() -> RecoveryPlan.read(reader, request));
+            SelectedRepository.environment(backup.repository().orElseThrow(), secrets));
+    return reading(() -> RecoveryPlan.read(pgBackRest, request));
   }
 
-  static RepositoryReader reader(String stanza, Map<String, String> environment) {
+  static PgBackRest pgBackRest(String stanza, Map<String, String> environment) {
     if (ProgramRun.of(List.of("pgbackrest", "version"), Path.of("/")).isEmpty()) {
       throw new CliFailure(
           "init reads the repository with pgBackRest. Install the package pgbackrest on this"
               + " host.");
     }
-    return new RepositoryReader(
-        stanza,
-        environment,
-        Optional.of("postgres").filter(_ -> RootAccess.isRoot()),
-        Path.of(System.getProperty("java.io.tmpdir")));
+    return new PgBackRest(Optional.empty(), stanza, environment);
   }
 
   static <T> T reading(Supplier<T> work) {
     try {
       return work.get();
-    } catch (RepositoryReader.Failure e) {
+    } catch (PgBackRest.Failure e) {
       throw new CliFailure(
           e.detail().contains("requires option: repo1-s3-key")
               ? "the bucket requires keys. Specify them with --s3-key-file."

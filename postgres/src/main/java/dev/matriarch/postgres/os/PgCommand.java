@@ -4,6 +4,7 @@ import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -108,7 +109,15 @@ public record PgCommand(
 
   /** Times out only once neither the program nor its children have run for {@code idle}. */
   public Result runWhileActive(Duration idle, Listener listener) {
-    return run(idle, listener, new Activity()::continues);
+    return run(idle, listener, new Activity()::continues, Redirect.PIPE);
+  }
+
+  /**
+   * As {@link #runWhileActive}, with the standard output in a file. This process opens it, so the
+   * program needs no access to it.
+   */
+  public Result runInto(Path output, Duration idle, Listener listener) {
+    return run(idle, listener, new Activity()::continues, Redirect.to(output.toFile()));
   }
 
   public Result run(Duration timeout) {
@@ -117,13 +126,15 @@ public record PgCommand(
 
   /** As {@link #run(Duration)}, with a listener for the output. */
   public Result run(Duration timeout, Listener listener) {
-    return run(timeout, listener, _ -> false);
+    return run(timeout, listener, _ -> false, Redirect.PIPE);
   }
 
-  private Result run(Duration timeout, Listener listener, Predicate<ProcessHandle> mayContinue) {
+  private Result run(
+      Duration timeout, Listener listener, Predicate<ProcessHandle> mayContinue, Redirect output) {
     var command = new ArrayList<>(Priority.leavingAutogroup());
     command.addAll(asUser(osUser, argv));
-    var builder = new ProcessBuilder(command).directory(Path.of("/").toFile());
+    var builder =
+        new ProcessBuilder(command).directory(Path.of("/").toFile()).redirectOutput(output);
     builder.environment().keySet().removeIf(AgentVariables::contains);
     builder.environment().put("LC_ALL", "C");
     // libpq gives up on TLS if it may not look for a certificate in the home directory.

@@ -1,13 +1,13 @@
-package dev.matriarch.actors.recovery;
+package dev.matriarch.actors.backup;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.conf.RestoredFiles;
 import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.OsUser;
+import dev.matriarch.protocol.model.WalName;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,6 +69,19 @@ public record StoredConfiguration(
         false);
   }
 
+  /** The one that the leader of a timeline has stored last. */
+  static Optional<StoredConfiguration> of(ListedArchive archive, int timeline) {
+    return archive.read(fileName(timeline), StoredConfiguration::read).flatMap(it -> it);
+  }
+
+  /** The one that was last in force. */
+  public static Optional<StoredConfiguration> last(ListedArchive archive) {
+    return archive.names("").reversed().stream()
+        .filter(it -> it.endsWith(SUFFIX))
+        .findFirst()
+        .flatMap(it -> of(archive, WalName.timeline(it)));
+  }
+
   /** Empty if it is damaged, which must not prevent the recovery of the data. */
   static Optional<StoredConfiguration> read(Path file) throws IOException {
     try {
@@ -82,7 +95,7 @@ public record StoredConfiguration(
    * Archives it like a history file: pgBackRest encrypts it, replaces an earlier one, needs no
    * lock, and refuses if the stanza is for other data.
    */
-  void store(PgBackRest pgBackRest, int timeline) throws IOException {
+  public void store(PgBackRest pgBackRest, int timeline) throws IOException {
     var host = pgBackRest.host();
     var file = host.agentDir().resolve(fileName(timeline));
     try {

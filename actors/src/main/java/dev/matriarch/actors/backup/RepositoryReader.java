@@ -1,0 +1,51 @@
+package dev.matriarch.actors.backup;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.time.Instant;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Reads the files of a repository. All calls block, and throw {@link PgBackRest.Failure}.
+ *
+ * @param repository its number; empty for the first one
+ */
+public record RepositoryReader(PgBackRest pgBackRest, Optional<Integer> repository) {
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  public RepositoryReader(PgBackRest pgBackRest) {
+    this(pgBackRest, Optional.empty());
+  }
+
+  public RepositoryReader(PgBackRest pgBackRest, int repository) {
+    this(pgBackRest, Optional.of(repository));
+  }
+
+  /** The entries of a directory, with the time of each file. This needs no backup key. */
+  public NavigableMap<String, Instant> list(String directory) {
+    var entries = new TreeMap<String, Instant>();
+    run(it -> JSON.readTree(it.toFile()), "repo-ls", "--output=json", directory)
+        .properties()
+        .forEach(it ->
+            entries.put(it.getKey(), Instant.ofEpochSecond(it.getValue().path("time").asLong())));
+    entries.remove(".");
+    return entries;
+  }
+
+  /** The file is decrypted, but not decompressed. */
+  public <T> T get(String file, PgBackRest.Parser<T> parser) {
+    return run(parser, "repo-get", file);
+  }
+
+  /** As {@link #get}, without decrypting the file. */
+  public <T> T getRaw(String file, PgBackRest.Parser<T> parser) {
+    return run(parser, "repo-get", "--raw", file);
+  }
+
+  private <T> T run(PgBackRest.Parser<T> parser, String command, String... options) {
+    var all = Stream.concat(repository.map(it -> "--repo=" + it).stream(), Stream.of(options));
+    return pgBackRest.parse(parser, command, all.toArray(String[]::new));
+  }
+}

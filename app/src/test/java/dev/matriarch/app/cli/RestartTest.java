@@ -331,10 +331,11 @@ final class RestartTest {
               "/patroni",
               """
               {"state": "creating replica", "progress": {"from": "db1", "because": "no data",
-               "copied_bytes": 1283457024, "total_bytes": 5133828096, "percent": 25}}\
+               "copied_bytes": 1283457024, "total_bytes": 5133828096, "percent": 25,
+               "remaining_seconds": 170}}\
               """));
       assertThat(run(agent, "restart", "--rolling", "--force", "--timeout", "1ms").out())
-          .contains("  db2: creating replica, 20 % of 4896 MB from db1\n");
+          .contains("  db2: creating replica from db1, 25% of 4.8 GB, about 3 min left\n");
     }
   }
 

@@ -34,11 +34,14 @@ function line(member, waits) {
 }
 
 function progress(member) {
-  const { from, because, percent, copied_bytes: copied, total_bytes: total } = member.progress;
+  const { from, backup, because, percent, copied_bytes: copied, total_bytes: total } = member.progress;
+  const { remaining_seconds: seconds, replaying_wal: replays } = member.progress;
+  const left = seconds ? `, about ${seconds < 60 ? `${seconds} s` : `${Math.ceil(seconds / 60)} min`} left` : '';
   return el('div', { class: 'progress' },
-    el('p', {}, `${member.state} from ${from}: ${because}`),
+    el('p', {}, `${member.state} from ${backup ? `backup ${backup}` : from}: ${because}`),
     el('progress', { max: 100, value: percent, 'aria-label': `${member.state} of ${member.name}` }),
-    total && el('p', { class: 'quiet' }, `${bytes(copied)} of ${bytes(total)}, ${percent} %`));
+    total && el('p', { class: 'quiet' },
+      `${replays ? 'replaying WAL, ' : ''}${bytes(copied)} of ${bytes(total)}, ${percent} %${left}`));
 }
 
 function why(question, verdict) {

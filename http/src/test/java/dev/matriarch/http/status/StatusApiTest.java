@@ -21,6 +21,7 @@ import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Progress;
 import dev.matriarch.protocol.status.Rebuilding;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -163,6 +164,13 @@ class StatusApiTest {
     assertThat(body("/cluster", Views.replica().rebuilding(copy)))
         .contains("\"state\": \"creating replica\"")
         .contains("\"copied_bytes\": 1000, \"total_bytes\": 3000, \"percent\": 33}");
+    var replay =
+        new Rebuilding.Amount(1, 4, new Rebuilding.Restore("20270104-183000F", true))
+            .with(Optional.of(Duration.ofSeconds(90)));
+    assertThat(body("/cluster", Views.replica().rebuilding(copy.with(replay))))
+        .contains(
+            "\"remaining_seconds\": 90, \"backup\": \"20270104-183000F\", \"replaying_wal\":"
+                + " true}");
   }
 
   @Test

@@ -33,11 +33,12 @@ record CloneProgress(String state, boolean changing, boolean received, boolean c
     return Long.parseLong(kilobytes) * 1024;
   }
 
+  CloneProgress at(Rebuilding.Amount amount) {
+    return new CloneProgress(amount.text(), changing, received, complete);
+  }
+
+  /** After a line that is no {@link #amount}. */
   CloneProgress after(String line) {
-    var amount = amount(line);
-    if (amount.isPresent()) {
-      return new CloneProgress(amount.get().text(), changing, received, complete);
-    }
     var message = MESSAGE.matcher(line);
     return new CloneProgress(
         message.matches() ? message.group(2) : line.strip(),

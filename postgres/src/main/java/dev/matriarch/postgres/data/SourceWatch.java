@@ -2,8 +2,10 @@ package dev.matriarch.postgres.data;
 
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.status.Pace;
 import dev.matriarch.protocol.status.Rebuilding;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -56,6 +58,7 @@ public final class SourceWatch implements PgCommand.Listener {
   private volatile long outputAt = heardAt;
   private volatile CloneProgress progress = CloneProgress.NONE;
   private volatile Optional<String> ended = Optional.empty();
+  private Optional<Pace> pace = Optional.empty();
 
   /**
    * Creates an idle watch.
@@ -81,12 +84,27 @@ public final class SourceWatch implements PgCommand.Listener {
 
   @Override
   public boolean consumeProgress(String line) {
-    progress = progress.after(line);
+    var amount = CloneProgress.amount(line);
     outputAt = System.nanoTime();
     heardAt = outputAt;
-    var amount = CloneProgress.amount(line);
-    amount.ifPresent(copied);
+    amount.ifPresentOrElse(this::report, () -> progress = progress.after(line));
     return amount.isPresent();
+  }
+
+  /** Publishes the amount with the remaining time. Progress counts as a sign of the source. */
+  public synchronized void report(Rebuilding.Amount amount) {
+    var now = HostClock.now();
+    if (pace.filter(it -> it.done() == amount.copied()).isEmpty()) {
+      outputAt = System.nanoTime();
+      heardAt = outputAt;
+    }
+    var next =
+        pace.map(it -> it.after(amount.copied(), now))
+            .orElseGet(() -> Pace.startingAt(amount.copied(), now));
+    pace = Optional.of(next);
+    var estimated = amount.with(next.remaining(amount.total(), now));
+    progress = progress.at(estimated);
+    copied.accept(estimated);
   }
 
   @Override

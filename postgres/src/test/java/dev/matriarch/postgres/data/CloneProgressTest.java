@@ -25,9 +25,10 @@ class CloneProgressTest {
     assertThat(CloneProgress.amount(line))
         .contains(new Rebuilding.Amount(1_253_376 * 1024L, 5_013_504 * 1024L));
     assertThat(CloneProgress.amount("pg_basebackup: base backup completed")).isEmpty();
-    assertThat(waiting.after(line).text(NOW)).isEqualTo("1224 of 4896 MB (25 %)");
-    assertThat(waiting.after(line).received()).isFalse();
-    assertThat(after(line, "pg_basebackup: syncing data to disk ...").received()).isTrue();
+    var copying = waiting.at(CloneProgress.amount(line).orElseThrow());
+    assertThat(copying.text(NOW)).isEqualTo("25% of 4.8 GB");
+    assertThat(copying.received()).isFalse();
+    assertThat(copying.after("pg_basebackup: syncing data to disk ...").received()).isTrue();
   }
 
   @Test

@@ -67,7 +67,7 @@ final class CandidateReasons {
             Candidate.of(status).faults().stream()
                 .map("%s, so a failover prefers other candidates"::formatted),
             status.rebuilding().stream()
-                .map(it -> "%s from %s: %s".formatted(it.state(), it.source(), it.because())),
+                .map(it -> "%s from %s: %s".formatted(it.state(), it.origin(), it.because())),
             status.trouble().stream(),
             status.duties().failures().stream().map("it "::concat),
             OlderPatroni.risk(cluster, status).stream()

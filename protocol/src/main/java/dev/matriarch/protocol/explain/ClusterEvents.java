@@ -86,16 +86,17 @@ public final class ClusterEvents {
 
   private static Optional<String> work(
       NodeId node, Optional<Rebuilding> before, Optional<Rebuilding> after) {
-    if (before.isPresent()) {
-      return after.isPresent()
-          ? Optional.empty()
-          : Optional.of(
-              "The %s of %s has ended"
-                  .formatted(before.get().rewinds() ? "rewind" : "clone", node));
+    if (after.isEmpty()) {
+      return before.map(
+          it -> "The %s of %s has ended".formatted(it.rewinds() ? "rewind" : "clone", node));
     }
-    return after.map(it ->
-        "%s is being %s from %s: %s"
-            .formatted(node, it.rewinds() ? "rewound" : "cloned", it.source(), it.because()));
+    var work = after.get();
+    var isSame =
+        before.isPresent()
+            && before.get().amount().restore().isPresent() == work.amount().restore().isPresent();
+    return isSame
+        ? Optional.empty()
+        : Optional.of("%s is being %s: %s".formatted(node, work.action(), work.because()));
   }
 
   private static Optional<String> settings(DynamicSettings before, DynamicSettings after) {

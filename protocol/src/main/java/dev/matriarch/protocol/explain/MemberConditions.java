@@ -147,20 +147,10 @@ final class MemberConditions {
   }
 
   private void rebuilding(Rebuilding work) {
-    var amount = work.amount();
-    var progress =
-        amount.isKnown()
-            ? ", %d of %d MB (%d %%)"
-                .formatted(amount.copied() >> 20, amount.total() >> 20, amount.percent())
-            : "";
+    var progress = work.amount().isKnown() ? ", " + work.amount().text() : "";
     add(
         ConditionCode.REBUILDING.of(
-            "is being %s from %s%s: %s"
-                .formatted(
-                    work.rewinds() ? "rewound" : "cloned",
-                    work.source(),
-                    progress,
-                    work.because())));
+            "is being %s%s: %s".formatted(work.action(), progress, work.because())));
   }
 
   private void promotion() {

@@ -128,11 +128,15 @@ abstract class JoinCommand extends HostCommand {
          %s
     3. There, as root:
          %s
+    %s\
     """
         .formatted(
             String.join("\n", needs).indent(5),
             folder.copyCommand(),
-            install.formatted(member.name()));
+            install.formatted(member.name()),
+            member.isWitness()
+                ? ""
+                : "4. `matriarch list` shows the progress of its clone, and the remaining time.\n");
   }
 
   private void warnOfPooledLogins(Member member, DynamicSettings dynamic, AgentSettings own) {

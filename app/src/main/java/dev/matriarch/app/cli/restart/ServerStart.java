@@ -3,17 +3,25 @@ package dev.matriarch.app.cli.restart;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
  * Detects a restart of a member's PostgreSQL by comparing postmaster start times.
  *
  * @param before the start time before the operation; empty if PostgreSQL was not running
+ * @param shown the text for each step of a clone
  */
-public record ServerStart(AgentClient agents, Member member, Optional<String> before) {
+public record ServerStart(
+    AgentClient agents, Member member, Optional<String> before, Map<List<?>, String> shown) {
   public static ServerStart of(AgentClient agents, Member member) {
     return new ServerStart(
-        agents, member, agents.status(member).flatMap(AgentReport::postmasterStartTime));
+        agents,
+        member,
+        agents.status(member).flatMap(AgentReport::postmasterStartTime),
+        new HashMap<>());
   }
 
   /** Why the restart is not complete yet; empty once a new postmaster is running. */
@@ -45,20 +53,19 @@ public record ServerStart(AgentClient agents, Member member, Optional<String> be
                 .map(it -> "%s is running: %s".formatted(member.name(), it)));
   }
 
-  /**
-   * The clone's progress in steps of 10%, because each change is printed and a clone may take
-   * hours.
-   */
-  private static String progress(AgentReport status) {
-    return status
-        .progress()
-        .filter(it -> it.percent().isPresent())
-        .map(it ->
-            ", %d %% of %d MB from %s"
-                .formatted(
-                    it.percent().orElseThrow() / 10 * 10,
-                    it.totalBytes().orElse(0L) >> 20,
-                    it.from()))
-        .orElse("");
+  /** Changes only with each tenth, because each change is printed and a clone may take hours. */
+  private String progress(AgentReport status) {
+    if (status.progress().filter(it -> it.percent().isPresent()).isEmpty()) {
+      return "";
+    }
+    var work = status.progress().get();
+    var amount = work.amount();
+    var step =
+        List.of(
+            work.origin(),
+            amount.restore(),
+            amount.percent() / 10,
+            amount.secondsLeft().isPresent());
+    return shown.computeIfAbsent(step, _ -> " from %s, %s".formatted(work.origin(), amount.text()));
   }
 }

@@ -125,15 +125,9 @@ final class TopScreen {
     var done = percent * BAR / 100;
     var amount =
         work.percent().isPresent()
-            ? "[%s%s] %d %%, %s of %s"
-                .formatted(
-                    "#".repeat(done),
-                    "-".repeat(BAR - done),
-                    percent,
-                    bytes(work.copiedBytes().orElse(0L)),
-                    bytes(work.totalBytes().orElse(0L)))
+            ? "[%s%s] %s".formatted("#".repeat(done), "-".repeat(BAR - done), work.amount().text())
             : "starting";
-    addWrapped("", "  from %s: %s; %s".formatted(work.from(), amount, work.because()));
+    addWrapped("", "  from %s: %s; %s".formatted(work.origin(), amount, work.because()));
   }
 
   private void failovers(JsonNode all) {

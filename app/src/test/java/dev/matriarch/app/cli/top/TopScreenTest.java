@@ -59,7 +59,7 @@ class TopScreenTest {
             db1     leader              running               3             10.0.0.1:5432
             db2     quorum standby      streaming             3     1.5 MB  10.0.0.2:5432
             db3     replica             creating replica                    10.0.0.3:5432
-              from db1: [#####---------------] 25 %, 1.0 GB of 4.0 GB; no  [31m data
+              from db1: [#####---------------] 25% of 4.0 GB; no  [31m data
             """)
         .contains("db1 took over from db2 after 830 ms: the leader was lost")
         .contains("detection 511, promotion 319")

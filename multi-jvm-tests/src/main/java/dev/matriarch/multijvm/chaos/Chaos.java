@@ -65,7 +65,8 @@ final class Chaos extends ClusterProgram {
           "--case",
           "--list",
           "--again",
-          "--repository");
+          "--repository",
+          "--pgbackrest");
 
   private static final class Steps implements Iterable<String> {
     @Override
@@ -154,10 +155,10 @@ final class Chaos extends ClusterProgram {
       names = "--sweep",
       description =
           "cut the power of each role at each step of a failover, a switchover, a rejoin and a"
-              + " clone, and leave the host dead; then the aimed cases. Takes about 100 minutes,"
+              + " clone, and leave the host dead; then the aimed cases. Takes about 110 minutes,"
               + " and resumes from the results in multi-jvm-tests/target/sweep; goes with --seed"
-              + " (default: 1), --minutes (default: no limit), --part, --case, --repository, --list"
-              + " and --again")
+              + " (default: 1), --minutes (default: no limit), --part, --case, --repository,"
+              + " --pgbackrest, --list and --again")
   private boolean sweep;
 
   @Option(
@@ -191,6 +192,12 @@ final class Chaos extends ClusterProgram {
       description = "with --sweep: the pgBackRest repository: none (default), working or hanging")
   private String repository = "none";
 
+  @Option(
+      names = "--pgbackrest",
+      paramLabel = "VERSION",
+      description = "with --sweep: the version of pgBackRest: newest (default) or 2.45")
+  private String pgBackRest = Sweep.PGBACKREST_VERSIONS.getFirst();
+
   @Mixin private MileageOptions mileageOptions = new MileageOptions();
 
   @Spec private CommandSpec command = CommandSpec.create();
@@ -207,7 +214,8 @@ final class Chaos extends ClusterProgram {
     if (sweep) {
       return sweep();
     }
-    for (var option : List.of("--part", "--case", "--list", "--again", "--repository")) {
+    for (var option :
+        List.of("--part", "--case", "--list", "--again", "--repository", "--pgbackrest")) {
       if (isGiven(option)) {
         throw wrong(option + " requires --sweep");
       }
@@ -271,8 +279,11 @@ final class Chaos extends ClusterProgram {
             .filter(it -> it.option().equals(repository))
             .findFirst()
             .orElseThrow(() -> wrong("--repository must be none, working or hanging"));
+    if (!Sweep.PGBACKREST_VERSIONS.contains(pgBackRest)) {
+      throw unknown("--pgbackrest", pgBackRest, Sweep.PGBACKREST_VERSIONS);
+    }
     try {
-      return new Sweep(isGiven("--seed") ? seed : 1, state, parts, cases, folder);
+      return new Sweep(isGiven("--seed") ? seed : 1, state, pgBackRest, parts, cases, folder);
     } catch (IllegalArgumentException e) {
       throw wrong("--case: %s. Use --sweep --list to see the cases.".formatted(e.getMessage()));
     }

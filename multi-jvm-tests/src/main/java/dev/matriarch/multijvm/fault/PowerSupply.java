@@ -27,12 +27,17 @@ public final class PowerSupply {
 
   /** Returns the {@link System#nanoTime} from which the hosts were silent. */
   public synchronized long cut(List<JvmNode> nodes) {
-    var hosts = nodes.stream().filter(off::add).map(this::host).toList();
+    var hosts = nodes.stream().filter(this::isOn).map(this::host).toList();
     // First, so that the other hosts do not see the connections close.
-    cables.pull(hosts.stream().map(Host::number).toList());
-    var silent = System.nanoTime();
+    var silent = disconnect(nodes);
     hosts.forEach(it -> cluster.network().killProcesses(it.number()));
     return silent;
+  }
+
+  /** As {@link #cut}, but the processes keep running until {@link #settle}. */
+  public synchronized long disconnect(List<JvmNode> nodes) {
+    cables.pull(nodes.stream().filter(off::add).map(cluster::number).toList());
+    return System.nanoTime();
   }
 
   /**

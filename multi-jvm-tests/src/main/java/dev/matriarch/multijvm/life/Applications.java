@@ -13,6 +13,7 @@ import dev.matriarch.testkit.WriteLog;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -23,6 +24,8 @@ final class Applications implements AutoCloseable {
   static final String ADMINISTRATOR = "dba";
 
   static final String ROLE = "app";
+
+  static final String TABLE = "trial";
 
   private static final RowWriter.Plan PLAN =
       new RowWriter.Plan(
@@ -39,7 +42,7 @@ final class Applications implements AutoCloseable {
     this.cluster = cluster;
     poolers = hosts.poolers();
     var leader = cluster.leader();
-    log = WriteLog.create(leader.target());
+    log = WriteLog.create(leader.target(), TABLE, _ -> {});
     leader.execute(
         """
         CREATE ROLE %1$s LOGIN SUPERUSER PASSWORD '%3$s';
@@ -104,11 +107,7 @@ final class Applications implements AutoCloseable {
    */
   void checkRows() {
     awaitCommit();
-    var expected =
-        log.acknowledgements().all().stream()
-            .map(AcknowledgedRow::id)
-            .filter(it -> !discarded.contains(it))
-            .toList();
+    var expected = expectedKeys();
     for (var node : cluster.dataNodes()) {
       awaitRows("through the PgBouncer of " + node, poolers.target(node, ROLE), expected);
       awaitRows("on " + node, node.target(), expected);
@@ -118,6 +117,14 @@ final class Applications implements AutoCloseable {
         "of the subscriber on the primary",
         cluster.leader().target(),
         log.storedOn(subscriber.target()));
+  }
+
+  /** The rows that were acknowledged so far, except those that a procedure has discarded. */
+  List<Long> expectedKeys() {
+    return log.acknowledgements().all().stream()
+        .map(AcknowledgedRow::id)
+        .filter(it -> !discarded.contains(it))
+        .toList();
   }
 
   private void awaitRows(String where, Target server, Collection<Long> expected) {

@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.life;
 
+import dev.matriarch.multijvm.archive.PgBackRestRepository;
 import dev.matriarch.multijvm.cluster.Initialized;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.PgBouncers;
@@ -160,6 +161,10 @@ final class Hosts {
             "--stanza=main",
             "stanza-create")
         .require();
+  }
+
+  PgBackRestRepository repository() {
+    return new PgBackRestRepository(cluster, pgBackRest, cluster.directory("backup"));
   }
 
   SmallDisk disk(JvmNode node) {

@@ -80,14 +80,16 @@ public final class LifeRun {
               new Random(seed));
       life.inspection().awaitWhole();
       mileage.ifPresent(it -> it.start(life));
+      var archive = new ArchiveInspection(life, say);
       var end = System.nanoTime() + time.toNanos();
-      timelineSteps().forEach(it -> performAndSample(it, life));
+      timelineSteps().forEach(it -> performAndSample(it, life, archive));
       for (var step : steps) {
         if (System.nanoTime() < end) {
-          performAndSample(step, life);
+          performAndSample(step, life, archive);
         }
       }
-      perform(LifeStep.last(withEtcd), life);
+      perform(LifeStep.last(withEtcd), life, archive);
+      archive.check();
       life.inspection().awaitDoctorGreen(life.anyMember());
       say.accept(applications.summary());
     }
@@ -97,18 +99,20 @@ public final class LifeRun {
     return mileage.map(Mileage::timelineSteps).orElse(List.of());
   }
 
-  private void performAndSample(LifeStep step, Life life) {
-    perform(step, life);
+  private void performAndSample(LifeStep step, Life life, ArchiveInspection archive) {
+    perform(step, life, archive);
     mileage.ifPresent(it -> it.sampleAfter(step, life));
   }
 
-  private void perform(LifeStep step, Life life) {
+  private void perform(LifeStep step, Life life, ArchiveInspection archive) {
+    archive.before(step);
     var start = System.nanoTime();
     begun.add(step);
     step.perform(life);
     life.inspection().awaitWhole();
     life.applications().checkRows();
     life.cluster().nodes().forEach(Wipes::tidy);
+    archive.after(step);
     say.accept(
         "step %d, %s: whole after %d s; %s is the leader"
             .formatted(

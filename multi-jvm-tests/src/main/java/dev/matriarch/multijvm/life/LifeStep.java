@@ -121,6 +121,11 @@ public enum LifeStep implements Choice {
             && earlier.contains(this));
   }
 
+  /** Whether no recovery can pass this step, because it changes the version or the repository. */
+  boolean restartsArchive() {
+    return this == BACKUP_REPOSITORY || EnumSet.range(MANUAL_UPGRADE, MAJOR_UPGRADE).contains(this);
+  }
+
   void perform(Life life) {
     var routine = new Routine(life);
     var membership = new Membership(life);

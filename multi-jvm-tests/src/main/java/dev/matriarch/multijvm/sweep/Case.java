@@ -57,9 +57,23 @@ record Case(
   String clusterKind() {
     return (has(Condition.ETCD) ? "etcd" : "built-in")
         + (has(Condition.ARCHIVE) ? "-archive" : "")
-        + (procedure.needsBackup() ? "-backup" : "")
+        + (needsRepository() ? "-backup" : "")
         + (has(Condition.FIVE_MEMBERS) ? "-five" : "")
         + (has(Condition.WITNESS) ? "-witness" : "");
+  }
+
+  boolean needsRepository() {
+    return procedure.needsBackup() || has(Condition.REPOSITORY);
+  }
+
+  Optional<RepositoryFault> repositoryFault() {
+    if (has(Condition.REPOSITORY_FAILING)) {
+      return Optional.of(RepositoryFault.FAILING);
+    }
+    if (has(Condition.REPOSITORY_FULL)) {
+      return Optional.of(RepositoryFault.FULL);
+    }
+    return has(Condition.REPOSITORY_SLOW) ? Optional.of(RepositoryFault.SLOW) : Optional.empty();
   }
 
   Members members() {

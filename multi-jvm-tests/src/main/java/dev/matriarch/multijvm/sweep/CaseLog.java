@@ -22,6 +22,8 @@ final class CaseLog {
   private final List<Line> inOrder = new ArrayList<>();
   private final List<MergedLog.Line> actions = new ArrayList<>();
 
+  private final Instant begun = Instant.now();
+
   CaseLog(TestCluster cluster) {
     for (var node : cluster.nodes()) {
       follow(node, "agent", cluster.logs().resolve(node + ".log"));
@@ -31,6 +33,10 @@ final class CaseLog {
 
   private void follow(JvmNode node, String program, Path file) {
     sources.add(new Source(node, program, new LogTail(file), new ArrayList<>()));
+  }
+
+  Instant begun() {
+    return begun;
   }
 
   /** Collects and returns the new lines. */

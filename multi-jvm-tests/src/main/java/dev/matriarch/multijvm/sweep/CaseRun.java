@@ -1,14 +1,18 @@
 package dev.matriarch.multijvm.sweep;
 
+import dev.matriarch.multijvm.archive.ArchiveCheck;
+import dev.matriarch.multijvm.archive.Backup;
 import dev.matriarch.multijvm.chaos.Bounds;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Mode;
+import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.SlowReplay;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.report.Report;
 import dev.matriarch.multijvm.report.RoundReport;
+import dev.matriarch.testkit.AcknowledgedRow;
 import dev.matriarch.testkit.WriteLog;
 import java.io.IOException;
 import java.time.Duration;
@@ -48,9 +52,13 @@ final class CaseRun {
   private final CaseLog log;
   private final Operator operator;
   private final Staging staging;
+  private final ArchiveStaging archive;
   private final List<String> details = new ArrayList<>();
   private Optional<SlowReplay> slowReplay = Optional.empty();
   private Optional<JvmNode> forecast = Optional.empty();
+
+  /** From before the case, if the cluster archives its WAL. */
+  private Optional<Backup> backup = Optional.empty();
 
   /** The length of the log when the procedure began. */
   private int beginning;
@@ -62,6 +70,7 @@ final class CaseRun {
     log = new CaseLog(cluster);
     operator = new Operator(cluster, log);
     staging = new Staging(swept, plan, log, operator);
+    archive = new ArchiveStaging(swept, plan, log, operator);
   }
 
   /** Unless the case fails, the cluster is whole afterwards. */
@@ -80,7 +89,7 @@ final class CaseRun {
         report.state(node);
         report.text(
             node + "-wal.txt",
-            OsProcess.run(List.of("ls", "-l", "--full-time", node.dataDir() + "/pg_wal")));
+            OsProcess.run(List.of("ls", "-lR", "--full-time", node.dataDir() + "/pg_wal")));
       }
     } finally {
       endSlowReplay();
@@ -94,7 +103,7 @@ final class CaseRun {
   private int start() {
     cluster.startAll();
     await("the cluster is not whole before the case", Bounds.RECOVERY, swept::missing);
-    swept.prepareRepository();
+    backup = swept.prepareArchive(plan);
     swept.configure(plan);
     await("the mode has not changed", Bounds.RECOVERY, swept::missing);
     return cluster.timeline();
@@ -112,6 +121,8 @@ final class CaseRun {
           strike
               .map(it -> "cut %s within %d ms".formatted(it.victims(), it.delay().toMillis()))
               .orElse("the step was not seen"));
+      var victims = strike.map(StepWatch.Strike::victims).orElse(List.of());
+      archive.beforePowerLoss(victims);
       dead().forEach(staging::settle);
       var staysDead = strike.map(this::staysDead).orElse(List.of());
       dead().stream().filter(it -> !staysDead.contains(it)).forEach(this::powerOn);
@@ -119,10 +130,17 @@ final class CaseRun {
       staging.afterStrike(cast);
       var hasPrimary = checkSurvivors(cast, clients.rows(), cut);
       forecast.ifPresent(this::requireWinner);
+      var missed =
+          hasPrimary ? archive.missed(victims, primary(), beginning) : Optional.<String>empty();
+      missed.ifPresent(details::add);
+      if (plan.has(Condition.RESTORE_BEFORE_RETURN)) {
+        checkArchiveBeforeReturn(clients, cut);
+      }
       if (hasPrimary) {
         dead().forEach(swept::outrun);
       }
       checkReturn(clients);
+      checkArchive(clients);
       log.panic()
           .ifPresent(it -> {
             throw new AssertionError(
@@ -136,7 +154,8 @@ final class CaseRun {
               "a member was cloned, although the cut interrupted no rewind or clone");
         }
       }
-      if (strike.filter(it -> it.delay().compareTo(DELAY_MAX) <= 0).isEmpty()) {
+      if (missed.isPresent()
+          || strike.filter(it -> it.delay().compareTo(DELAY_MAX) <= 0).isEmpty()) {
         return Result.Status.MISSED;
       }
       if (!hasPrimary) {
@@ -163,6 +182,7 @@ final class CaseRun {
       slowReplay = Optional.of(new SlowReplay(cast.standby()));
     }
     staging.setUpLinks(cast);
+    archive.prepare(cast, clients);
     staging.prepare(cast, clients);
     clients.beforeProcedure();
     if (plan.isSettledFailover()) {
@@ -229,7 +249,7 @@ final class CaseRun {
       details.addAll(excuses);
       return false;
     }
-    var primary = cluster.awaitPrimary(swept.living(), TestCluster.TIMEOUT);
+    var primary = primary();
     details.add(
         rows.firstSince(cut, it -> it.begun() > cut)
             .map(it ->
@@ -332,6 +352,48 @@ final class CaseRun {
           "%s has lost %d of %d acknowledged rows%n%s"
               .formatted(node, lost.keys().size(), lost.rows().size(), lost.keys()));
     }
+  }
+
+  /** With a working repository, the rows from before the cut must arrive there without help. */
+  private void checkArchiveBeforeReturn(Clients clients, long cut) {
+    if (swept.isRepositoryBroken()) {
+      checkArchive(clients);
+      return;
+    }
+    var keys = keys(clients, cut);
+    // Not scaled: archive_timeout would end the segment.
+    archiveCheck(ArchiveCheck.PATIENCE).requireWithoutSwitch(primary(), clients.table(), keys);
+    details.add("%d rows restored without %s".formatted(keys.size(), dead()));
+  }
+
+  private void checkArchive(Clients clients) {
+    if (backup.isEmpty()) {
+      return;
+    }
+    archive.endFault(primary(), clients);
+    var begun = System.nanoTime();
+    var keys = keys(clients, begun);
+    var when = dead().isEmpty() ? "" : " without " + dead();
+    log.note("checking the archive" + when);
+    archiveCheck(Bounds.scaled(ArchiveCheck.PATIENCE)).require(primary(), clients.table(), keys);
+    details.add(
+        "%d rows restored%s in %s s"
+            .formatted(keys.size(), when, RoundReport.seconds(since(begun))));
+  }
+
+  private ArchiveCheck archiveCheck(Duration patience) {
+    return new ArchiveCheck(cluster, PostgresPrograms.usual(), backup.orElseThrow(), patience);
+  }
+
+  private static List<Long> keys(Clients clients, long acknowledgedBefore) {
+    return clients.rows().acknowledgements().all().stream()
+        .filter(it -> it.acknowledged() < acknowledgedBefore)
+        .map(AcknowledgedRow::id)
+        .toList();
+  }
+
+  private JvmNode primary() {
+    return cluster.awaitPrimary(swept.living(), TestCluster.TIMEOUT);
   }
 
   private List<JvmNode> dead() {

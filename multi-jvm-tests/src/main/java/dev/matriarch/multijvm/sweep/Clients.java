@@ -56,7 +56,7 @@ final class Clients implements AutoCloseable {
     rows = WriteLog.create(patient(primary), table, _ -> {});
     execute(primary, "DROP TABLE IF EXISTS bulk; CREATE TABLE bulk (filler text)");
     if (plan.has(Condition.CHECKPOINT)) {
-      checkpoint();
+      checkpoint(primary);
     }
     execute(primary, "SELECT pg_switch_wal()");
   }
@@ -76,7 +76,7 @@ final class Clients implements AutoCloseable {
   /** Spreads acknowledged rows over the segment, so that the loss of any part of it shows. */
   void fillSegment() {
     commit(plan.fillMb());
-    awaitStandbys("flush_lsn >= '%s'".formatted(flushed()));
+    awaitStandbys("flush_lsn >= '%s'".formatted(flushed(primary)));
   }
 
   /** Writes this much WAL on the first primary, with acknowledged rows throughout. */
@@ -91,6 +91,25 @@ final class Clients implements AutoCloseable {
     }
   }
 
+  /**
+   * Ends segments of the first primary, with an acknowledged row in each, and returns their names.
+   */
+  List<String> completeSegments(int count) {
+    var names = new ArrayList<String>();
+    try (var link = patient(primary).connect()) {
+      while (names.size() < count) {
+        rows.write(link, "fill");
+        names.add(link.ask("SELECT pg_walfile_name(pg_switch_wal() - 1)"));
+      }
+      // The standbys complete a segment when the next one begins.
+      rows.write(link, "fill");
+    } catch (SQLException e) {
+      throw failed(primary, e);
+    }
+    awaitStandbys("flush_lsn >= '%s'".formatted(flushed(primary)));
+    return names;
+  }
+
   /** Returns when the load is under way. */
   void beforeProcedure() {
     switch (plan.load()) {
@@ -99,7 +118,7 @@ final class Clients implements AutoCloseable {
       case BULK, HUGE_RECORDS -> {
         var progress =
             "SELECT 1 WHERE pg_current_wal_flush_lsn() - '%s' > %d"
-                .formatted(flushed(), (12 + plan.fillMb()) << 20);
+                .formatted(flushed(primary), (12 + plan.fillMb()) << 20);
         startLargeWrites();
         Await.until("the load", TestCluster.TIMEOUT, () -> primary.tryQuery(progress).isPresent());
       }
@@ -169,7 +188,7 @@ final class Clients implements AutoCloseable {
     }
     // A snapshot omits the transactions after the last completed one.
     execute(primary, "INSERT INTO bulk VALUES ('')");
-    checkpoint();
+    checkpoint(primary);
   }
 
   /** Without the WAL writer, only the completed segment is flushed and sent. */
@@ -192,10 +211,11 @@ final class Clients implements AutoCloseable {
     awaitStandbys("flush_lsn - '0/0' >= " + boundary);
   }
 
-  private void checkpoint() {
-    execute(primary, "CHECKPOINT");
-    var replayed = "SELECT 1 WHERE pg_last_wal_replay_lsn() >= '%s'".formatted(flushed());
-    for (var standby : runningStandbys()) {
+  /** On the leader, and then on its running standbys. */
+  void checkpoint(JvmNode leader) {
+    execute(leader, "CHECKPOINT");
+    var replayed = "SELECT 1 WHERE pg_last_wal_replay_lsn() >= '%s'".formatted(flushed(leader));
+    for (var standby : runningStandbys(leader)) {
       Await.until(
           "replay on " + standby,
           TestCluster.TIMEOUT,
@@ -204,18 +224,18 @@ final class Clients implements AutoCloseable {
     }
   }
 
-  private List<JvmNode> runningStandbys() {
-    return cluster.others(primary).stream()
+  private List<JvmNode> runningStandbys(JvmNode leader) {
+    return cluster.others(leader).stream()
         .filter(it -> !it.isWitness() && it.isAgentAlive())
         .toList();
   }
 
-  private String flushed() {
-    return primary.query("SELECT pg_current_wal_flush_lsn()").getFirst();
+  private static String flushed(JvmNode leader) {
+    return leader.query("SELECT pg_current_wal_flush_lsn()").getFirst();
   }
 
   private void awaitStandbys(String condition) {
-    var running = runningStandbys().size();
+    var running = runningStandbys(primary).size();
     var query =
         "SELECT 1 FROM pg_stat_replication WHERE %s HAVING count(*) >= %d"
             .formatted(condition, running);

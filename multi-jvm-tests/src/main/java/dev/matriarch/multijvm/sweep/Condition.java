@@ -40,7 +40,25 @@ enum Condition implements Choice {
   /** A copy of one standby runs beside it, and the other standby is down for the last commits. */
   COPIED_STANDBY(0),
   /** A standby was started by hand as a primary, on timeline 1, and has written WAL. */
-  RAN_AS_PRIMARY(0);
+  RAN_AS_PRIMARY(0),
+  /** The cluster has {@code backup.repository}. */
+  REPOSITORY(0),
+  /** From before the last complete segment until the archive is checked. */
+  REPOSITORY_FAILING(0),
+  REPOSITORY_FULL(0),
+  REPOSITORY_SLOW(0),
+  /** More than {@code wal_keep_size} is not archived, and all members have run a checkpoint. */
+  BACKLOG(0),
+  /** Only the old primary has the backlog. In a failover it has diverged, and is rewound. */
+  STANDBYS_LACK_BACKLOG(0),
+  /** No other host can connect to the standby, so its WAL is copied through the agent port. */
+  UNREACHABLE_SOURCE(0),
+  /**
+   * The victim loses its network at the step, and its power once it has archived a partial segment.
+   */
+  CUT_OFF_FIRST(0),
+  /** The archive is also checked while the victim is dead. */
+  RESTORE_BEFORE_RETURN(0);
 
   private final int percent;
 

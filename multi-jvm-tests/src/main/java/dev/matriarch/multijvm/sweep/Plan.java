@@ -11,7 +11,7 @@ record Plan(long seed, RepositoryState repository) {
   /** Odd, so that each part gets all four roles. */
   private static final int DRAWN_PARTS = 9;
 
-  static final int PARTS = DRAWN_PARTS + 2;
+  static final int PARTS = DRAWN_PARTS + 3;
 
   private static final List<Load> LOADS = List.of(Load.values());
   private static final List<Mode> MODES = List.of(Mode.QUORUM, Mode.QUORUM, Mode.STRICT, Mode.ON);
@@ -24,7 +24,7 @@ record Plan(long seed, RepositoryState repository) {
     return IntStream.rangeClosed(1, PARTS).mapToObj(this::part).flatMap(List::stream).toList();
   }
 
-  /** Counted from 1. The last two have only aimed cases, which bring their own repository. */
+  /** Counted from 1. The last three have only aimed cases, which bring their own repository. */
   List<Case> part(int number) {
     if (number <= DRAWN_PARTS) {
       return crossSection(number);
@@ -32,7 +32,8 @@ record Plan(long seed, RepositoryState repository) {
     if (repository != RepositoryState.NONE) {
       return List.of();
     }
-    return number == PARTS ? AimedCases.OTHER_CLUSTERS : AimedCases.OPERATIONS;
+    return List.of(AimedCases.OPERATIONS, AimedCases.OTHER_CLUSTERS, ArchiveCases.ALL)
+        .get(number - DRAWN_PARTS - 1);
   }
 
   private List<Case> crossSection(int number) {

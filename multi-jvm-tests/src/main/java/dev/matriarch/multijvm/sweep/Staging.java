@@ -196,6 +196,9 @@ final class Staging {
     log.note("the %s begins: %s".formatted(plan.procedure().option(), cast));
     switch (plan.procedure()) {
       case FAILOVER, FORCED_FAILOVER -> {
+        if (plan.has(Condition.STANDBYS_LACK_BACKLOG)) {
+          diverge(cast.primary());
+        }
         if (plan.has(Condition.POSTMASTER_KILLED)) {
           cast.primary().killPostmaster();
         } else {

@@ -81,8 +81,11 @@ final class StepWatch implements AutoCloseable {
       var now = System.nanoTime();
       if (isReached(log.read())) {
         var victims = cast.in(plan.victim());
-        var cut = power.cut(victims);
-        log.note("%s: cut the power of %s".formatted(plan.step().option(), victims));
+        var keepsRunning = plan.has(Condition.CUT_OFF_FIRST);
+        var cut = keepsRunning ? power.disconnect(victims) : power.cut(victims);
+        log.note(
+            "%s: cut the %s of %s"
+                .formatted(plan.step().option(), keepsRunning ? "network" : "power", victims));
         strike = Optional.of(new Strike(victims, Duration.ofNanos(cut - notYet)));
         return;
       }

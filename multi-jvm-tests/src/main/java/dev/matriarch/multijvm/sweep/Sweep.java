@@ -19,9 +19,13 @@ import java.util.stream.Stream;
 public final class Sweep {
   public static final int PARTS = Plan.PARTS;
 
+  /** The versions that {@code deploy/lib/pgbackrest.sh} unpacks, the default first. */
+  public static final List<String> PGBACKREST_VERSIONS = List.of("newest", "2.45");
+
   private static final DateTimeFormatter STAMP = DateTimeFormatter.ofPattern("MMdd-HHmmss");
 
   private final Plan plan;
+  private final String pgBackRest;
   private final List<Case> selected;
   private final Path folder;
   private final Results results;
@@ -29,14 +33,21 @@ public final class Sweep {
   /**
    * Selects the cases that are in one of the parts and match one of the names.
    *
+   * @param pgBackRest one of {@link #PGBACKREST_VERSIONS}
    * @param parts empty for all
    * @param names of cases, or their beginnings before a slash; empty for all
    * @param parent holds a directory for each seed
    * @throws IllegalArgumentException if a name does not exist, or nothing is selected
    */
   public Sweep(
-      long seed, RepositoryState repository, List<Integer> parts, List<String> names, Path parent) {
+      long seed,
+      RepositoryState repository,
+      String pgBackRest,
+      List<Integer> parts,
+      List<String> names,
+      Path parent) {
     plan = new Plan(seed, repository);
+    this.pgBackRest = pgBackRest;
     var inParts =
         parts.isEmpty()
             ? plan.all()
@@ -51,12 +62,16 @@ public final class Sweep {
     if (selected.isEmpty()) {
       throw new IllegalArgumentException("none of these cases is in the selected parts");
     }
-    folder = parent.resolve("seed-" + seed + repository("-"));
+    folder = parent.resolve("seed-" + seed + repository("-") + version("-pgbackrest-"));
     results = new Results(folder.resolve("results.tsv"));
   }
 
   private String repository(String prefix) {
     return plan.repository() == RepositoryState.NONE ? "" : prefix + plan.repository().option();
+  }
+
+  private String version(String prefix) {
+    return pgBackRest.equals(PGBACKREST_VERSIONS.getFirst()) ? "" : prefix + pgBackRest;
   }
 
   private Stream<Case> named(String name) {
@@ -114,7 +129,8 @@ public final class Sweep {
         say.accept(
             "[%d/%d%s] %s (%s)"
                 .formatted(++done, cases.size(), left, next.name(), next.circumstances()));
-        var current = cluster.orElseGet(() -> new SweptCluster(next, plan.repository()));
+        var current =
+            cluster.orElseGet(() -> new SweptCluster(next, plan.repository(), pgBackRest));
         cluster = Optional.of(current);
         if (!passes(next, current, say)
             || done == cases.size()
@@ -150,7 +166,10 @@ public final class Sweep {
         if (!result.isDone()) {
           lines.add(
               "  multi-jvm-tests/chaos --sweep --seed %d%s --case %s"
-                  .formatted(plan.seed(), repository(" --repository "), result.name()));
+                  .formatted(
+                      plan.seed(),
+                      repository(" --repository ") + version(" --pgbackrest "),
+                      result.name()));
         }
       }
     }

@@ -1,6 +1,8 @@
 package dev.matriarch.multijvm.sweep;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.multijvm.archive.Backup;
+import dev.matriarch.multijvm.archive.WalDirectory;
 import dev.matriarch.multijvm.chaos.ClusterHealth;
 import dev.matriarch.multijvm.chaos.VoterFile;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
@@ -42,11 +44,12 @@ final class SweptCluster implements AutoCloseable {
   private final Map<JvmNode, Map<String, String>> tags = new HashMap<>();
   private final Set<JvmNode> throttled = new HashSet<>();
   private final Set<Procedure> performed = EnumSet.noneOf(Procedure.class);
+  private Optional<RepositoryFault> fault = Optional.empty();
   private Mode mode;
   private boolean awaitsCatchUp;
 
   /** Creates the cluster for a case, without starting its agents. */
-  SweptCluster(Case first, RepositoryState state) {
+  SweptCluster(Case first, RepositoryState state, String pgBackRest) {
     this.state = state;
     kind = first.clusterKind();
     mode = first.mode();
@@ -60,9 +63,9 @@ final class SweptCluster implements AutoCloseable {
       power = new PowerSupply(cluster);
       archive = cluster.directory("archive");
       repository =
-          state == RepositoryState.NONE && !first.procedure().needsBackup()
+          state == RepositoryState.NONE && !first.needsRepository()
               ? Optional.empty()
-              : Optional.of(SweptRepository.of(cluster));
+              : Optional.of(SweptRepository.of(cluster, pgBackRest));
       etcd =
           first.has(Condition.ETCD)
               ? Optional.of(
@@ -96,9 +99,31 @@ final class SweptCluster implements AutoCloseable {
         : settings;
   }
 
-  void prepareRepository() {
+  /** Returns the backup from which the case will be checked; empty if nothing is archived. */
+  Optional<Backup> prepareArchive(Case plan) {
+    if (plan.has(Condition.ARCHIVE)) {
+      return Optional.of(new WalDirectory(cluster, archive).takeBackup(cluster.leader()));
+    }
     repository.ifPresent(SweptRepository::awaitFirstBackup);
-    repository.filter(_ -> state == RepositoryState.HANGING).ifPresent(SweptRepository::hang);
+    var backup = repository.map(it -> it.takeBackup(cluster.leader()));
+    if (state == RepositoryState.HANGING) {
+      breakRepository(RepositoryFault.HANGING);
+    }
+    return backup;
+  }
+
+  void breakRepository(RepositoryFault wanted) {
+    repository.orElseThrow().begin(wanted);
+    fault = Optional.of(wanted);
+  }
+
+  boolean isRepositoryBroken() {
+    return fault.isPresent();
+  }
+
+  void repairRepository() {
+    fault.ifPresent(it -> repository.orElseThrow().end(it));
+    fault = Optional.empty();
   }
 
   /** With a working repository, the dead member then needs it to return. */
@@ -224,7 +249,6 @@ final class SweptCluster implements AutoCloseable {
 
   /** Frees disk space after a case, and returns the number of replaced data directories. */
   int tidy() {
-    repository.filter(_ -> state == RepositoryState.HANGING).ifPresent(SweptRepository::resume);
     var segments =
         UncheckedFiles.list(archive).stream()
             .filter(it -> it.getFileName().toString().matches("[0-9A-F]{24}(\\.partial)?"));

@@ -46,7 +46,7 @@ record WatchedCluster(
     cluster.nodes().forEach(it -> disks.put(it, SmallDisk.onlyVolume(cluster, it, "2500M")));
     Initialized.setUp(cluster, "--pgbouncer");
     var poolers = PgBouncers.ofInit(cluster, "pgbouncer");
-    var repository = SweptRepository.of(cluster);
+    var repository = SweptRepository.of(cluster, "newest");
     var service = cluster.folder().resolve("service");
     UncheckedFiles.write(service, serviceScript());
     OsProcess.require(List.of("chmod", "755", service.toString()));

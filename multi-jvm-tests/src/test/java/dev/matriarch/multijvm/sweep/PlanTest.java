@@ -62,11 +62,12 @@ class PlanTest {
 
   @Test
   void anUnknownNameOrAnEmptySelectionIsRefused(@TempDir Path folder) {
-    assertThatThrownBy(
-            () -> new Sweep(1, RepositoryState.NONE, List.of(), List.of("clone", "fail"), folder))
+    assertThatThrownBy(() ->
+            new Sweep(
+                1, RepositoryState.NONE, "newest", List.of(), List.of("clone", "fail"), folder))
         .hasMessage("'fail' does not exist");
-    assertThatThrownBy(
-            () -> new Sweep(1, RepositoryState.NONE, List.of(2), List.of("aimed"), folder))
+    assertThatThrownBy(() ->
+            new Sweep(1, RepositoryState.NONE, "newest", List.of(2), List.of("aimed"), folder))
         .hasMessage("none of these cases is in the selected parts");
     assertThat(folder).isEmptyDirectory();
   }

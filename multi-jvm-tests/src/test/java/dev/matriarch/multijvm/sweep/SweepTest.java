@@ -16,24 +16,28 @@ import org.junit.jupiter.api.Test;
 class SweepTest {
   @Test
   void theFirstPartLosesNoRowAndAlwaysHasItsPrimary() throws IOException {
-    run(RepositoryState.NONE, List.of());
+    var sweep =
+        run(RepositoryState.NONE, "newest", new Plan(1).part(1).stream().map(Case::name).toList());
+    // A race can bypass a step, but many misses mean that the steps are no longer recognized.
+    assertThat(sweep.missedSteps()).as("%s", sweep.report()).hasSizeLessThan(4);
   }
 
-  static void run(RepositoryState repository, List<String> cases) throws IOException {
+  static Sweep run(RepositoryState repository, String pgBackRest, List<String> cases)
+      throws IOException {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
     assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
     var sweep =
         new Sweep(
             1,
             repository,
-            List.of(1),
+            pgBackRest,
+            List.of(),
             cases,
             Path.of(System.getProperty("basedir", ""), "target/sweep"));
     sweep.run(true, Duration.ofDays(1), System.out::println);
     var report = String.join("\n", sweep.report());
     System.out.println(report);
     assertThat(sweep.hasFailures()).as(report).isFalse();
-    // A race can bypass a step, but many misses mean that the steps are no longer recognized.
-    assertThat(sweep.missedSteps()).as(report).hasSizeLessThan(4);
+    return sweep;
   }
 }

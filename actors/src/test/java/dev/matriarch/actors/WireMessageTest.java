@@ -508,7 +508,8 @@ class WireMessageTest {
                         true,
                         Optional.of("no keeper"),
                         Optional.of("no stanza"),
-                        Optional.of("0123456789abcdef"))),
+                        Optional.of("0123456789abcdef"),
+                        Optional.of("2.54.2"))),
                 Optional.of(STORE),
                 Optional.of(1),
                 Optional.of(

@@ -23,6 +23,8 @@ public final class ArchiveAccessWatch {
   private final RepeatedCheck program;
   private final RepeatedCheck repository;
   private final RepeatedCheck key;
+  private final RepeatedCheck version;
+  private volatile Optional<String> pgBackRestVersion = Optional.empty();
   private volatile Optional<String> keyFingerprint = Optional.empty();
 
   public ArchiveAccessWatch(PostgresHost host, Problems problems) {
@@ -30,6 +32,7 @@ public final class ArchiveAccessWatch {
     program = new RepeatedCheck("find the program of archive_command", EVERY, problems);
     repository = RepeatedCheck.ofArchive("read the backup repository", EVERY, problems);
     key = new RepeatedCheck("read the backup key", READ_KEY_EVERY, problems);
+    version = new RepeatedCheck("read the version of pgBackRest", EVERY, problems);
   }
 
   /** Worded to follow the member's name. */
@@ -50,9 +53,16 @@ public final class ArchiveAccessWatch {
     return keyFingerprint;
   }
 
+  public Optional<String> pgBackRestVersion() {
+    return pgBackRestVersion;
+  }
+
   /** Called after each decision. The last results stand while PostgreSQL or the leader is away. */
   public void look(NodeState node, Duration now) {
     key.run(now, () -> keyFingerprint = BackupKey.installed().map(BackupKey::fingerprint));
+    if (node.dynamic().backup().isPresent()) {
+      version.run(now, this::readVersion);
+    }
     var isCalm =
         node.leaderStatus().filter(MemberStatus::ready).isPresent()
             && node.postgres().status().isPresent();
@@ -79,6 +89,11 @@ public final class ArchiveAccessWatch {
     }
   }
 
+  private void readVersion() {
+    pgBackRestVersion =
+        InstalledPgBackRest.version(OsUser.of(host.dataDir()).switchTo()).map(Object::toString);
+  }
+
   private Optional<String> parameter(NodeState node, String name) {
     return Optional.ofNullable(host.settings().parameters().get(name))
         .or(() -> Optional.ofNullable(node.dynamic().parameters().get(name)))
@@ -88,5 +103,6 @@ public final class ArchiveAccessWatch {
   public void close() {
     program.cancel();
     repository.cancel();
+    version.cancel();
   }
 }

@@ -1,34 +1,37 @@
 package dev.matriarch.actors.backup;
 
 import dev.matriarch.postgres.os.BackgroundTask;
+import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.backup.BackupRules;
+import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.backup.ExpiryRules;
 import dev.matriarch.protocol.backup.FirstBackup;
+import dev.matriarch.protocol.backup.FormatRules;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.BackupReport.Result;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One backup, on a thread of its own. It succeeds if it becomes the last good backup. */
 final class BackupJob {
   private static final Logger LOG = LoggerFactory.getLogger(BackupJob.class);
-  private static final int FILES_SHOWN = 5;
 
   private final long id = System.currentTimeMillis();
   private final BackupRequest request;
   private final boolean isAutomatic;
   private final PgBackRest pgBackRest;
   private final RepositoryWatch repository;
+  private final FormatRules members;
   private final BackgroundTask thread = new BackgroundTask("backup", this::run);
-  private volatile int percent;
+  private final Meter copied = new Meter();
   private volatile Optional<String> canceled = Optional.empty();
   private volatile Optional<Result> result = Optional.empty();
 
@@ -36,11 +39,13 @@ final class BackupJob {
       BackupRequest request,
       boolean isAutomatic,
       PgBackRest pgBackRest,
-      RepositoryWatch repository) {
+      RepositoryWatch repository,
+      FormatRules members) {
     this.request = request;
     this.isAutomatic = isAutomatic;
     this.pgBackRest = pgBackRest;
     this.repository = repository;
+    this.members = members;
   }
 
   void start() {
@@ -60,7 +65,12 @@ final class BackupJob {
   }
 
   BackupReport.Job report() {
-    return new BackupReport.Job(id, percent, result);
+    var ended = result;
+    return new BackupReport.Job(
+        id,
+        copied.percent(),
+        ended,
+        ended.isEmpty() ? copied.remaining().map(Duration::toSeconds) : Optional.empty());
   }
 
   boolean isRunning() {
@@ -110,15 +120,19 @@ final class BackupJob {
     if (obstacle.isPresent()) {
       throw new PgBackRest.Failure(obstacle.get());
     }
-    var options = new ArrayList<>(List.of("--no-expire-auto"));
+    var format = format(stanza);
+    var options = new ArrayList<>(format.options());
+    options.add("--no-expire-auto");
     if (mismatch.isPresent()) {
       pgBackRest.write("stanza-upgrade", List.of(), _ -> {});
+    }
+    if (mismatch.isPresent() || format.needsFull()) {
       options.add("--type=full");
     } else {
       request.type().ifPresent(it -> options.add("--type=" + it));
     }
     request.repository().ifPresent(it -> options.add("--repo=" + it));
-    pgBackRest.write("backup", options, it -> percent = it);
+    pgBackRest.write("backup", options, copied);
 
     var after = pgBackRest.info();
     var taken =
@@ -132,7 +146,8 @@ final class BackupJob {
             : Optional.<String>empty();
     var checked = repository.check();
     if (taken.isPresent() && taken.get().hasErrors()) {
-      throw damaged(taken.get());
+      throw new PgBackRest.Failure(
+          BackupText.damaged(repository.damage(taken.get()), checked.last()));
     }
     var label =
         checked
@@ -144,9 +159,7 @@ final class BackupJob {
                         + checked.error().orElse("see `matriarch backup --list`")))
             .label();
     if (expiryFailure.isPresent()) {
-      throw new PgBackRest.Failure(
-          "backup %s is good, but older ones could not be expired: %s"
-              .formatted(label, expiryFailure.get()));
+      throw new PgBackRest.Failure(BackupText.notExpired(label, expiryFailure.get()));
     }
     return label;
   }
@@ -154,31 +167,22 @@ final class BackupJob {
   /** Returns why it has failed. */
   private Optional<String> expire(ExpiryRules rules) throws IOException {
     try {
-      if (pgBackRest.expiresAutomatically()) {
-        for (var backup : rules.superseded()) {
-          LOG.info(
-              "expiring backup {}, which has invalid page checksums", backup.summary().label());
-          pgBackRest.expireOnly(backup);
-        }
-        if (rules.appliesRetention()) {
-          pgBackRest.expire(rules.taken().database().repository());
-        }
-      }
+      new Expiry(pgBackRest, rules.taken().database().repository()).run(rules);
       return Optional.empty();
     } catch (PgBackRest.Failure e) {
       return Optional.of(RepositoryWatch.reason(e));
     }
   }
 
-  private PgBackRest.Failure damaged(Stanza.Backup backup) {
-    var files = BackupManifest.read(pgBackRest, backup).damagedFiles();
-    return new PgBackRest.Failure(
-        "backup %s has pages with invalid checksums in %s%s. Earlier good backups and their WAL are kept until the next good one. Repair or drop these relations, or switch over to an undamaged member and reinitialize this one"
-            .formatted(
-                backup.summary().label(),
-                files.stream().limit(FILES_SHOWN).collect(Collectors.joining(", ")),
-                files.size() > FILES_SHOWN
-                    ? " and %d more files".formatted(files.size() - FILES_SHOWN)
-                    : ""));
+  /** Only the repository that the agent configures gets its format from the agent. */
+  private FormatOptions format(Stanza stanza) {
+    if (repository.subject().configured().isEmpty() || request.repository().orElse(1) != 1) {
+      return FormatOptions.NONE;
+    }
+    var host = pgBackRest.host();
+    var own = InstalledPgBackRest.version(OsUser.of(host.dataDir()).switchTo());
+    return own.isEmpty()
+        ? FormatOptions.NONE
+        : FormatOptions.of(stanza, members.with(host.agent().name(), own), repository.formats());
   }
 }

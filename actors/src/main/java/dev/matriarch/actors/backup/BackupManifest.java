@@ -2,6 +2,7 @@ package dev.matriarch.actors.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.protocol.backup.BackupFormat;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.model.Lsn;
 import java.io.BufferedReader;
@@ -27,7 +28,8 @@ public final class BackupManifest {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Pattern SECTION = Pattern.compile("\\[[a-z:]+]");
   private static final Pattern SETTING =
-      Pattern.compile("(backup-lsn-start|option-compress-type)=(.*)");
+      Pattern.compile(
+          "(backup-lsn-start|backup-bundle|backup-bundle-raw|backup-block-incr|option-compress-type)=(.*)");
   private static final Pattern TABLESPACE = Pattern.compile("pg_tblspc/(\\d+)=(.*)");
   private static final Pattern FILE =
       Pattern.compile("(?:pg_data/)?((?:pg_tblspc/(\\d+)/)?.*)=(\\{.*)");
@@ -39,6 +41,9 @@ public final class BackupManifest {
   private final Map<String, Long> tablespaceBytes = new HashMap<>();
   private final SortedSet<String> damagedFiles = new TreeSet<>();
   private final Map<String, JsonNode> topFiles = new HashMap<>();
+
+  private boolean hasBundles;
+  private boolean hasBlocks;
 
   private BackupManifest(RepositoryReader reader, String label) {
     this.reader = reader;
@@ -94,6 +99,8 @@ public final class BackupManifest {
     }
     var name = line.group(1);
     var entry = JSON.readTree(line.group(3));
+    hasBundles |= entry.has("bni");
+    hasBlocks |= entry.has("bim");
     if (!entry.path("checksum-page").asBoolean(true)) {
       damagedFiles.add(name);
     }
@@ -116,6 +123,18 @@ public final class BackupManifest {
   /** The files that have invalid page checksums, relative to the data directory. */
   public SortedSet<String> damagedFiles() {
     return Collections.unmodifiableSortedSet(damagedFiles);
+  }
+
+  /** Includes the format of the files that it takes from earlier backups. */
+  BackupFormat format() {
+    if (hasBlocks || isOn("backup-block-incr") || isOn("backup-bundle-raw")) {
+      return BackupFormat.BLOCKS;
+    }
+    return hasBundles || isOn("backup-bundle") ? BackupFormat.BUNDLED : BackupFormat.PLAIN;
+  }
+
+  private boolean isOn(String setting) {
+    return Boolean.parseBoolean(settings.get(setting));
   }
 
   /** Follows from the name of the segment that has the backup's start, unless that ends in 0. */

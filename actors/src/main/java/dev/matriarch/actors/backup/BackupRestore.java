@@ -53,6 +53,7 @@ public record BackupRestore(
                 "--reset-db-include",
                 "--reset-link-all",
                 "--reset-recovery-option"));
+    options.addAll(pgBackRest.acceptingDamage());
     links.forEach((name, it) ->
         options.add(
             "--%s-map=%s=%s".formatted(name.equals("pg_wal") ? "link" : "tablespace", name, it)));

@@ -6,6 +6,8 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.backup.FirstBackup;
+import dev.matriarch.protocol.backup.FormatRules;
+import dev.matriarch.protocol.backup.PgBackRestVersion;
 import dev.matriarch.protocol.backup.StanzaMismatch;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -69,8 +71,17 @@ public final class Backups {
             watches.flatMap(it -> it.repository().known()),
             archiver.look(node, archives || watches.isPresent(), now),
             job.map(BackupJob::report));
+    problems.report(
+        ConditionCode.BACKUP_PROBLEM,
+        "backup format",
+        watches.flatMap(it -> it.repository().unreadable(formats(node))));
     show(settings.map(it -> BackupText.problems(report, it, Instant.now())).orElse(List.of()));
     return Optional.of(report).filter(_ -> watches.isPresent() || job.isPresent());
+  }
+
+  private static FormatRules formats(NodeState node) {
+    return FormatRules.of(node.members().all().values())
+        .with(node.self(), node.readings().duties().pgBackRest().flatMap(PgBackRestVersion::parse));
   }
 
   private void takeFirst(NodeState node, BackupSettings settings, Duration now) {
@@ -93,14 +104,15 @@ public final class Backups {
           .ifPresent(it -> {
             attempts++;
             jobSeenAt = now;
-            run(it, true, repository);
+            run(it, true, repository, node);
           });
     }
   }
 
-  private void run(BackupRequest request, boolean isAutomatic, RepositoryWatch repository) {
+  private void run(
+      BackupRequest request, boolean isAutomatic, RepositoryWatch repository, NodeState node) {
     var pgBackRest = new PgBackRest(host, repository.subject().stanza());
-    job = Optional.of(new BackupJob(request, isAutomatic, pgBackRest, repository));
+    job = Optional.of(new BackupJob(request, isAutomatic, pgBackRest, repository, formats(node)));
     job.get().start();
   }
 
@@ -130,7 +142,7 @@ public final class Backups {
                 "pgBackRest's configuration is not written yet. Try again.")
             .with(RefusalCode.TRY_AGAIN);
       }
-      run(request, false, watch(node, settings).repository());
+      run(request, false, watch(node, settings).repository(), node);
     }
     return new OperatorAnswer(
         OperatorAnswer.Result.DONE, Long.toString(job.orElseThrow().report().id()));

@@ -18,9 +18,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +43,9 @@ public record PgBackRest(
   static final Duration TRIAL_TIMEOUT = Duration.ofSeconds(5);
 
   private static final int ERROR_BYTES_MAX = 1000;
+
+  /** What their manifests say about the backups of versions before 2.36. It never changes. */
+  private static final Map<Stanza.Backup, Boolean> DAMAGED = new ConcurrentHashMap<>();
 
   /** A command failed. The message is public, so only the detail quotes pgBackRest. */
   public static final class Failure extends RuntimeException {
@@ -124,12 +128,22 @@ public record PgBackRest(
 
   /** The stanza's current data, and its backups. */
   public Stanza info() {
-    return parse(it -> StanzaJson.read(stanza, it), "info", "--output=json");
+    return parse(it -> StanzaJson.read(stanza, it, this::isDamaged), "info", "--output=json");
   }
 
   /** Also has the data from before each {@code stanza-upgrade}, oldest first, and its backups. */
   public Stanza infoWithFormerData() {
-    return parse(it -> StanzaJson.readWithFormerData(stanza, it), "info", "--output=json");
+    return parse(
+        it -> StanzaJson.readWithFormerData(stanza, it, this::isDamaged), "info", "--output=json");
+  }
+
+  private boolean isDamaged(Stanza.Backup backup) {
+    var known = DAMAGED.get(backup);
+    if (known == null) {
+      known = !BackupManifest.read(this, backup).damagedFiles().isEmpty();
+      DAMAGED.put(backup, known);
+    }
+    return known;
   }
 
   /** Makes the stanza accept the version and the system identifier of the running primary. */
@@ -138,37 +152,21 @@ public record PgBackRest(
   }
 
   /**
-   * Whether the operator has left {@code expire-auto} on. Only the help shows an option's value.
+   * From 2.60 on, {@code restore} and {@code expire} fail at a backup with invalid page checksums
+   * unless they get these options. The agent's rules have already decided about such a backup.
    */
-  boolean expiresAutomatically() {
-    return read("help", "backup", "expire-auto")
-        .lines()
-        .noneMatch(it -> it.matches("current: (false|n)"));
+  List<String> acceptingDamage() {
+    return read("help", "restore").contains("--checksum-page-error")
+        ? List.of("--no-checksum-page-error")
+        : List.of();
   }
 
-  /** Applies the configured retention. */
-  void expire(int repository) throws IOException {
-    write("expire", List.of("--repo=" + repository), _ -> {});
-  }
-
-  /**
-   * Deletes one backup with its dependents. pgBackRest would also apply the retention, and delete
-   * the WAL of older backups.
-   */
-  void expireOnly(Stanza.Backup backup) throws IOException {
-    var options =
-        Stream.of(
-                "--repo=%d",
-                "--repo%d-retention-full=9999999",
-                "--reset-repo%d-retention-full-type",
-                "--reset-repo%d-retention-diff",
-                "--reset-repo%d-retention-archive",
-                "--reset-repo%d-retention-archive-type")
-            .map(it -> it.formatted(backup.database().repository()));
-    write(
-        "expire",
-        Stream.concat(options, Stream.of("--set=" + backup.summary().label())).toList(),
-        _ -> {});
+  /** Runs a command for its messages of level INFO. */
+  List<String> log(String command, List<String> options) {
+    var lines = new ConcurrentLinkedQueue<String>();
+    PgCommand.Listener listener = line -> line.contains("INFO: ") && lines.add(line);
+    var _ = run(List.of(), command, options, "info", IDLE_TIMEOUT, listener);
+    return List.copyOf(lines);
   }
 
   /** Returns the standard output, which must be short. */

@@ -6,6 +6,7 @@ import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.postgres.sql.Archiver;
 import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.FirstBackup;
+import dev.matriarch.protocol.backup.FormatRules;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.backup.StanzaMismatch;
@@ -13,6 +14,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.settings.BackupSettings;
+import dev.matriarch.protocol.status.BackupReport.Damage;
 import dev.matriarch.protocol.status.BackupReport.Repository;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
@@ -41,6 +43,7 @@ final class RepositoryWatch {
 
   private final PgBackRest pgBackRest;
   private final Subject subject;
+  private final StoredFormats formats;
   private final Semaphore due = new Semaphore(0);
 
   /** A slow check must not overwrite the result of one that began after a backup. */
@@ -57,6 +60,7 @@ final class RepositoryWatch {
   RepositoryWatch(PgBackRest pgBackRest, Subject subject) {
     this.pgBackRest = pgBackRest;
     this.subject = subject;
+    formats = new StoredFormats(pgBackRest);
   }
 
   Subject subject() {
@@ -65,6 +69,18 @@ final class RepositoryWatch {
 
   Optional<Repository> known() {
     return known;
+  }
+
+  StoredFormats formats() {
+    return formats;
+  }
+
+  /** Why a member could not restore the last good backup. Does not block. */
+  Optional<String> unreadable(FormatRules members) {
+    return known
+        .flatMap(Repository::last)
+        .flatMap(
+            last -> formats.ifKnown(last.label()).flatMap(it -> members.problem(last.label(), it)));
   }
 
   /** The backup that the leader should now take by itself. */
@@ -117,7 +133,8 @@ final class RepositoryWatch {
           known.flatMap(Repository::last),
           known.flatMap(Repository::hole),
           Optional.of(reason(e)),
-          known.flatMap(Repository::others));
+          known.flatMap(Repository::others),
+          known.flatMap(Repository::damage));
     }
   }
 
@@ -133,6 +150,7 @@ final class RepositoryWatch {
       throw new PgBackRest.Failure(stanza.errors().getFirst());
     }
     hadBackup |= last.isPresent();
+    last.ifPresent(it -> formats.of(it.database().repository(), it.summary().label()));
     var needed =
         FirstBackup.of(stanza, primary).filter(_ -> subject.configured().isPresent() && !hadBackup);
     if (needed.isPresent() && !isArchiving()) {
@@ -157,7 +175,17 @@ final class RepositoryWatch {
                 "stanza %s does not exist. Check that the repository is available, and create the stanza with: matriarch backup"
                     .formatted(stanza.name()))
             : BackupRules.problem(stanza, mismatch(stanza)),
-        last.map(it -> BackupRules.others(stanza, primary, it, hole)));
+        last.map(it -> BackupRules.others(stanza, primary, it, hole)),
+        BackupRules.newestIfDamaged(stanza, primary).map(this::damage));
+  }
+
+  /** A manifest can be large, so it is read once. */
+  Damage damage(Stanza.Backup backup) {
+    var label = backup.summary().label();
+    return known
+        .flatMap(Repository::damage)
+        .filter(it -> it.label().equals(label))
+        .orElseGet(() -> Damage.of(label, BackupManifest.read(pgBackRest, backup).damagedFiles()));
   }
 
   private boolean isArchiving() throws SQLException {

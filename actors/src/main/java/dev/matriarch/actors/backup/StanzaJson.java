@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,16 +34,23 @@ final class StanzaJson {
 
   private StanzaJson() {}
 
-  static Stanza readWithFormerData(String name, Path output) throws IOException {
-    return read(name, output, true);
+  static Stanza readWithFormerData(String name, Path output, Predicate<Stanza.Backup> isDamaged)
+      throws IOException {
+    return read(name, output, true, isDamaged);
   }
 
-  static Stanza read(String name, Path output) throws IOException {
-    return read(name, output, false);
+  /**
+   * @param isDamaged is asked about backups whose version did not record that
+   */
+  static Stanza read(String name, Path output, Predicate<Stanza.Backup> isDamaged)
+      throws IOException {
+    return read(name, output, false, isDamaged);
   }
 
   /** Takes the backups one by one: each lists all that it refers to, which adds up to megabytes. */
-  private static Stanza read(String name, Path output, boolean withFormer) throws IOException {
+  private static Stanza read(
+      String name, Path output, boolean withFormer, Predicate<Stanza.Backup> isDamaged)
+      throws IOException {
     var stanza = JSON.createObjectNode();
     var entries = new ArrayList<Entry>();
     var labels = new ArrayList<String>();
@@ -56,7 +64,7 @@ final class StanzaJson {
           while (parser.nextToken() == JsonToken.START_OBJECT) {
             JsonNode backup = JSON.readTree(parser);
             labels.add(backup.path("label").asText());
-            entry(backup).ifPresent(entries::add);
+            entry(backup, isDamaged).ifPresent(entries::add);
           }
         } else {
           stanza.set(field, JSON.readTree(parser));
@@ -124,7 +132,7 @@ final class StanzaJson {
   }
 
   /** Empty for a backup of a stopped server: it names no WAL, so its timeline is unknown. */
-  private static Optional<Entry> entry(JsonNode backup) {
+  private static Optional<Entry> entry(JsonNode backup, Predicate<Stanza.Backup> isDamaged) {
     var first = backup.at("/archive/start").asText();
     var last = backup.at("/archive/stop").asText();
     if (!SEGMENT.matcher(first).matches() || !SEGMENT.matcher(last).matches()) {
@@ -137,11 +145,17 @@ final class StanzaJson {
             backup.at("/timestamp/start").asLong(),
             backup.at("/timestamp/stop").asLong());
     var bytes = backup.at("/info/size").asLong();
-    var hasErrors = backup.path("error").asBoolean();
+    var error = backup.path("error");
     return Optional.of(
         new Entry(
             backup.at("/database/repo-key").asInt(),
             backup.at("/database/id").asInt(),
-            it -> new Stanza.Backup(summary, it, first, last, hasErrors, bytes)));
+            it -> {
+              var hasErrors =
+                  error.isBoolean()
+                      ? error.asBoolean()
+                      : isDamaged.test(new Stanza.Backup(summary, it, first, last, false, bytes));
+              return new Stanza.Backup(summary, it, first, last, hasErrors, bytes);
+            }));
   }
 }

@@ -211,7 +211,8 @@ public final class LocalServer {
         addresses.hasAny(),
         addresses.failure(),
         archiveAccess.failure(),
-        archiveAccess.keyFingerprint());
+        archiveAccess.keyFingerprint(),
+        archiveAccess.pgBackRestVersion());
   }
 
   public int archivedTimeline() {

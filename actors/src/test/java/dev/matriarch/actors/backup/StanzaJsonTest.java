@@ -54,6 +54,6 @@ class StanzaJsonTest {
   }
 
   private Stanza read(String output) throws IOException {
-    return StanzaJson.read("main", Files.writeString(folder.resolve("info"), output));
+    return StanzaJson.read("main", Files.writeString(folder.resolve("info"), output), _ -> false);
   }
 }

@@ -41,7 +41,8 @@ final class BackupJson {
         job.result().map(it -> it.succeeded() ? "done" : "failed").orElse("running"),
         job.percent(),
         job.result().filter(it -> it.succeeded()).map(it -> it.text()),
-        job.result().filter(it -> !it.succeeded()).map(it -> it.text()));
+        job.result().filter(it -> !it.succeeded()).map(it -> it.text()),
+        job.remainingSeconds());
   }
 
   private static String time(long epochSeconds) {

@@ -225,7 +225,7 @@ class FromBackupTest {
         included.resolve("own.conf"),
         "[global]\n%s\nlog-level-file=off\nlock-path=%s\n"
             .formatted(
-                encrypts ? "repo1-bundle=y" : "compress-type=gz", cluster.directory("locks")));
+                encrypts ? "" : "compress-type=gz\nrepo1-bundle=n", cluster.directory("locks")));
     UncheckedFiles.write(
         included.resolve("backup-key.conf"), "[global]\nrepo1-cipher-pass=" + "k".repeat(64));
     node.setEnvironment("PGBACKREST_CONFIG", node.stateDir() + "/pgbackrest.conf");

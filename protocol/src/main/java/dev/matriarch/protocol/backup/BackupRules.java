@@ -32,6 +32,15 @@ public final class BackupRules {
                 .thenComparingLong(it -> it.summary().finishedAt()));
   }
 
+  /** The newest backup on the primary's history if it is damaged: then nothing expires. */
+  public static Optional<Stanza.Backup> newestIfDamaged(Stanza stanza, Lineage primary) {
+    return lastGood(stanza.allowingDamage(), primary)
+        .flatMap(newest ->
+            stanza.backups().stream()
+                .filter(it -> it.hasErrors() && it.summary().equals(newest.summary()))
+                .findFirst());
+  }
+
   static boolean isGood(Stanza.Backup backup, Lineage primary) {
     return primary.matches(backup.database())
         && !backup.hasErrors()

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.backup;
 
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.ProgressText;
 import dev.matriarch.protocol.status.RestoreTestReport;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,7 +22,11 @@ public final class BackupText {
         report
             .job()
             .filter(it -> it.result().isEmpty())
-            .map(it -> "; a backup is running (%d%%)".formatted(it.percent()))
+            .map(it ->
+                "; a backup is running (%s)"
+                    .formatted(
+                        ProgressText.of(
+                            it.percent(), it.remainingSeconds().map(Duration::ofSeconds))))
             .orElse("");
     return report
         .repository()
@@ -93,13 +98,44 @@ public final class BackupText {
           .ifPresent(
               it -> problems.add("%s in repo%d%s --repo %2$d".formatted(it, other.number(), RUN)));
     }
-    report
-        .job()
-        .filter(job -> last.filter(it -> it.startedAt() * 1000 > job.id()).isEmpty())
-        .flatMap(BackupReport.Job::result)
-        .filter(it -> !it.succeeded() && repository.error().filter(it.text()::startsWith).isEmpty())
-        .ifPresent(it -> problems.add("could not take a backup: " + it.text()));
+    repository.damage().ifPresent(it -> problems.add("reports that " + damaged(it, last)));
+    report.job().flatMap(it -> failure(it, repository)).ifPresent(problems::add);
     return problems;
+  }
+
+  /** The consequence of a damaged backup, and what to do. */
+  public static String damaged(BackupReport.Damage damage, Optional<BackupReport.Backup> last) {
+    return damage.text()
+        + last.map(it ->
+                ". Until a backup is good, WAL accumulates in the repository after the last good"
+                    + " one, "
+                    + it.label())
+            .orElse("")
+        + ". Repair or drop these relations, or switch over to an undamaged member and"
+        + " reinitialize this one. Then run: matriarch backup --type full";
+  }
+
+  /** The backup is good, but the repository grows. */
+  public static String notExpired(String label, String reason) {
+    return "backup %s is good, but older ones could not be expired: %s".formatted(label, reason);
+  }
+
+  /** Empty if the repository's state says the same, or a later backup is good. */
+  private static Optional<String> failure(
+      BackupReport.Job job, BackupReport.Repository repository) {
+    if (job.result().map(BackupReport.Result::succeeded).orElse(true)) {
+      return Optional.empty();
+    }
+    var text = job.result().orElseThrow().text();
+    var last = repository.last();
+    if (last.filter(it -> text.startsWith(notExpired(it.label(), ""))).isPresent()) {
+      return Optional.of("reports that " + text);
+    }
+    var isCovered =
+        last.filter(it -> it.startedAt() * 1000 > job.id()).isPresent()
+            || repository.error().filter(text::startsWith).isPresent()
+            || repository.damage().filter(it -> text.startsWith(it.text())).isPresent();
+    return isCovered ? Optional.empty() : Optional.of("could not take a backup: " + text);
   }
 
   private static Optional<String> problem(

@@ -18,10 +18,16 @@ final class DutyRules {
     var all =
         missingAddress(node)
             .map(it ->
-                new PrimaryDuties(false, Optional.of(it), own.archiveFailure(), own.backupKey()))
+                new PrimaryDuties(
+                    false,
+                    Optional.of(it),
+                    own.archiveFailure(),
+                    own.backupKey(),
+                    own.pgBackRest()))
             .orElse(own);
     return node.followsSource()
-        ? new PrimaryDuties(false, Optional.empty(), Optional.empty(), own.backupKey())
+        ? new PrimaryDuties(
+            false, Optional.empty(), Optional.empty(), own.backupKey(), own.pgBackRest())
         : all;
   }
 

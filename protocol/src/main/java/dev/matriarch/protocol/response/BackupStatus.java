@@ -17,7 +17,12 @@ public record BackupStatus(
 
   /** A backup has ended once it has a label or an error. */
   public record Job(
-      long id, String state, int percent, Optional<String> label, Optional<String> error) {}
+      long id,
+      String state,
+      int percent,
+      Optional<String> label,
+      Optional<String> error,
+      Optional<Long> remainingSeconds) {}
 
   public record TestResult(String member, String finishedAt, Optional<String> error) {}
 

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.status;
 
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
@@ -46,12 +47,43 @@ public record BackupReport(
    * @param hole a file that a recovery from that backup needs, and that the archive lacks
    * @param error why the stanza cannot be read or used; the other values may then be outdated
    * @param others the repositories that do not have {@code last}; absent from earlier agents
+   * @param damage the newest backup, if it has invalid page checksums
    */
   public record Repository(
       Optional<Backup> last,
       Optional<String> hole,
       Optional<String> error,
-      Optional<List<Other>> others) {}
+      Optional<List<Other>> others,
+      Optional<Damage> damage) {
+
+    /** Without damage. */
+    public Repository(
+        Optional<Backup> last,
+        Optional<String> hole,
+        Optional<String> error,
+        Optional<List<Other>> others) {
+      this(last, hole, error, others, Optional.empty());
+    }
+  }
+
+  /**
+   * A backup with invalid page checksums.
+   *
+   * @param files the first few of the damaged files, and how many more there are
+   */
+  public record Damage(String label, String files) {
+    private static final int FILES_SHOWN = 5;
+
+    public static Damage of(String label, Collection<String> files) {
+      var shown = String.join(", ", files.stream().limit(FILES_SHOWN).toList());
+      var more = files.size() - FILES_SHOWN;
+      return new Damage(label, more > 0 ? "%s and %d more files".formatted(shown, more) : shown);
+    }
+
+    public String text() {
+      return "backup %s has pages with invalid checksums in %s".formatted(label, files);
+    }
+  }
 
   /** The last good backup of a further repository, and a file that its archive lacks. */
   public record Other(int number, Optional<Backup> last, Optional<String> hole) {}
@@ -68,8 +100,15 @@ public record BackupReport(
    * @param id its start in epoch milliseconds
    * @param percent of the data that is copied
    * @param result absent while it runs
+   * @param remainingSeconds until the data is copied, if that can be estimated
    */
-  public record Job(long id, int percent, Optional<Result> result) {}
+  public record Job(
+      long id, int percent, Optional<Result> result, Optional<Long> remainingSeconds) {
+    /** Without an estimate. */
+    public Job(long id, int percent, Optional<Result> result) {
+      this(id, percent, result, Optional.empty());
+    }
+  }
 
   /** How a job ended: with the label of its backup, or with the error. */
   public record Result(boolean succeeded, String text) {}

@@ -10,12 +10,14 @@ import java.util.stream.Stream;
  * worded to follow the member's name.
  *
  * @param backupKey the fingerprint of the key with which it would encrypt backups
+ * @param pgBackRest the version of that program, if backups are configured
  */
 public record PrimaryDuties(
     boolean hasVirtualIp,
     Optional<String> addressFailure,
     Optional<String> archiveFailure,
-    Optional<String> backupKey) {
+    Optional<String> backupKey,
+    Optional<String> pgBackRest) {
 
   public static final PrimaryDuties NONE =
       new PrimaryDuties(false, Optional.empty(), Optional.empty());
@@ -25,10 +27,10 @@ public record PrimaryDuties(
     archiveFailure = archiveFailure.map(DisplayText::shortened);
   }
 
-  /** Without a backup key. */
+  /** Without a backup key and pgBackRest. */
   public PrimaryDuties(
       boolean hasVirtualIp, Optional<String> addressFailure, Optional<String> archiveFailure) {
-    this(hasVirtualIp, addressFailure, archiveFailure, Optional.empty());
+    this(hasVirtualIp, addressFailure, archiveFailure, Optional.empty(), Optional.empty());
   }
 
   @JsonIgnore

@@ -66,6 +66,41 @@ class BackupTextTest {
         .isEmpty();
   }
 
+  @Test
+  void aDamagedBackupIsReportedOnceAndAlsoByTheNextLeader() {
+    var damage = BackupReport.Damage.of("2F", List.of("a", "b", "c", "d", "e", "f", "g"));
+    var repository =
+        new Repository(GOOD.last(), GOOD.hole(), GOOD.error(), GOOD.others(), Optional.of(damage));
+    var job = new Job(3_000_000, 100, failure(BackupText.damaged(damage, GOOD.last())));
+
+    assertThat(problems(report(repository, Optional.of(job)), END))
+        .isEqualTo(problems(report(repository, Optional.empty()), END))
+        .singleElement()
+        .asString()
+        .contains("2F", "a, b, c, d, e and 2 more files", "WAL accumulates", "1F");
+  }
+
+  @Test
+  void aFailedExpiryIsReportedAlthoughItsBackupIsGood() {
+    var job = new Job(999_000, 100, failure(BackupText.notExpired("1F", "denied")));
+
+    assertThat(problems(report(GOOD, Optional.of(job)), END))
+        .containsExactly(
+            "reports that backup 1F is good, but older ones could not be expired: denied");
+  }
+
+  @Test
+  void theSummaryHasTheRemainingTimeOfABackup() {
+    var job = new Job(1, 40, Optional.empty(), Optional.of(170L));
+
+    assertThat(BackupText.summary(report(GOOD, Optional.of(job)), END).orElseThrow())
+        .endsWith("; a backup is running (40%, about 3 min left)");
+  }
+
+  private static Optional<Result> failure(String text) {
+    return Optional.of(new Result(false, text));
+  }
+
   private static Optional<Job> failedAt(long second) {
     return Optional.of(new Job(second * 1000, 0, Optional.of(new Result(false, "denied"))));
   }

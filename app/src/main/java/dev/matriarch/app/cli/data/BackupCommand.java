@@ -9,6 +9,7 @@ import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.response.BackupStatus;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.StartedJob;
+import dev.matriarch.protocol.status.ProgressText;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -194,7 +195,7 @@ public final class BackupCommand extends ChangeCommand {
     print(
         "A backup is running on %s. It continues if you interrupt this command.".formatted(member));
     var seen = System.nanoTime();
-    var shown = 0;
+    var lines = new ProgressLines(this::print);
     while (System.nanoTime() - seen < LOST_AFTER.toNanos()) {
       Thread.sleep(POLL_EVERY);
       var found = job(agents, member).filter(it -> it.id() == id);
@@ -213,10 +214,11 @@ public final class BackupCommand extends ChangeCommand {
         print("Success: backup %s is complete".formatted(job.label().orElse("")));
         return;
       }
-      var percent = job.percent();
-      if (percent / 5 > shown / 5) {
-        shown = percent;
-        print("%d%% copied".formatted(percent));
+      if (job.percent() > 0) {
+        lines.show(
+            job.percent()
+                + "% copied"
+                + ProgressText.left(job.remainingSeconds().map(Duration::ofSeconds)));
       }
     }
     throw new CliFailure(

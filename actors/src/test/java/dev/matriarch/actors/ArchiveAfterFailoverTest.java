@@ -171,19 +171,6 @@ class ArchiveAfterFailoverTest {
     awaitArchived(missing);
   }
 
-  @Test
-  void theSuccessorArchivesACompleteSegmentThatHasNoStatus() throws Exception {
-    var last = fillSegment();
-    awaitBacklog(last);
-    // As after a kill between the segment's fsync and the creation of its status.
-    var status = hostB.dataDir().resolve("pg_wal/archive_status/" + last + ".done");
-    TestHost.eventually("the standby has the segment", () -> Files.deleteIfExists(status));
-
-    failOver(2);
-
-    awaitArchived(last);
-  }
-
   private void publishStateOfA(PgState state) throws Exception {
     var json =
         new ObjectMapper()

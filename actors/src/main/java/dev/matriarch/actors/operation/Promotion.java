@@ -16,9 +16,7 @@ import dev.matriarch.postgres.sync.SyncSettingRollout;
 import dev.matriarch.protocol.lifecycle.PromotionRules;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
-import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -123,11 +121,7 @@ record Promotion(PostgresHost host) {
       Optional<ArchiveBacklog> backlog,
       Archiver.Settings archiver) {
     if (archiver.isOn()) {
-      takeOverArchiving(
-          backlog,
-          node.postgres().standby().map(InstanceStatus.Standby::position),
-          order.from(),
-          archiver.segmentBytes());
+      takeOverArchiving(backlog, order.from(), archiver.segmentBytes());
     }
     note(order.timeline(), node.record().filter(ClusterRecord::isElected).isPresent());
     return new Promote(
@@ -146,12 +140,9 @@ record Promotion(PostgresHost host) {
 
   /** Before the promotion, whose checkpoint removes the segments that count as archived. */
   private void takeOverArchiving(
-      Optional<ArchiveBacklog> backlog, Optional<Position> end, int timeline, long segmentBytes) {
+      Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes) {
     var queue = new ArchiveQueue(host.dataDir());
     try {
-      if (end.isPresent()) {
-        queue.markLastSegment(end.get(), segmentBytes);
-      }
       queue
           .takeOver(backlog, timeline, segmentBytes)
           .map(

@@ -6,7 +6,10 @@ import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.ArchiveQueue;
 import dev.matriarch.postgres.os.StallDetector;
 import dev.matriarch.postgres.process.ArchiveCommands;
-import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.sql.Archiver;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.WalName;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -32,17 +35,21 @@ public record WalSwitch(PostgresHost host) {
   public void run() throws IOException, SQLException, InterruptedException {
     var patience = host.settings().pgCtlTimeout();
     String segment;
+    Archiver.Settings settings;
     try (var connection = host.local().open(PgConnection.SHORT_JOB, patience)) {
       Sql.execute(connection, "SET synchronous_commit = local");
       Sql.execute(connection, "SELECT txid_current()");
       if (Sql.value(connection, ARCHIVES).isEmpty()) {
         return;
       }
+      settings = Archiver.settings(connection);
       segment = Sql.value(connection, "SELECT pg_walfile_name(pg_switch_wal())").orElseThrow();
     }
     var archiver = new StallDetector<Optional<String>>(patience);
     var queue = new ArchiveQueue(host.dataDir());
-    while (!queue.deferred().isEmpty()
+    var bytes = settings.segmentBytes();
+    var start = new Position(WalName.timeline(segment), new Lsn(WalName.start(segment, bytes)));
+    while ((settings.isOn() && !queue.unqueued(start, bytes).isEmpty())
         || queue.next().filter(it -> it.compareTo(segment) <= 0).isPresent()) {
       archiver.observe(queue.next(), System.nanoTime());
       if (archiver.isStalled(System.nanoTime())) {
@@ -51,8 +58,7 @@ public record WalSwitch(PostgresHost host) {
                 .formatted(segment, patience.toSeconds()));
       }
       // After three failures the archiver would sleep for a minute.
-      RunningPostmaster.find(host.dataDir())
-          .ifPresent(it -> ArchiveCommands.wakeArchiver(it.process()));
+      ArchiveCommands.wakeArchiver(host.dataDir());
       Thread.sleep(POLL_EVERY);
     }
   }

@@ -2,20 +2,28 @@ package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.condition.RepeatedCheck;
+import dev.matriarch.config.dynamic.Spool;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.LastSegment;
 import dev.matriarch.postgres.file.ArchiveQueue;
+import dev.matriarch.postgres.file.TimelineFiles;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.process.ArchiveCommands;
-import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.process.WalTransfers;
 import dev.matriarch.postgres.sql.Archiver;
 import dev.matriarch.postgres.wal.SegmentPadding;
+import dev.matriarch.protocol.backup.ArchiverSuccession;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Generation;
+import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -24,16 +32,14 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the WAL archive complete across failovers. A primary publishes its {@link ArchiveBacklog}
  * and archives what it has inherited; a standby remembers the leader's backlog for its promotion.
  */
 public final class ArchiveWatch {
-  private static final Logger LOG = LoggerFactory.getLogger(ArchiveWatch.class);
   private static final Duration EVERY = Duration.ofSeconds(2);
 
   /** Otherwise leaders in quick succession pass a backlog on until its WAL has been removed. */
@@ -41,13 +47,21 @@ public final class ArchiveWatch {
 
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
 
-  /** A previous primary that takes longer to stop is hanging. */
-  private static final Duration DEFER_MAX = Duration.ofSeconds(30);
+  private static final Duration NEW_FOR = Duration.ofSeconds(30);
+
+  /** Each segment is read before it is queued, and there may be thousands. */
+  private static final Duration QUEUE_FOR = Duration.ofSeconds(1);
 
   /** Only a restart changes these settings. */
   private record Server(Instant startedAt, Archiver.Settings settings) {}
 
   private record Primary(Instant startedAt, Position flushed) {}
+
+  /** One server's time as the primary of one timeline. */
+  private record Tenure(Instant startedAt, int timeline) {}
+
+  /** What is due on a primary besides its backlog. */
+  private record Duties(boolean queuesSegments, boolean switchesSegment) {}
 
   private final PostgresHost host;
   private final Problems problems;
@@ -56,9 +70,10 @@ public final class ArchiveWatch {
   private final Latest<Optional<ArchiveBacklog>> own = new Latest<>(Optional.empty());
   private volatile Optional<Integer> unarchivedTimeline = Optional.empty();
   private final RepeatedCheck checks;
-  private Duration deferUntil = Duration.ZERO;
-  private volatile Optional<Archiver.Stuck> lastStuck = Optional.empty();
-  private volatile Duration stuckSince = Duration.ZERO;
+  private final RefusalWatch refusals;
+  private volatile boolean hasQueue;
+  private volatile Optional<Tenure> switched = Optional.empty();
+  private Optional<Duration> yieldsAt = Optional.empty();
   private Optional<ArchiveBacklog> backlog = Optional.empty();
   private Optional<Long> generation = Optional.empty();
 
@@ -67,6 +82,7 @@ public final class ArchiveWatch {
     this.problems = problems;
     this.foreign = foreign;
     checks = new RepeatedCheck("check the archiver's queue", EVERY, problems);
+    refusals = new RefusalWatch(host, problems, foreign);
   }
 
   /** What the most recent primary, this node or another, had not archived; empty if unknown. */
@@ -95,11 +111,18 @@ public final class ArchiveWatch {
     }
     var primary = primary(node);
     if (primary.isPresent()) {
-      backlog = own.get().or(() -> backlog);
+      var isOff = settings(primary.get()).filter(it -> !it.isOn()).isPresent();
+      backlog = isOff ? Optional.empty() : own.get().or(() -> backlog);
     } else {
       own.set(Optional.empty());
-      deferUntil = now.plus(DEFER_MAX);
       backlog = ArchiveBacklog.remembered(backlog, node.leaderStatus());
+    }
+    yieldToSuccessor(node, now);
+    if (primary.isPresent() && node.work().isIdle() && hasQueue) {
+      var stanza = node.dynamic().backup().map(BackupSettings::stanza);
+      refusals.look(primary.get().flushed().timeline(), stanza, now);
+    } else if (node.postgres().primarySince().isEmpty() || !hasQueue) {
+      refusals.cancel();
     }
     if (node.work().isIdle() && !node.awaitsFirstStandby(now)) {
       var backup =
@@ -107,15 +130,46 @@ public final class ArchiveWatch {
               .flatMap(MemberStatus::backup)
               .flatMap(BackupReport::repository)
               .flatMap(BackupReport.Repository::last);
-
-      var isNew = now.compareTo(deferUntil) < 0;
-      var defers = isNew && ArchiveBacklog.isBeingArchived(node.members().all().values());
+      var age = now.minus(node.postgres().primarySince().orElse(now));
+      var duties =
+          new Duties(
+              !ArchiverSuccession.awaitsPredecessor(node.members().all().values(), age),
+              node.servesAsLeader() && age.compareTo(ArchiverSuccession.SWITCH_AFTER) >= 0);
       var round =
           primary
-              .filter(it -> isNew && hasInheritedSegments(it))
+              .filter(it -> age.compareTo(NEW_FOR) < 0 && hasInheritedSegments(it))
               .map(_ -> now.dividedBy(WHILE_INHERITED));
-      checks.run(round, now, () -> check(primary, backup, defers, now));
+      checks.run(List.of(round, duties), now, () -> check(primary, backup, duties));
     }
+  }
+
+  /** A shutdown waits for the archiver, and the successor waits for the shutdown. */
+  private void yieldToSuccessor(NodeState node, Duration now) {
+    var isSucceeded =
+        node.work().busy().flatMap(Operation::state).equals(Optional.of(PgState.STOPPING))
+            && server.get().filter(it -> it.settings().isOn()).isPresent()
+            && node.members().all().values().stream()
+                .anyMatch(it -> it.role() == PgRole.PRIMARY && !it.node().equals(node.self()));
+    if (!isSucceeded) {
+      yieldsAt = Optional.empty();
+    } else if (yieldsAt.isEmpty()) {
+      yieldsAt = Optional.of(now.plus(ArchiverSuccession.YIELD_AFTER));
+    } else if (now.compareTo(yieldsAt.get()) >= 0) {
+      yieldsAt = Optional.empty();
+      BackgroundTask.start(
+          "stop-archiver",
+          () -> {
+            ArchiveCommands.stopArchiver(host.dataDir());
+            new WalTransfers(host.dataDir()).end(Spool.PUSH);
+          });
+    }
+  }
+
+  private Optional<Archiver.Settings> settings(Primary primary) {
+    return server
+        .get()
+        .filter(it -> it.startedAt().equals(primary.startedAt()))
+        .map(Server::settings);
   }
 
   private boolean hasInheritedSegments(Primary primary) {
@@ -141,88 +195,71 @@ public final class ArchiveWatch {
   }
 
   private void check(
-      Optional<Primary> primary,
-      Optional<BackupReport.Backup> lastGood,
-      boolean defers,
-      Duration now)
+      Optional<Primary> primary, Optional<BackupReport.Backup> lastGood, Duties duties)
       throws SQLException, IOException {
     if (lastGood.isPresent()) {
       host.archiveGap().clearIfBefore(Instant.ofEpochSecond(lastGood.get().startedAt()));
     }
     problems.report(ConditionCode.ARCHIVE_GAP, "archive", host.archiveGap().problem());
     if (primary.isPresent()) {
-      check(primary.get(), defers, now);
+      check(primary.get(), duties);
     }
   }
 
-  private void check(Primary primary, boolean defers, Duration now)
-      throws SQLException, IOException {
-    if (server.get().filter(it -> it.startedAt().equals(primary.startedAt())).isEmpty()) {
+  private void check(Primary primary, Duties duties) throws SQLException, IOException {
+    if (settings(primary).isEmpty()) {
       try (var connection = connect()) {
         server.set(Optional.of(new Server(primary.startedAt(), Archiver.settings(connection))));
       }
     }
-    var settings = server.get().orElseThrow().settings();
-    if (!settings.isOn()) {
+    var settings = settings(primary).orElseThrow();
+    if (settings.isOn()) {
+      var queue = new ArchiveQueue(host.dataDir());
+      own.set(Optional.of(queue.backlog(primary.flushed(), settings.segmentBytes())));
+      var changed = queue.removeOrphans();
+      changed |= queue.queueHistoryFiles(primary.flushed().timeline(), foreign.numbers());
+      if (duties.queuesSegments()) {
+        changed |= queueSome(queue, queue.unqueued(primary.flushed(), settings.segmentBytes()));
+      }
+      if (changed) {
+        ArchiveCommands.wakeArchiver(host.dataDir());
+      }
+      hasQueue = queue.next().isPresent();
+    }
+    if (duties.switchesSegment()) {
+      leaveFirstSegment(primary, settings.segmentBytes());
+    }
+  }
+
+  /** Returns whether it has queued any. */
+  private boolean queueSome(ArchiveQueue queue, List<String> segments) throws IOException {
+    var until = System.nanoTime() + QUEUE_FOR.toNanos();
+    var added = false;
+    for (var segment : segments) {
+      var _ = SegmentPadding.tryToClear(host.dataDir(), segment);
+      added |= queue.add(segment);
+      if (System.nanoTime() - until > 0) {
+        break;
+      }
+    }
+    return added;
+  }
+
+  private void leaveFirstSegment(Primary primary, long segmentBytes) throws SQLException {
+    var timeline = primary.flushed().timeline();
+    var tenure = Optional.of(new Tenure(primary.startedAt(), timeline));
+    if (switched.equals(tenure)) {
       return;
     }
-    var queue = new ArchiveQueue(host.dataDir());
-    var timeline = primary.flushed().timeline();
-    var current = queue.backlog(primary.flushed(), settings.segmentBytes());
-    own.set(Optional.of(current));
-    var queued = !defers && queueDeferred(queue);
-    if (queue.queueHistoryFiles(timeline, foreign.numbers())
-        || queued
-        || (queue.hasInheritedFiles(timeline, current) && unblock(queue, timeline, now))) {
-      RunningPostmaster.find(host.dataDir())
-          .ifPresent(it -> ArchiveCommands.wakeArchiver(it.process()));
-    }
-  }
-
-  private boolean queueDeferred(ArchiveQueue queue) throws IOException {
-    queue.deferred().forEach(this::clearPadding);
-    return queue.queueDeferred();
-  }
-
-  /** A failure must not keep the segment, or any other, from being archived. */
-  private boolean clearPadding(String segment) {
-    try {
-      return SegmentPadding.clear(host.dataDir(), segment);
-    } catch (IOException e) {
-      LOG.warn("could not clear the unused end of the WAL segment {}: {}", segment, e.toString());
-      return false;
-    }
-  }
-
-  /** Repairs or skips a duplicate on which the archiver is stuck, and returns whether it did. */
-  private boolean unblock(ArchiveQueue queue, int timeline, Duration now)
-      throws SQLException, IOException {
-    try (var connection = connect()) {
-      var stuck = Archiver.stuck(connection);
-      var next = queue.next();
-      if (next.equals(stuck.map(Archiver.Stuck::failed))
-          && next.filter(this::clearPadding).isPresent()) {
-        lastStuck = Optional.empty();
-        return true;
+    var end =
+        TimelineFiles.history(host.dataDir(), timeline)
+            .flatMap(it -> ArchiverSuccession.endOfFirstSegment(it, segmentBytes));
+    if (end.isPresent()) {
+      try (var connection = connect()) {
+        Archiver.switchBefore(connection, end.get());
       }
-      if (!stuck.equals(lastStuck)) {
-        lastStuck = stuck;
-        stuckSince = now;
-      }
-      // The first attempt at a deferred segment comes long after the last success.
-      var isRepeated = now.minus(stuckSince).compareTo(EVERY) >= 0;
-      var skipped =
-          stuck.isPresent()
-              && isRepeated
-              && queue.skipDuplicate(timeline, stuck.get().failed(), stuck.get().archived());
-      if (skipped) {
-        host.archiveGap()
-            .record(
-                "archive_command refused %s, which the previous primary may already have archived"
-                    .formatted(stuck.get().failed()));
-      }
-      return skipped;
     }
+    switched = tenure;
   }
 
   private Connection connect() throws SQLException {

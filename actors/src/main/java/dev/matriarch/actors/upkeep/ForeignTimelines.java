@@ -8,7 +8,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.SettingLookup;
-import dev.matriarch.postgres.data.ArchivedHistory;
+import dev.matriarch.postgres.data.ArchiveReader;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -53,7 +53,7 @@ public final class ForeignTimelines implements AutoCloseable {
   private volatile int contested;
 
   private Optional<Source> source = Optional.empty();
-  private Optional<ArchivedHistory> archive = Optional.empty();
+  private volatile Optional<ArchiveReader> archive = Optional.empty();
   private int verified;
 
   public ForeignTimelines(PostgresHost host, Problems problems) {
@@ -70,6 +70,11 @@ public final class ForeignTimelines implements AutoCloseable {
   /** Their numbers, including those that the cluster has skipped since. For any thread. */
   public Set<Integer> numbers() {
     return Set.copyOf(found);
+  }
+
+  /** Empty if no command for reading the archive is known. For any thread. */
+  Optional<ArchiveReader> archive() {
+    return archive;
   }
 
   /** Called after each decision. Only the leader reports: another member's record may be stale. */
@@ -138,7 +143,7 @@ public final class ForeignTimelines implements AutoCloseable {
   }
 
   private Optional<String> read(int timeline) throws IOException {
-    return archive.isPresent() ? archive.get().read(timeline) : Optional.empty();
+    return archive.isPresent() ? archive.get().history(timeline) : Optional.empty();
   }
 
   private void select(Source next) {
@@ -159,7 +164,7 @@ public final class ForeignTimelines implements AutoCloseable {
                 next.dynamic()
                     .backup()
                     .map(it -> "pgbackrest --stanza=" + it.stanza() + " archive-get %f \"%p\""))
-            .map(it -> new ArchivedHistory(host.dataDir(), it));
+            .map(it -> new ArchiveReader(host.dataDir(), it));
     if (!selected.equals(archive)
         || source.filter(it -> it.systemIdentifier().equals(next.systemIdentifier())).isEmpty()) {
       found.clear();

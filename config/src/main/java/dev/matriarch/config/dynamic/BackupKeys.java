@@ -90,11 +90,20 @@ final class BackupKeys {
     var all = new TreeMap<>(parameters);
     all.putIfAbsent("archive_mode", "on");
     all.putIfAbsent("archive_timeout", "60s");
-    all.putIfAbsent(
-        "archive_command",
-        "pgbackrest --stanza=%s %s archive-push %%p"
-            .formatted(backup.orElseThrow().stanza(), Spool.PUSH.options()));
+    all.putIfAbsent("archive_command", archiveCommand(backup.orElseThrow().stanza()));
     return all;
+  }
+
+  /**
+   * Asynchronous archiving needs room in {@code pg_wal}, so it cannot free a full disk. The command
+   * falls back if pgBackRest could not open, create, lock, sync, write or close a file of its own.
+   * Errors of the repository have other exit statuses, and are not tried twice.
+   */
+  private static String archiveCommand(String stanza) {
+    return ("pgbackrest --stanza=%1$s %2$s archive-push %%p || { s=$?; case $s in"
+            + " 41|47|50|52|64|79) pgbackrest --stanza=%1$s %3$s archive-push %%p;; *) exit"
+            + " $s;; esac; }")
+        .formatted(stanza, Spool.PUSH.options(), Spool.PUSH.bypassOptions());
   }
 
   /** Invalid entries of {@code bootstrap.dcs} are stored too, and any client can read them. */

@@ -25,4 +25,11 @@ public enum Spool {
   public String options() {
     return "--archive-async --spool-path=\"$PWD/%1$s\" --lock-path=\"$PWD/%1$s\"".formatted(path());
   }
+
+  /**
+   * For a transfer that writes nothing here. pgBackRest looks for its stop file beside the lock.
+   */
+  public String bypassOptions() {
+    return "--no-archive-async --lock-path=\"$PWD/%s\"".formatted(path());
+  }
 }

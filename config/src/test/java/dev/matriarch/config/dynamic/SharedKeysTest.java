@@ -64,14 +64,12 @@ class SharedKeysTest {
             read("{backup: {stanza: a, repository: 's3://abc'}, postgresql: {parameters:"
                     + " {archive_timeout: 5}}}")
                 .parameters())
-        .isEqualTo(
-            Map.of(
-                "archive_mode",
-                "on",
-                "archive_timeout",
-                "5",
-                "archive_command",
-                "pgbackrest --stanza=a " + Spool.PUSH.options() + " archive-push %p"));
+        .hasSize(3)
+        .containsEntry("archive_mode", "on")
+        .containsEntry("archive_timeout", "5")
+        .extractingByKey("archive_command")
+        .asString()
+        .startsWith("pgbackrest --stanza=a " + Spool.PUSH.options() + " archive-push %p ||");
   }
 
   @ParameterizedTest

@@ -104,12 +104,10 @@ public final class RestoreCommand {
         <= BYTES_MAX;
   }
 
-  /** The shell command with which PostgreSQL would restore a history file to {@code target}. */
-  public static String forHistory(String command, int timeline, Path target) {
+  /** The shell command with which PostgreSQL would restore a file to {@code target}. */
+  public static String forFile(String command, String name, Path target) {
     return expanded(
-        command,
-        Map.of(
-            "%f", WalName.history(timeline), "%p", target.toString(), "%r", NO_SEGMENT, "%%", "%"));
+        command, Map.of("%f", name, "%p", target.toString(), "%r", NO_SEGMENT, "%%", "%"));
   }
 
   private static String expanded(String command, Map<String, String> values) {

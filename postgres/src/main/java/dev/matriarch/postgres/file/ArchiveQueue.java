@@ -1,17 +1,21 @@
 package dev.matriarch.postgres.file;
 
+import dev.matriarch.protocol.backup.Inheritance;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -20,16 +24,24 @@ import java.util.stream.Stream;
  *
  * <p>With {@code archive_mode = on} a standby marks all WAL that it receives as archived, whether
  * or not the primary ever archives it. So a failover would leave a gap in the archive.
+ *
+ * <p>A primary never removes a file without a status, but queues it only when a checkpoint would
+ * remove it. The agent therefore takes the status away to keep a file, and queues it in time.
  */
 public record ArchiveQueue(Path dataDir) {
-  private static final Pattern SEGMENT = Pattern.compile("[0-9A-F]{24}");
-  private static final Pattern HISTORY = Pattern.compile("[0-9A-F]{8}\\.history");
-  private static final Pattern ANY = Pattern.compile("[0-9A-F]{8}.*");
+  private static final Predicate<String> ANY = Pattern.compile("[0-9A-F]{8}.*").asMatchPredicate();
   private static final String READY = ".ready";
   private static final String DONE = ".done";
 
-  /** PostgreSQL ignores it. A primary's checkpoint queues such a segment instead of removing it. */
+  /** PostgreSQL ignores it, so that the file has no status there. */
   private static final String DEFERRED = ".deferred";
+
+  /** From version 2.59 on, an empty file makes pgBackRest's asynchronous archiving fail. */
+  private static final String SKIPPED_TIMELINE = "# This timeline ID was skipped.\n";
+
+  private static final Comparator<String> ARCHIVER_ORDER =
+      Comparator.comparing((String it) -> !WalName.isHistory(it))
+          .thenComparing(Comparator.naturalOrder());
 
   private static final int TIMELINE_DIGITS = 8;
 
@@ -40,182 +52,191 @@ public record ArchiveQueue(Path dataDir) {
    */
   public ArchiveBacklog backlog(Position flushed, long segmentBytes) throws IOException {
     var current = WalName.segment(flushed.timeline(), flushed.lsn().bytes(), segmentBytes);
-    var deferred = deferred();
+    var done = Set.copyOf(names(status(), ANY, DONE));
+    var inheritance = inheritance(Optional.empty(), flushed.timeline(), segmentBytes);
     var first =
-        Stream.concat(deferred.stream(), names(status(), SEGMENT, READY).stream())
-            .min(Comparator.naturalOrder())
-            .filter(it -> it.compareTo(current) < 0)
-            .orElse(current);
+        names(wal(), WalName::isSegment, "").stream()
+            .filter(it -> it.compareTo(current) < 0 && !done.contains(it))
+            .filter(it -> inheritance.of(it) == Inheritance.Verdict.DUE && isUnarchived(it))
+            .findFirst();
     return new ArchiveBacklog(
-        first, names(wal(), HISTORY, "").stream().filter(it -> !has(it, DONE)).toList());
+        first.orElse(current),
+        names(wal(), WalName::isHistory, "").stream().filter(it -> !done.contains(it)).toList());
   }
 
   /**
-   * Before {@link #takeOver}: gives the last complete segment the status of received WAL. It has
-   * none if the server was killed just as it completed the segment. PostgreSQL would queue it only
-   * when it is about to be removed, and no recovery could pass it until then.
+   * Before a promotion: takes the status from what the previous primary may not have archived. The
+   * segments are not queued yet, because their unused ends have to be cleared first, and clients
+   * must not wait for that.
    *
-   * @param end of this standby's WAL
-   */
-  public void markLastSegment(Position end, long segmentBytes) throws IOException {
-    var name = WalName.segment(end.timeline(), end.lsn().bytes() - segmentBytes, segmentBytes);
-    if (hasNoStatus(name) && !has(name, DEFERRED)) {
-      AtomicWriter.at(status().resolve(name + DONE)).ownedBy(FileOwner.like(wal())).createEmpty();
-    }
-  }
-
-  /** The inherited segments that are not queued yet. */
-  public List<String> deferred() throws IOException {
-    return names(status(), SEGMENT, DEFERRED).stream().filter(this::hasNoStatus).toList();
-  }
-
-  /** Returns whether any segment was queued. */
-  public boolean queueDeferred() throws IOException {
-    var names = names(status(), SEGMENT, DEFERRED);
-    var added = addAll(names);
-    for (var name : names) {
-      Files.delete(status().resolve(name + DEFERRED));
-    }
-    return added;
-  }
-
-  /** The file that the archiver takes next: history files first, then the oldest. */
-  public Optional<String> next() throws IOException {
-    var ready = names(status(), ANY, READY);
-    return ready.stream()
-        .filter(HISTORY.asMatchPredicate())
-        .findFirst()
-        .or(() -> ready.stream().findFirst());
-  }
-
-  /**
-   * Before a promotion: keeps what the previous primary may not have archived, for {@link
-   * #queueDeferred} and {@link #queueHistoryFiles}. The segments are not queued yet, because their
-   * unused ends have to be cleared first, and clients must not wait for that.
-   *
-   * @param backlog of the previous primary; empty: not known, so everything is queued
+   * @param backlog of the previous primary; empty if it is not known
    * @param timeline that this standby is on
    * @return the first segment of the backlog, if this server has already removed it
    */
   public Optional<String> takeOver(
       Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes) throws IOException {
-    var history = TimelineFiles.history(dataDir, timeline).orElse(TimelineHistory.EMPTY);
-    var first = backlog.map(ArchiveBacklog::firstSegment);
-    var segments = names(wal(), SEGMENT, "");
+    var inheritance = inheritance(backlog, timeline, segmentBytes);
+    var segments = names(wal(), WalName::isSegment, "");
     var changed = false;
     // Left from an earlier time as the primary. The backlog says whether they are still missing.
-    for (var name : deferred()) {
-      changeStatus(name, DEFERRED, DONE);
+    for (var name : names(status(), ANY, DEFERRED)) {
+      Files.delete(status(name, DEFERRED));
     }
-    for (var name : ArchiveBacklog.inherited(backlog, segments)) {
-      if (has(name, DONE) && !ArchiveBacklog.isAbandoned(name, history, segmentBytes)) {
-        changeStatus(name, DONE, DEFERRED);
-        changed = true;
+    var done = Set.copyOf(names(status(), ANY, DONE));
+    for (var name : segments) {
+      if (inheritance.of(name) == Inheritance.Verdict.DUE) {
+        changed |= done.contains(name) && Files.deleteIfExists(status(name, DONE));
+      } else if (!done.contains(name)) {
+        var _ = create(name, DONE);
       }
     }
-    for (var name : names(status(), HISTORY, DONE)) {
-      if (backlog.map(it -> it.historyFiles().contains(name)).orElse(true)) {
-        changed |= Files.deleteIfExists(status().resolve(name + DONE));
+    for (var name : done) {
+      if (WalName.isHistory(name) && inheritance.includesHistoryFile(name)) {
+        changed |= Files.deleteIfExists(status(name, DONE));
       }
     }
     if (changed) {
       DurableFiles.syncDirectory(status());
     }
-    return first.filter(
-        wanted -> segments.stream().allMatch(it -> number(it).compareTo(number(wanted)) > 0));
+    return backlog
+        .map(ArchiveBacklog::firstSegment)
+        .filter(first -> segments.stream().allMatch(it -> number(it).compareTo(number(first)) > 0));
+  }
+
+  /**
+   * The complete segments of this primary's history that have no status, oldest first: those of
+   * {@link #takeOver}, and those whose status a crash has prevented or lost.
+   */
+  public List<String> unqueued(Position flushed, long segmentBytes) throws IOException {
+    var current = WalName.segment(flushed.timeline(), flushed.lsn().bytes(), segmentBytes);
+    var inheritance = inheritance(Optional.empty(), flushed.timeline(), segmentBytes);
+    var statuses = Set.copyOf(names(status(), ANY, ""));
+    return names(wal(), WalName::isSegment, "").stream()
+        .filter(it -> !statuses.contains(it + DONE) && !statuses.contains(it + READY))
+        .filter(it -> it.compareTo(current) < 0 && inheritance.of(it) == Inheritance.Verdict.DUE)
+        .filter(it -> hasNoStatus(it) && !has(it, DEFERRED))
+        .toList();
   }
 
   /**
    * Queues the history files without a status, among them those of skipped timeline numbers: a
    * recovery looks for the latest timeline number by number, and stops at the first missing file.
-   * The current one goes first, so that its success shows that the archive works.
+   * The current one goes first, so that no possible duplicate delays it.
    *
-   * @param foreign timelines for which the archive has a history file already, which an empty one
-   *     must not replace
+   * @param foreign timelines for which the archive has a history file already, which that of a
+   *     skipped number must not replace
    * @return whether any was queued
    */
   public boolean queueHistoryFiles(int timeline, Set<Integer> foreign) throws IOException {
     for (var number : foreign) {
-      if (number < timeline && hasNoStatus(WalName.history(number))) {
-        AtomicWriter.at(status().resolve(WalName.history(number) + DONE))
-            .ownedBy(FileOwner.like(wal()))
-            .createEmpty();
+      if (number < timeline) {
+        var _ = create(WalName.history(number), DONE);
       }
     }
     var current = WalName.history(timeline);
     var isArchived = has(current, DONE);
-    return addAll(
-        names(wal(), HISTORY, "").stream()
-            .filter(it -> it.equals(current) || (isArchived && it.compareTo(current) < 0))
-            .toList());
-  }
-
-  /** Returns whether any file was queued. */
-  private boolean addAll(List<String> names) throws IOException {
     var added = false;
-    for (var name : names) {
-      added |= add(name);
+    for (var name : names(wal(), WalName::isHistory, "")) {
+      if (name.equals(current) || (isArchived && name.compareTo(current) < 0)) {
+        var file = wal().resolve(name);
+        if (!has(name, DONE) && Files.size(file) == 0) {
+          var text = SKIPPED_TIMELINE.getBytes(StandardCharsets.US_ASCII);
+          var _ = OwnedFile.replace(file, text, dataDir);
+        }
+        added |= !has(name, DEFERRED) && add(name);
+      }
     }
     return added;
   }
 
   /** Queues a file, and returns false if it already has a status. */
   public boolean add(String name) throws IOException {
+    return create(name, READY);
+  }
+
+  public void remove(String name) throws IOException {
+    Files.deleteIfExists(status(name, READY));
+  }
+
+  /** The queued files in the archiver's order: history files first, then the oldest. */
+  public List<String> ready() throws IOException {
+    return names(status(), ANY, READY).stream().sorted(ARCHIVER_ORDER).toList();
+  }
+
+  /** The file that the archiver takes next, or would take if it were not deferred. */
+  public Optional<String> next() throws IOException {
+    return Stream.concat(deferred().stream(), names(status(), ANY, READY).stream())
+        .min(ARCHIVER_ORDER);
+  }
+
+  /** Lets the archiver pass a queued file, which stays unarchived. False if it is not queued. */
+  public boolean defer(String name) throws IOException {
+    return changeStatus(name, READY, DEFERRED);
+  }
+
+  public List<String> deferred() throws IOException {
+    return names(status(), ANY, DEFERRED).stream().filter(this::hasNoStatus).toList();
+  }
+
+  public void queueDeferred() throws IOException {
+    for (var name : names(status(), ANY, DEFERRED)) {
+      var _ = add(name);
+      Files.deleteIfExists(status(name, DEFERRED));
+    }
+  }
+
+  /** Marks a queued file as archived. False if it is not queued. */
+  public boolean skip(String name) throws IOException {
+    return changeStatus(name, READY, DONE);
+  }
+
+  /**
+   * Takes files that do not exist out of the queue, and returns whether there were any. PostgreSQL
+   * does so only in their turn, but pgBackRest looks ahead, and fails on them before.
+   */
+  public boolean removeOrphans() throws IOException {
+    var files = Set.copyOf(names(wal(), ANY, ""));
+    var removed = false;
+    for (var name : names(status(), ANY, READY)) {
+      if (!files.contains(name) && Files.notExists(wal().resolve(name))) {
+        removed |= Files.deleteIfExists(status(name, READY));
+      }
+    }
+    return removed;
+  }
+
+  /** In this order: a checkpoint removes the file before its status. */
+  public boolean isUnarchived(String name) {
+    return !has(name, DONE) && Files.exists(wal().resolve(name));
+  }
+
+  /** In this order: the archiver renames the status. */
+  private boolean hasNoStatus(String name) {
+    return !has(name, READY) && isUnarchived(name);
+  }
+
+  /** Not synced: after a power failure the file has no status again, which loses nothing. */
+  private boolean create(String name, String suffix) throws IOException {
     var isNew = hasNoStatus(name);
     if (isNew) {
-      AtomicWriter.at(status().resolve(name + READY)).ownedBy(FileOwner.like(wal())).createEmpty();
+      AtomicWriter.at(status(name, suffix)).ownedBy(FileOwner.like(wal())).unsynced().createEmpty();
     }
     return isNew;
   }
 
-  public void remove(String name) throws IOException {
-    Files.deleteIfExists(status().resolve(name + READY));
-  }
-
-  /**
-   * In this order: the archiver renames the status, and a checkpoint removes the file before it.
-   */
-  private boolean hasNoStatus(String name) {
-    return !has(name, READY) && !has(name, DONE) && Files.exists(wal().resolve(name));
-  }
-
-  /** Whether files of earlier timelines wait, although the archive has taken this one's history. */
-  public boolean hasInheritedFiles(int timeline, ArchiveBacklog backlog) {
-    return has(WalName.history(timeline), DONE)
-        && (isInherited(backlog.firstSegment(), timeline) || !backlog.historyFiles().isEmpty());
-  }
-
-  /**
-   * Takes an inherited file out of the queue if it is probably a duplicate. An {@code
-   * archive_command} that refuses to overwrite would fail on it forever, and archive nothing else.
-   *
-   * <p>The previous primary archived its segments in order, so no duplicate follows an inherited
-   * segment that was accepted.
-   *
-   * @param failed the file that the archiver has repeatedly failed on since its last success
-   * @param archived the file of that success
-   * @return whether it was taken out
-   */
-  public boolean skipDuplicate(int timeline, String failed, String archived) throws IOException {
-    var followsInherited = SEGMENT.matcher(archived).matches() && isInherited(archived, timeline);
-    var isDuplicate =
-        isInherited(failed, timeline)
-            && has(failed, READY)
-            && (HISTORY.matcher(failed).matches()
-                || (SEGMENT.matcher(failed).matches() && !followsInherited));
-    if (isDuplicate) {
-      changeStatus(failed, READY, DONE);
+  private boolean changeStatus(String name, String from, String to) throws IOException {
+    try {
+      Files.move(status(name, from), status(name, to), StandardCopyOption.ATOMIC_MOVE);
+      return true;
+    } catch (NoSuchFileException _) {
+      return false;
     }
-    return isDuplicate;
   }
 
-  private void changeStatus(String name, String from, String to) throws IOException {
-    Files.move(
-        status().resolve(name + from), status().resolve(name + to), StandardCopyOption.ATOMIC_MOVE);
-  }
-
-  private static boolean isInherited(String name, int timeline) {
-    return name.compareTo(WalName.history(timeline)) < 0;
+  private Inheritance inheritance(
+      Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes) {
+    var history = TimelineFiles.history(dataDir, timeline).orElse(TimelineHistory.EMPTY);
+    return new Inheritance(backlog, timeline, history, segmentBytes);
   }
 
   private static String number(String segment) {
@@ -223,18 +244,18 @@ public record ArchiveQueue(Path dataDir) {
   }
 
   private boolean has(String name, String suffix) {
-    return Files.exists(status().resolve(name + suffix));
+    return Files.exists(status(name, suffix));
   }
 
   /** Sorted, and without the suffix. */
-  private static List<String> names(Path directory, Pattern kind, String suffix)
+  private static List<String> names(Path directory, Predicate<String> kind, String suffix)
       throws IOException {
     try (var files = Files.list(directory)) {
       return files
           .map(it -> String.valueOf(it.getFileName()))
           .filter(it -> it.endsWith(suffix))
           .map(it -> it.substring(0, it.length() - suffix.length()))
-          .filter(kind.asMatchPredicate())
+          .filter(kind)
           .sorted()
           .toList();
     }
@@ -246,5 +267,9 @@ public record ArchiveQueue(Path dataDir) {
 
   private Path status() {
     return wal().resolve("archive_status");
+  }
+
+  private Path status(String name, String suffix) {
+    return status().resolve(name + suffix);
   }
 }

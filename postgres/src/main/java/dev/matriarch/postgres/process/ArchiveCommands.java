@@ -111,8 +111,19 @@ public final class ArchiveCommands {
   }
 
   /** Makes the archiver look for files to archive. Otherwise it does so once a minute. */
-  public static void wakeArchiver(ProcessId postmaster) {
-    titled(postmaster, ARCHIVER).forEach(it -> it.signal(PosixCalls.SIGUSR1));
+  public static void wakeArchiver(Path dataDir) {
+    signalArchiver(dataDir, PosixCalls.SIGUSR1);
+  }
+
+  /** During a shutdown: lets the archiver finish its current file, and begin no other. */
+  public static void stopArchiver(Path dataDir) {
+    signalArchiver(dataDir, PosixCalls.SIGTERM);
+  }
+
+  private static void signalArchiver(Path dataDir, int signal) {
+    RunningPostmaster.find(dataDir).stream()
+        .flatMap(it -> titled(it.process(), ARCHIVER))
+        .forEach(it -> it.signal(signal));
   }
 
   private static Stream<ProcessId> titled(ProcessId postmaster, Pattern title) {

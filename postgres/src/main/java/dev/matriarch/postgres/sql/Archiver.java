@@ -1,6 +1,7 @@
 package dev.matriarch.postgres.sql;
 
 import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.protocol.model.Lsn;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -13,11 +14,18 @@ public final class Archiver {
              pg_size_bytes(current_setting('wal_segment_size'))\
       """;
 
-  /** The archiver tries a file three times, one second apart, and then pauses. */
-  private static final String STUCK =
+  private static final String FAILURE =
       """
-      SELECT last_failed_wal, last_archived_wal FROM pg_stat_archiver
-       WHERE last_failed_time > last_archived_time + interval '1.5 s'\
+      SELECT current_setting('archive_command'), last_archived_wal,
+             last_archived_time > pg_postmaster_start_time() IS NOT TRUE
+        FROM pg_stat_archiver
+       WHERE last_failed_wal = ? AND last_failed_time > coalesce(last_archived_time, '-infinity')\
+      """;
+
+  private static final String SWITCH =
+      """
+      SELECT pg_switch_wal()
+       WHERE pg_current_wal_insert_lsn() < ?::pg_lsn AND current_setting('archive_mode') <> 'off'\
       """;
 
   private static final String FAILING =
@@ -32,8 +40,12 @@ public final class Archiver {
    */
   public record Settings(boolean isOn, long segmentBytes) {}
 
-  /** The archiver has failed on one file since it last archived another. */
-  public record Stuck(String failed, String archived) {}
+  /**
+   * The archiver's last attempt has failed.
+   *
+   * @param isFirstAttempt whether it has archived nothing since the server started or crashed
+   */
+  public record Failure(String command, Optional<String> lastArchived, boolean isFirstAttempt) {}
 
   private Archiver() {}
 
@@ -52,9 +64,19 @@ public final class Archiver {
     return Sql.row(connection, FAILING, row -> row.getBoolean(1));
   }
 
-  public static Optional<Stuck> stuck(Connection connection) throws SQLException {
-    return Sql.rows(connection, STUCK, row -> new Stuck(row.getString(1), row.getString(2)))
+  public static Optional<Failure> failureOn(Connection connection, String file)
+      throws SQLException {
+    return Sql.rows(
+            connection,
+            FAILURE,
+            row -> new Failure(row.getString(1), Sql.text(row, 2), row.getBoolean(3)),
+            file)
         .stream()
         .findFirst();
+  }
+
+  /** Switches to a new WAL segment if the server archives, and its WAL ends before {@code end}. */
+  public static void switchBefore(Connection connection, Lsn end) throws SQLException {
+    Sql.execute(connection, SWITCH, end.toString());
   }
 }

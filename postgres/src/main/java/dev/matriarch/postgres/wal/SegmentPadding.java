@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.util.Arrays;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The unused pages at the end of a WAL segment that was switched early. They are zero on the
@@ -14,12 +16,24 @@ import java.util.Arrays;
  * refuses a segment that differs from its own copy.
  */
 public final class SegmentPadding {
+  private static final Logger LOG = LoggerFactory.getLogger(SegmentPadding.class);
+
   private SegmentPadding() {}
+
+  /** As {@link #clear}. A failure must not keep the segment, or any other, from being archived. */
+  public static boolean tryToClear(Path dataDir, String segment) {
+    try {
+      return clear(dataDir, segment);
+    } catch (IOException e) {
+      LOG.warn("could not clear the unused end of the WAL segment {}: {}", segment, e.toString());
+      return false;
+    }
+  }
 
   /** Zeroes them in a complete segment, and returns whether that has changed it. */
   public static boolean clear(Path dataDir, String segment) throws IOException {
     var path = dataDir.resolve("pg_wal").resolve(segment);
-    var control = ControlFile.read(dataDir).filter(_ -> segment.matches("[0-9A-F]{24}"));
+    var control = ControlFile.read(dataDir).filter(_ -> WalName.isSegment(segment));
     var format = control.isPresent() ? WalFormat.of(path, control.get()).orElse(null) : null;
     if (format == null) {
       return false;

@@ -72,7 +72,8 @@ class RestoreCommandTest {
         RestoreCommand.within(
             "ln '%f' \"%p\" # 100%%",
             new RestoreLimit(12, List.of(), false), 9, SEGMENT_BYTES, archive);
-    var script = RestoreCommand.forHistory(command, timeline, Path.of("restored"));
+    var script =
+        RestoreCommand.forFile(command, "%08X.history".formatted(timeline), Path.of("restored"));
 
     var shell = new ProcessBuilder("/bin/sh", "-c", script).directory(archive.toFile()).start();
 

@@ -10,13 +10,29 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** A standby on timeline 2 has received three segments, and marked them as archived. */
+/** A standby on timeline 2 is promoted to timeline 3 in its fourth segment. */
 class ArchiveTakeOverTest {
+  private static final long BYTES = 16 << 20;
+  private static final Position PROMOTED = new Position(3, new Lsn(0x40000D8));
+
+  @TempDir private Path data;
+  private Path status;
+  private ArchiveQueue queue;
+
+  @BeforeEach
+  void create() throws IOException {
+    status = Files.createDirectories(data.resolve("pg_wal/archive_status"));
+    queue = new ArchiveQueue(data);
+    Files.writeString(status.resolveSibling("00000003.history"), "2\t0/40000A0\tpromoted\n");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "000000020000000000000002, 2",
@@ -25,79 +41,93 @@ class ArchiveTakeOverTest {
     "000000030000000000000002, 3",
     ", 3"
   })
-  void theBacklogCountsOnlyOnATimelineThatTheStandbyHasFollowed(
-      String first, int queued, @TempDir Path data) throws IOException {
-    var status = Files.createDirectories(data.resolve("pg_wal/archive_status"));
-    for (var number = 1; number <= 3; number++) {
-      var segment = "00000002%016X".formatted(number);
-      Files.createFile(status.resolveSibling(segment));
-      Files.createFile(status.resolve(segment + ".done"));
-    }
+  void theBacklogCountsOnlyOnATimelineThatTheStandbyHasFollowed(String first, int queued)
+      throws IOException {
+    receive(".done", 1, 2, 3, 4);
 
-    var queue = new ArchiveQueue(data);
-
-    var missing =
-        queue.takeOver(
-            Optional.ofNullable(first).map(it -> new ArchiveBacklog(it, List.of())), 2, 16 << 20);
+    var missing = queue.takeOver(Optional.ofNullable(first).map(this::backlog), 2, BYTES);
 
     assertThat(missing).isEmpty();
-    assertThat(queue.deferred()).hasSize(queued);
+    assertThat(queue.unqueued(PROMOTED, BYTES)).hasSize(queued);
   }
 
   @ParameterizedTest
-  @CsvSource({"000000020000000000000001", "000000020000000000000003"})
-  void segmentsThatAnEarlierPromotionDeferredCountOnlyIfTheyAreStillInTheBacklog(
-      String first, @TempDir Path data) throws IOException {
-    var status = Files.createDirectories(data.resolve("pg_wal/archive_status"));
-    for (var number = 1; number <= 3; number++) {
-      var segment = "00000002%016X".formatted(number);
-      Files.createFile(status.resolveSibling(segment));
-      Files.createFile(status.resolve(segment + ".done"));
-    }
-    var queue = new ArchiveQueue(data);
-    var _ = queue.takeOver(Optional.empty(), 2, 16 << 20);
-
-    var _ = queue.takeOver(Optional.of(new ArchiveBacklog(first, List.of())), 2, 16 << 20);
-
-    assertThat(queue.backlog(new Position(3, new Lsn(0x4000000)), 16 << 20).firstSegment())
-        .isEqualTo(first);
-  }
-
-  @ParameterizedTest
-  @CsvSource({"0xA000000", "0xA0000D8"})
-  void aSegmentThatAKilledPrimaryHadJustCompletedIsQueued(long end, @TempDir Path data)
+  @ValueSource(strings = {".done", ".deferred", ""})
+  void theCompleteSegmentsOfTheBacklogAreInheritedWhateverTheirStatus(String suffix)
       throws IOException {
-    var status = Files.createDirectories(data.resolve("pg_wal/archive_status"));
-    for (var number = 9; number <= 11; number++) {
-      Files.createFile(status.resolveSibling("00000002%016X".formatted(number)));
-    }
-    var queue = new ArchiveQueue(data);
+    receive(suffix, 1, 2, 3);
+    receive("", 4, 5);
 
-    queue.markLastSegment(new Position(2, new Lsn(end)), 16 << 20);
-    var _ = queue.takeOver(Optional.empty(), 2, 16 << 20);
+    var _ = queue.takeOver(Optional.of(backlog(segment(2))), 2, BYTES);
 
-    assertThat(queue.queueDeferred()).isTrue();
-    try (var files = Files.list(status)) {
-      assertThat(files).containsExactly(status.resolve("000000020000000000000009.ready"));
-    }
+    assertThat(queue.unqueued(PROMOTED, BYTES)).containsExactly(segment(2), segment(3));
+    assertThat(queue.backlog(PROMOTED, BYTES).firstSegment()).isEqualTo(segment(2));
+    assertThat(status.resolve(segment(1) + ".done")).exists();
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void whatAnEarlierPromotionInheritedCountsOnlyIfItIsStillInTheBacklog(int first)
+      throws IOException {
+    receive(".done", 1, 2, 3, 4);
+    var _ = queue.takeOver(Optional.empty(), 2, BYTES);
+
+    var _ = queue.takeOver(Optional.of(backlog(segment(first))), 2, BYTES);
+
+    assertThat(queue.backlog(PROMOTED, BYTES).firstSegment()).isEqualTo(segment(first));
+  }
+
+  @Test
+  void aPrimaryNeverPublishesAPositionBeyondASegmentWhoseStatusIsLostOrDeferred()
+      throws IOException {
+    receive(".done", 1);
+    receive("", 2);
+    receive(".ready", 3);
+    var flushed = new Position(2, PROMOTED.lsn());
+    assertThat(queue.backlog(flushed, BYTES).firstSegment()).isEqualTo(segment(2));
+    assertThat(queue.unqueued(flushed, BYTES)).containsExactly(segment(2));
+
+    assertThat(queue.add(segment(2)) && queue.defer(segment(2))).isTrue();
+
+    assertThat(queue.backlog(flushed, BYTES).firstSegment()).isEqualTo(segment(2));
+    assertThat(queue.unqueued(flushed, BYTES)).isEmpty();
+    assertThat(queue.next()).contains(segment(2));
+    assertThat(queue.ready()).containsExactly(segment(3));
+  }
+
+  /** Without a status, a checkpoint would queue them. */
   @ParameterizedTest
   @CsvSource({"1/2000000", "1/20000A0", "1/2FFFFF8"})
-  void segmentsFromTheEndOfAnEarlierTimelineOnAreNotQueued(String fork, @TempDir Path data)
-      throws IOException {
-    var status = Files.createDirectories(data.resolve("pg_wal/archive_status"));
+  void segmentsFromTheEndOfAnEarlierTimelineOnAreNeverArchived(String fork) throws IOException {
     Files.writeString(status.resolveSibling("00000002.history"), "1\t" + fork + "\tpromoted\n");
     var complete = List.of("000000010000000100000001", "000000020000000100000002");
     var abandoned = List.of("000000010000000100000002", "000000010000000100000003");
-    for (var segment : Stream.concat(complete.stream(), abandoned.stream()).toList()) {
-      Files.createFile(status.resolveSibling(segment));
-      Files.createFile(status.resolve(segment + ".done"));
+    for (var segments : List.of(complete, abandoned)) {
+      for (var segment : segments) {
+        Files.createFile(status.resolveSibling(segment));
+      }
     }
 
-    var _ = new ArchiveQueue(data).takeOver(Optional.empty(), 2, 16 << 20);
+    var _ = queue.takeOver(Optional.empty(), 2, BYTES);
 
-    assertThat(complete).allMatch(it -> Files.exists(status.resolve(it + ".deferred")));
+    assertThat(queue.unqueued(new Position(2, Lsn.parse("1/3000000")), BYTES)).isEqualTo(complete);
     assertThat(abandoned).allMatch(it -> Files.exists(status.resolve(it + ".done")));
+  }
+
+  private void receive(String suffix, int... numbers) throws IOException {
+    for (var number : numbers) {
+      Files.createFile(status.resolveSibling(segment(number)));
+      if (!suffix.isEmpty()) {
+        Files.createFile(status.resolve(segment(number) + suffix));
+      }
+    }
+  }
+
+  private ArchiveBacklog backlog(String first) {
+    return new ArchiveBacklog(first, List.of());
+  }
+
+  private static String segment(int number) {
+    return "00000002%016X".formatted(number);
   }
 }

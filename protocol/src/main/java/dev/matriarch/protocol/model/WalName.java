@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.model;
 
 import java.util.HexFormat;
+import java.util.regex.Pattern;
 
 /**
  * The names of the files in {@code pg_wal}. A segment's name has three groups of eight digits: the
@@ -8,8 +9,23 @@ import java.util.HexFormat;
  */
 public final class WalName {
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
+  private static final Pattern SEGMENT = Pattern.compile("[0-9A-F]{24}");
+  private static final Pattern HISTORY = Pattern.compile("[0-9A-F]{8}\\.history");
 
   private WalName() {}
+
+  public static boolean isSegment(String name) {
+    return SEGMENT.matcher(name).matches();
+  }
+
+  public static boolean isHistory(String name) {
+    return HISTORY.matcher(name).matches();
+  }
+
+  /** Whether it is the unfinished last segment of a timeline, as a promotion leaves it. */
+  public static boolean isPartial(String name) {
+    return name.endsWith(".partial");
+  }
 
   /** The segment that contains the byte {@code lsn}. */
   public static String segment(int timeline, long lsn, long segmentBytes) {

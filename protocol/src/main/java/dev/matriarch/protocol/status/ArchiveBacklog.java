@@ -2,9 +2,7 @@ package dev.matriarch.protocol.status;
 
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.PgRole;
-import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.timeline.TimelineHistory;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
@@ -15,8 +13,6 @@ import java.util.Optional;
  * @param historyFiles names of timeline history files
  */
 public record ArchiveBacklog(String firstSegment, List<String> historyFiles) {
-  private static final int TIMELINE_DIGITS = 8;
-
   public ArchiveBacklog {
     historyFiles = List.copyOf(historyFiles);
   }
@@ -35,37 +31,11 @@ public record ArchiveBacklog(String firstSegment, List<String> historyFiles) {
   }
 
   /**
-   * The segments that a successor archives. The backlog of a timeline that it has never followed
-   * says nothing about the end of its own.
-   *
-   * @param backlog empty if it is not known
-   * @param segments the successor's WAL files
-   */
-  public static List<String> inherited(Optional<ArchiveBacklog> backlog, List<String> segments) {
-    var first =
-        backlog
-            .map(ArchiveBacklog::firstSegment)
-            .filter(name ->
-                segments.stream().anyMatch(it -> it.regionMatches(0, name, 0, TIMELINE_DIGITS)))
-            .orElse("");
-    return segments.stream().filter(it -> it.compareTo(first) >= 0).toList();
-  }
-
-  /**
    * Whether the history leaves the segment's timeline before the end of the segment. Such a file
    * differs between members and must not be archived; the next timeline has its valid part.
    */
   public static boolean isAbandoned(String segment, TimelineHistory history, long segmentBytes) {
     var end = WalName.start(segment, segmentBytes) + segmentBytes;
     return history.forkOf(WalName.timeline(segment)).filter(it -> it.bytes() < end).isPresent();
-  }
-
-  /**
-   * Whether a previous primary may still be archiving: it hands over before its archiver exits. Two
-   * commands that archive the same file at once can damage it.
-   */
-  public static boolean isBeingArchived(Collection<MemberStatus> members) {
-    return members.stream()
-        .anyMatch(it -> it.state() == PgState.STOPPING && !it.role().isStandby());
   }
 }

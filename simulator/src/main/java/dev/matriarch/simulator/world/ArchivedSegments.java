@@ -1,5 +1,6 @@
 package dev.matriarch.simulator.world;
 
+import dev.matriarch.protocol.backup.Inheritance;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.simulator.basis.Violation;
@@ -48,8 +49,9 @@ final class ArchivedSegments {
   void promoted(Wal before, Wal wal, Optional<ArchiveBacklog> backlog) {
     var complete = before.end() / segmentBytes;
     var segments = LongStream.rangeClosed(0, complete).mapToObj(it -> name(before, it)).toList();
-    var first =
-        Math.min(complete, segments.size() - ArchiveBacklog.inherited(backlog, segments).size());
+    var inheritance = new Inheritance(backlog, before.timeline(), before.history(), segmentBytes);
+    var archived = segments.stream().takeWhile(it -> inheritance.of(it) != Inheritance.Verdict.DUE);
+    var first = Math.min(complete, archived.count());
     next.put(wal.branches().getLast(), first);
     for (var segment : segments.subList(0, (int) first)) {
       Violation.require(

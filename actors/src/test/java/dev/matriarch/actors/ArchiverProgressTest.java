@@ -1,0 +1,138 @@
+package dev.matriarch.actors;
+
+import static dev.matriarch.actors.ArchivingPair.READABLE_SHELL;
+import static dev.matriarch.actors.ArchivingPair.SHELL;
+import static dev.matriarch.actors.ArchivingPair.awaitArchiver;
+import static dev.matriarch.actors.ArchivingPair.fillSegment;
+import static dev.matriarch.actors.ArchivingPair.wal;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.process.ArchiveCommands;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A primary's archiver neither stops for good nor leaves out WAL, whatever the archive refuses. */
+@Tag("restore")
+class ArchiverProgressTest {
+  @ParameterizedTest
+  @ValueSource(strings = {SHELL, "2.45", "newest"})
+  void aRefusedPartialSegmentIsSkipped(String kind) throws Exception {
+    try (var pair = new ArchivingPair(kind)) {
+      var last = pair.killPrimary(Optional.empty());
+      pair.archiveCopy(last, last + ".partial", true);
+
+      pair.promote(2);
+
+      awaitArchiver(pair.next.host, fillSegment(pair.next.host));
+      assertThat(pair.gap(pair.next.host)).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {SHELL, READABLE_SHELL, "2.45"})
+  void aFullArchiveIsNotMistakenForADuplicate(String kind) throws Exception {
+    try (var pair = new ArchivingPair(kind)) {
+      var backlog = List.of(fillSegment(pair.old.host), fillSegment(pair.old.host));
+      var _ = pair.killPrimary(Optional.of(backlog.getFirst()));
+      pair.fillArchive();
+
+      pair.promote(2);
+      var host = pair.next.host;
+      var own = fillSegment(host);
+      TestHost.eventually(
+          "the archive has refused segments for long",
+          () -> {
+            ArchiveCommands.wakeArchiver(host.dataDir());
+            return host.answers(
+                "SELECT last_failed_time > last_archived_time + '12 s' IS TRUE FROM"
+                    + " pg_stat_archiver",
+                "t");
+          });
+      assertThat(pair.isArchived("00000002.history")).isTrue();
+      assertThat(pair.next.view().self().archiveBacklog().orElseThrow().firstSegment())
+          .isEqualTo(backlog.getFirst());
+      pair.makeRoom();
+
+      awaitArchiver(host, own);
+      for (var segment : backlog) {
+        pair.awaitArchived(segment);
+      }
+      assertThat(pair.gap(host)).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {READABLE_SHELL, "2.45", "newest"})
+  void aSegmentThatDiffersFromItsArchivedCopyIsReportedAndSkipped(String kind) throws Exception {
+    try (var pair = new ArchivingPair(kind)) {
+      var host = pair.old.host;
+      var contested = fillSegment(host);
+      var later = fillSegment(host);
+      pair.archiveCopy(contested, contested, true);
+
+      pair.repairArchive();
+
+      awaitArchiver(host, later);
+      awaitArchiver(host, contested);
+      assertThat(pair.gap(host).orElseThrow()).contains("a different " + contested);
+    }
+  }
+
+  @Test
+  void anIdenticalCopyInTheArchiveIsNoGap() throws Exception {
+    try (var pair = new ArchivingPair(READABLE_SHELL)) {
+      var duplicate = fillSegment(pair.old.host);
+      var missing = fillSegment(pair.old.host);
+      var _ = pair.killPrimary(Optional.of(duplicate));
+      pair.archiveCopy(duplicate, duplicate, false);
+
+      pair.promote(2);
+
+      pair.awaitArchived(missing);
+      awaitArchiver(pair.next.host, duplicate);
+      assertThat(pair.gap(pair.next.host)).isEmpty();
+    }
+  }
+
+  /** In asynchronous mode it fails on all files if the first in the queue is empty or missing. */
+  @Test
+  void theNewestPgBackRestArchivesSkippedTimelinesAndIgnoresARemovedSegment() throws Exception {
+    try (var pair = new ArchivingPair("newest")) {
+      var _ = pair.killPrimary(Optional.empty());
+      var orphan = "archive_status/000000010000000000000000.ready";
+      Files.createFile(wal(pair.next.host, orphan));
+
+      pair.promote(4);
+
+      for (var file : List.of("00000004.history", "00000002.history", "00000003.history")) {
+        pair.awaitArchived(file);
+      }
+    }
+  }
+
+  @Test
+  @Tag("postgres")
+  void theLastCommitOfTheOldPrimaryIsArchivedWithoutFurtherWrites() throws Exception {
+    try (var pair = new ArchivingPair(SHELL)) {
+      var backlog = List.of(fillSegment(pair.old.host), fillSegment(pair.old.host));
+      var last = pair.killPrimary(Optional.of(backlog.getFirst()));
+      for (var segment : backlog) {
+        // As after a copy through the agent port.
+        Files.delete(wal(pair.next.host, "archive_status/" + segment + ".done"));
+      }
+
+      pair.promote(2);
+
+      for (var segment : backlog) {
+        pair.awaitArchived(segment);
+      }
+      pair.awaitArchived("00000002" + last.substring(8));
+    }
+  }
+}

@@ -84,7 +84,7 @@ public final class Operations {
   private final FirstWalFile firstWalFile;
   private final RestoreWatch restores;
   private final RepositoryCatchUp catchUp;
-  private final InPlaceRebuild inPlace;
+  private final RepositoryRebuild repository;
   private Duration fencePreparedAt = Duration.ZERO;
   private long operations;
   private final AtomicLong preparedSince = new AtomicLong(-1);
@@ -114,7 +114,7 @@ public final class Operations {
     firstWalFile = new FirstWalFile(host);
     restores = new RestoreWatch(host);
     catchUp = new RepositoryCatchUp(host, inbox);
-    inPlace = new InPlaceRebuild(rebuild(), leader::get, mayFollow, watching);
+    repository = new RepositoryRebuild(rebuild(), leader::get, mayFollow, watching);
   }
 
   /**
@@ -272,11 +272,10 @@ public final class Operations {
         // A reinitialization was checked when requested, and replaced data says nothing about the
         // size.
         var against = new OperationResult.Against(behind, node.term());
-        var fits = wanted.ofLeader() && !wanted.inPlace();
+        var fits = wanted.ofLeader() && wanted.method() != Decision.Clone.Method.DELTA;
         yield () ->
-            inPlace
-                .attempt(wanted, node)
-                .or(() -> fits ? Optional.empty() : rebuild.refusal(against))
+            repository
+                .attempt(wanted, node, () -> fits ? Optional.empty() : rebuild.refusal(against))
                 .orElseGet(clone);
       }
       case Decision.CloneFromBackup _ -> {
@@ -325,7 +324,7 @@ public final class Operations {
     firstWalFile.look(node, now);
     restores.look(node, now);
     catchUp.look(node);
-    inPlace.look(node);
+    repository.look(node);
     keepReadyToFence(node, now);
     tryParameters(node.dynamic());
     admitMembers(node, now);

@@ -76,6 +76,9 @@ public record ServerRequests(
   }
 
   private OperatorAnswer overwrite(RebuildRequest request, Optional<BackupReport> backups) {
+    if (request.fromLeader()) {
+      return failed("delta and from_leader cannot be used together");
+    }
     var obstacle = DeltaRules.obstacle(backups);
     if (obstacle.isPresent()) {
       return failed("a delta restore is not possible: " + obstacle.get());
@@ -91,7 +94,7 @@ public record ServerRequests(
     if (shortage.isPresent()) {
       return failed(shortage.get());
     }
-    beginRebuild.accept(NodeTask.REBUILD);
+    beginRebuild.accept(request.fromLeader() ? NodeTask.REBUILD_FROM_LEADER : NodeTask.REBUILD);
     var details = space.filter(_ -> request.details()).map(it -> "\n" + it.kept());
     return new OperatorAnswer(
         OperatorAnswer.Result.DONE, "reinitialize started" + details.orElse(""));

@@ -25,27 +25,25 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
-/** {@code reinit}: a member's data directory is renamed, and replaced by a copy of the leader's. */
+/** {@code reinit}: a member's data directory is renamed, and replaced by a new copy. */
 @Command(
     name = "reinit",
     description =
-        "Reinitialize members from the leader. The old data directory is kept under another name,"
-            + " so the disk needs room for both.")
+        "Reinitialize members from the leader, or from a backup if backup.clone_from_repository is"
+            + " set. The old data directory is kept under another name, so the disk needs room for"
+            + " both.")
 public final class ReinitCommand extends ChangeCommand {
   private static final String ACTION = "reinitialize";
 
   @Option(
       names = "--force",
-      description = "Do not ask for confirmation, and cancel a base backup that is in progress.")
+      description = "Do not ask for confirmation, and cancel a clone that is in progress.")
   private boolean force;
 
   @Option(
       names = "--from-leader",
-      hidden = true,
-      description =
-          "Accepted for compatibility with Patroni; the base backup is always taken from the"
-              + " leader.")
-  void fromLeader(boolean given) {}
+      description = "Clone the leader even if backup.clone_from_repository is set.")
+  private boolean fromLeader;
 
   @Option(
       names = "--delta",
@@ -67,6 +65,10 @@ public final class ReinitCommand extends ChangeCommand {
   public Integer call() {
     if (names.isEmpty() && !dialect().isPatroni()) {
       throw new ParameterException(spec.commandLine(), "Missing required parameter: 'MEMBER'");
+    }
+    if (delta && fromLeader) {
+      throw new ParameterException(
+          spec.commandLine(), "--delta and --from-leader cannot be used together");
     }
     try (var agents = agents()) {
       var cluster = agents.cluster();
@@ -145,6 +147,9 @@ public final class ReinitCommand extends ChangeCommand {
     var body = new TreeMap<>(Map.of("details", true));
     if (delta) {
       body.put("delta", true);
+    }
+    if (fromLeader) {
+      body.put("from_leader", true);
     }
     if (force) {
       body.put("force", true);

@@ -243,6 +243,7 @@ final class ClusterOptions {
 
   private Map<String, Object> backup(String stanza, String location) {
     var section = new TreeMap<String, Object>(Map.of("stanza", stanza, "repository", location));
+    section.put("clone_from_repository", true);
     region.ifPresent(it -> section.put("s3_region", it));
     endpoint.ifPresent(it -> section.put("s3_endpoint", it));
     if (encryptsBackups()) {

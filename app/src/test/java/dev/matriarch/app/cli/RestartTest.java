@@ -356,12 +356,12 @@ final class RestartTest {
               db3 is streaming again
               """);
       type("y\n");
-      run(agent, "reinit", "main", "db2");
+      run(agent, "reinit", "main", "db2", "--from-leader");
       assertThat(agent.posted())
           .containsExactly(
               "/reinitialize {\"details\":true,\"force\":true}",
               "/reinitialize {\"details\":true,\"force\":true}",
-              "/reinitialize {\"details\":true}");
+              "/reinitialize {\"details\":true,\"from_leader\":true}");
     }
   }
 

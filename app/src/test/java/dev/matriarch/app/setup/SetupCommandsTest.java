@@ -487,6 +487,7 @@ class SetupCommandsTest {
     var settings = written("node1");
     assertThat(dynamic(settings)).isEqualTo(dynamic(written("w")));
     assertThat(dynamic(settings).parameters()).containsEntry("archive_mode", "on");
+    assertThat(dynamic(settings).backup().orElseThrow().restoresReplicas()).isTrue();
     assertThat(dynamic(settings).pgHba())
         .allMatch(it -> it.matches("local .*|hostssl .*|.* (127.0.0.1/32|::1/128) .*"));
     assertThat(settings.virtualIps()).containsExactly("2001:db8::9");

@@ -41,12 +41,13 @@ final class BackupKeys {
     var repository = repository(section, warnings);
     var maxAge = section.duration("max_age", MAX_AGE, Duration.ofMinutes(1));
     var delta = section.flag("delta_reinit", false);
+    var restores = section.flag("clone_from_repository", false);
     section.finish(Map.of(), unused);
     if (section.value("stanza").isEmpty()
-        && (section.value("max_age").isPresent() || repository.isPresent() || delta)) {
+        && (section.value("max_age").isPresent() || repository.isPresent() || delta || restores)) {
       warnings.add("backup is ignored: it needs stanza");
     }
-    return stanza.map(it -> new BackupSettings(it, maxAge, repository, delta));
+    return stanza.map(it -> new BackupSettings(it, maxAge, repository, delta, restores));
   }
 
   private static Optional<BackupSettings.Repository> repository(

@@ -173,7 +173,8 @@ public record ControlApi(AgentAccess sources) {
               new RebuildRequest(
                   json.path("force").asBoolean(),
                   json.path("details").asBoolean(),
-                  json.path("delta").booleanValue()),
+                  json.path("delta").booleanValue(),
+                  json.path("from_leader").booleanValue()),
               ControlApi::doneOr503);
       case LEAVE_ETCD ->
           ask(

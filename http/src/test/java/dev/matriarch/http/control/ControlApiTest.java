@@ -230,9 +230,9 @@ class ControlApiTest {
   @Test
   void whatIsNotRestartedOrCopiedAnewIsA503AsWithPatroni() {
     outcome = new OperatorAnswer(Result.FAILED, "I am the leader, can not reinitialize");
-    assertThat(post("/reinitialize", "{\"force\": true}"))
+    assertThat(post("/reinitialize", "{\"force\": true, \"from_leader\": true}"))
         .isEqualTo(Answer.text(503, outcome.text()));
-    assertThat(asked).containsExactly(new RebuildRequest(true, false, false));
+    assertThat(asked).containsExactly(new RebuildRequest(true, false, false, true));
   }
 
   @Test

@@ -34,6 +34,11 @@ public record RebuildMark(Path controlDir) {
     CLONE,
     /** A backup is being restored over the data, and may be restored again. */
     DELTA,
+    /**
+     * As {@link #DELTA}, but the directory was empty. {@link #isOf} takes it for that too, by the
+     * beginning of its name, and so do earlier agents.
+     */
+    DELTA_FROM_EMPTY,
     REWIND,
 
     /**

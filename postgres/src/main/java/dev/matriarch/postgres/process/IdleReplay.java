@@ -6,6 +6,7 @@ import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
@@ -33,16 +34,33 @@ public final class IdleReplay {
     return sleep.equals(startup.get().sleep());
   }
 
+  /** The name of the segment that is being replayed; empty between two, or if it is unknown. */
+  public static Optional<String> segment(ProcessId postmaster) {
+    var startup = ServerProcesses.startup(postmaster);
+    try {
+      return startup.isPresent() ? openSegment(startup.get()) : Optional.empty();
+    } catch (IOException | DirectoryIteratorException e) {
+      return Optional.empty();
+    }
+  }
+
   private static boolean mayHaveSegmentOpen(ProcessId process) {
-    try (var open = Files.newDirectoryStream(Path.of("/proc/" + process.pid() + "/fd"))) {
-      for (var descriptor : open) {
-        if (SEGMENT.matcher(Files.readSymbolicLink(descriptor).toString()).matches()) {
-          return true;
-        }
-      }
-      return false;
+    try {
+      return openSegment(process).isPresent();
     } catch (IOException | DirectoryIteratorException e) {
       return true;
+    }
+  }
+
+  private static Optional<String> openSegment(ProcessId process) throws IOException {
+    try (var open = Files.newDirectoryStream(Path.of("/proc/" + process.pid() + "/fd"))) {
+      for (var descriptor : open) {
+        var file = Files.readSymbolicLink(descriptor);
+        if (SEGMENT.matcher(file.toString()).matches()) {
+          return Optional.of(String.valueOf(file.getFileName()));
+        }
+      }
+      return Optional.empty();
     }
   }
 }

@@ -13,6 +13,8 @@ public final class DeltaRules {
     OUTDATED,
     /** An unfinished delta restore. */
     OVERWRITTEN,
+    /** An unfinished restore into an empty directory, which has nothing to keep. */
+    PARTIAL,
     /** Nothing, or what may be the only copy of something, as after a manual promotion. */
     UNKNOWN,
     /** Data of another cluster, or the way back from a restore or an upgrade. */
@@ -22,18 +24,19 @@ public final class DeltaRules {
   private DeltaRules() {}
 
   /**
-   * A plain {@code reinit} always keeps the data, and so is the way around a bad backup.
+   * A plain {@code reinit} always keeps the data.
    *
    * @param wasInVain the last delta restore has finished, but the member has not streamed since
    */
   public static boolean overwrites(
       Decision.Clone clone, BackupSettings settings, Data data, boolean wasInVain) {
+    var isRequested = clone.method() == Decision.Clone.Method.DELTA;
     var isAutomatic = !clone.ofLeader() && !wasInVain;
     return switch (data) {
-      case OUTDATED -> clone.inPlace() || (isAutomatic && settings.overwritesReplicas());
-      case OVERWRITTEN -> clone.inPlace() || isAutomatic;
-      case UNKNOWN -> clone.inPlace();
-      case OTHER -> false;
+      case OUTDATED -> isRequested || (isAutomatic && settings.overwritesReplicas());
+      case OVERWRITTEN -> isRequested || isAutomatic;
+      case UNKNOWN -> isRequested;
+      case PARTIAL, OTHER -> false;
     };
   }
 

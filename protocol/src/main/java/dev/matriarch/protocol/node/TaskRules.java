@@ -23,16 +23,21 @@ final class TaskRules {
         : Optional.empty();
   }
 
+  private static Decision.Clone.Method method(NodeTask task) {
+    return switch (task) {
+      case REBUILD_IN_PLACE -> Decision.Clone.Method.DELTA;
+      case REBUILD_FROM_LEADER -> Decision.Clone.Method.FROM_LEADER;
+      case REBUILD, CONFIGURE, RESTART -> Decision.Clone.Method.CONFIGURED;
+    };
+  }
+
   private static Optional<Decision> rebuild(HaView view, Goal.Source source) {
     return switch (view.instance()) {
       case Instance.Empty _, Instance.Unusable _, Instance.Stopped _ ->
           Optional.of(
               source.ready()
                   ? new Decision.Clone(
-                      source.member(),
-                      true,
-                      view.task().orElseThrow() == NodeTask.REBUILD_IN_PLACE,
-                      REBUILD)
+                      source.member(), true, method(view.task().orElseThrow()), REBUILD)
                   : new Stay(
                       REBUILD + "; waiting for the leader " + source.member() + " to be ready"));
       case Instance.Starting _, Instance.Standby _, Instance.Unresponsive _ ->

@@ -10,11 +10,16 @@ import java.util.Optional;
  * @param maxAge the age at which the last good backup is overdue
  * @param repository present if the agents configure pgBackRest
  * @param overwritesReplicas whether an automatic reinitialization may be a delta restore
+ * @param restoresReplicas whether a backup is restored instead of a clone, where that is possible
  */
 public record BackupSettings(
-    String stanza, Duration maxAge, Optional<Repository> repository, boolean overwritesReplicas) {
+    String stanza,
+    Duration maxAge,
+    Optional<Repository> repository,
+    boolean overwritesReplicas,
+    boolean restoresReplicas) {
   public BackupSettings(String stanza, Duration maxAge, Optional<Repository> repository) {
-    this(stanza, maxAge, repository, false);
+    this(stanza, maxAge, repository, false, false);
   }
 
   /** For a pgBackRest that the operator configures. */

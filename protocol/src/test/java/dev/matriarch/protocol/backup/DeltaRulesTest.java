@@ -25,8 +25,11 @@ class DeltaRulesTest {
       String cause, boolean setting, boolean wasInVain, String expected) {
     var clone =
         new Decision.Clone(
-            new NodeId("a"), !cause.equals("automatic"), cause.equals("delta"), "test");
-    var settings = new BackupSettings("main", Duration.ofDays(1), Optional.empty(), setting);
+            new NodeId("a"),
+            !cause.equals("automatic"),
+            cause.equals("delta") ? Decision.Clone.Method.DELTA : Decision.Clone.Method.CONFIGURED,
+            "test");
+    var settings = new BackupSettings("main", Duration.ofDays(1), Optional.empty(), setting, false);
 
     var overwritten =
         Stream.of(DeltaRules.Data.values())

@@ -62,7 +62,7 @@ class RebuildRulesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"REBUILD", "REBUILD_IN_PLACE"})
+  @EnumSource(names = {"REBUILD", "REBUILD_IN_PLACE", "REBUILD_FROM_LEADER"})
   void aRequestedReinitializationWaitsToo(NodeTask task) {
     request(task);
     assertThat(node.state.work().isIdle()).isTrue();

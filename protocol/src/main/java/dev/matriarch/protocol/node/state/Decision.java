@@ -219,12 +219,21 @@ public sealed interface Decision {
    * Create a standby from a copy of the cluster's data. Existing data is moved aside.
    *
    * @param ofLeader copy the leader itself, even if a standby could serve as the source
-   * @param inPlace an operator has allowed a delta restore, which overwrites the data instead
+   * @param method what an operator has asked for
    */
-  record Clone(NodeId leader, boolean ofLeader, boolean inPlace, String because)
-      implements Decision {
+  record Clone(NodeId leader, boolean ofLeader, Method method, String because) implements Decision {
+    /** Where the data comes from. */
+    public enum Method {
+      /** As the settings say. */
+      CONFIGURED,
+      /** A delta restore, which overwrites the data instead. */
+      DELTA,
+      /** Not from the backup repository. */
+      FROM_LEADER
+    }
+
     public Clone(NodeId leader, boolean ofLeader, String because) {
-      this(leader, ofLeader, false, because);
+      this(leader, ofLeader, Method.CONFIGURED, because);
     }
 
     public Clone(NodeId leader, String because) {

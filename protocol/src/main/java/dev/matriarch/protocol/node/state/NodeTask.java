@@ -8,12 +8,14 @@ public enum NodeTask {
   /** Stop PostgreSQL cleanly; the ordinary rules then start it again. */
   RESTART,
 
-  /** Reinitialize the member: replace its data with a copy of the leader's. */
+  /** Reinitialize the member: replace its data with a backup, or a copy of the leader's. */
   REBUILD,
   /** Reinitialize the member by a delta restore, which overwrites its data. */
-  REBUILD_IN_PLACE;
+  REBUILD_IN_PLACE,
+  /** As {@link #REBUILD}, but never from the backup repository. */
+  REBUILD_FROM_LEADER;
 
   public boolean rebuilds() {
-    return this == REBUILD || this == REBUILD_IN_PLACE;
+    return this == REBUILD || this == REBUILD_IN_PLACE || this == REBUILD_FROM_LEADER;
   }
 }

@@ -94,6 +94,16 @@ def busy:
     disturbed("**number of failovers**"; .failover),
     disturbed("**disturbances that ended a session**"; .session_kept and .haproxy_session_kept | not));
 
+def backup:
+  def value($figure; format): cell(where({kind: "backup", $figure})[0].value | format);
+  def row($text; $own; $bare; format): [$text, value($own; format), value($bare; format)];
+  table(["10 GB of data", "Matriarch", "bare programs"];
+    row("`restore --to` until the copy can be read, beside pgBackRest and a plain recovery"; "restore, s"; "restore, pgBackRest, s"; seconds),
+    row("a new member streams: from the repository, beside `pg_basebackup`"; "new member, s"; "new member, pg_basebackup, s"; seconds),
+    row("read on the primary's host meanwhile"; "new member: read on the primary, MB"; "new member, pg_basebackup: read on the primary, MB"; "\(round) MB"),
+    ["from a promotion until the archive has the last commit before the failover",
+      value("failover: last commit archived after the promotion, s"; seconds), "not measured"]);
+
 def idleCost:
   compared("idle CPU time per member and minute"; "idle CPU per member, s a minute"; seconds),
   compared("the same with HAProxy's health checks"; "CPU per member with HAProxy, s a minute"; seconds),
@@ -114,7 +124,7 @@ def headlines:
 if any(.system != "patroni" and .part != "mode-off" and (.lost // .figures.lost // 0) > 0 or (.figures.doubly_acknowledged // 0) > 0)
 then error("a run lost a row, or had two primaries") else . end
 | {
-  throughput: throughput, recovery: recovery,
+  throughput: throughput, recovery: recovery, backup: backup,
   failover: failover, standby: standby, switchover: switchover, routes: routes, series: series, busy: busy, headlines: headlines,
   cost: table(["", "Matriarch", "Patroni with its etcd member"]; idleCost, compared("`list`"; "list, s"; "\(. * 1000 | round) ms"))
 } as $tables

@@ -1,5 +1,7 @@
 package dev.matriarch.multijvm.bench;
 
+import dev.matriarch.multijvm.bench.backup.BackupBench;
+import dev.matriarch.multijvm.bench.backup.BackupFigures;
 import dev.matriarch.multijvm.bench.busy.BusyBench;
 import dev.matriarch.multijvm.bench.busy.Comparison;
 import dev.matriarch.multijvm.bench.busy.Product;
@@ -15,6 +17,7 @@ import dev.matriarch.multijvm.bench.throughput.ThroughputBench;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.Distribution;
 import dev.matriarch.multijvm.cluster.Mode;
+import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Program;
 import dev.matriarch.multijvm.store.EtcdServers;
 import dev.matriarch.multijvm.store.PatroniMember;
@@ -55,6 +58,7 @@ import picocli.CommandLine.Option;
     })
 final class Benchmark extends Program {
   private static final String ALL = "all";
+  private static final String BACKUP = "backup";
   private static final String BUSY = "busy";
   private static final String CLIENTS = "clients";
   private static final String FOOTPRINT = "footprint";
@@ -65,7 +69,7 @@ final class Benchmark extends Program {
     public Iterator<String> iterator() {
       return Stream.concat(
               Stream.of(Scenario.values()).map(Scenario::option),
-              Stream.of(BUSY, CLIENTS, FOOTPRINT, THROUGHPUT, ALL))
+              Stream.of(BACKUP, BUSY, CLIENTS, FOOTPRINT, THROUGHPUT, ALL))
           .iterator();
     }
   }
@@ -78,8 +82,8 @@ final class Benchmark extends Program {
       completionCandidates = Scenarios.class,
       description =
           "one of, or several with commas: ${COMPLETION-CANDIDATES} (all: every fault; not the"
-              + " soak, idle, agent-restart, the comparisons with Patroni and what is done by"
-              + " hand)")
+              + " soak, idle, agent-restart, backup, the comparisons with Patroni and what is done"
+              + " by hand)")
   private List<String> scenarios = List.of();
 
   @Option(names = "--runs", paramLabel = "N", description = "of each scenario (default: 1)")
@@ -159,6 +163,13 @@ final class Benchmark extends Program {
   private int switchovers = 10;
 
   @Option(
+      names = "--megabytes",
+      paramLabel = "N",
+      description =
+          "backup: the size of the database; the disk needs four times that (default: 10240)")
+  private int megabytes = 10_240;
+
+  @Option(
       names = "--distribution",
       paramLabel = "DIR",
       description =
@@ -182,6 +193,9 @@ final class Benchmark extends Program {
       throw wrong("--set " + problem.get());
     }
     distribution.ifPresent(this::select);
+    if (scenarios.contains(BACKUP)) {
+      return measureBackup() ? 0 : 1;
+    }
     if (scenarios.contains(BUSY)) {
       return measureBusy() ? 0 : 1;
     }
@@ -255,6 +269,21 @@ final class Benchmark extends Program {
       throw wrong("Patroni or etcd is not installed. Install both, or use --systems matriarch.");
     }
     return Machine.here().text() + (withPatroni ? ", Patroni " + PatroniMember.version() : "");
+  }
+
+  private boolean measureBackup() {
+    require("--megabytes", megabytes, 50, 50_000);
+    if (runs != 1) {
+      throw wrong("--scenario backup measures once, without --runs");
+    }
+    var machine = comparison(BACKUP, Set.of(Product.MATRIARCH));
+    var pgBackRest = OsProcess.require(List.of("pgbackrest", "version")).strip();
+    try (var lines = lines()) {
+      var figures = new BackupFigures(new JsonLines(lines));
+      BackupBench.run(megabytes, set, figures);
+      say("%n%s, %s%n%n%s".formatted(machine, pgBackRest, figures.table()));
+      return figures.good();
+    }
   }
 
   private boolean measureClients() {

@@ -23,9 +23,10 @@ final class ArchiveCases {
               Condition.REPOSITORY_FAILING,
               Condition.BACKLOG,
               Condition.RESTORE_BEFORE_RETURN),
+          // An idle cluster waits for the forecast, so the standbys know the backlog exactly.
           failover(
               "full-in-failover",
-              Load.COMMITS,
+              Load.IDLE,
               Condition.REPOSITORY_FULL,
               Condition.RESTORE_BEFORE_RETURN),
           switchover(

@@ -42,6 +42,7 @@ final class ArchiveStaging {
     }
     plan.repositoryFault()
         .ifPresent(it -> {
+          awaitEmptyQueue(cast.primary());
           log.note("the repository becomes " + it.option());
           swept.breakRepository(it);
           writeBacklog(cast, clients);
@@ -52,6 +53,12 @@ final class ArchiveStaging {
       recycle(cast.subject(), segmentAhead(cast.primary(), 1));
       recycle(cast.subject(), segmentAhead(cast.primary(), 2));
     }
+  }
+
+  /** Otherwise the backlog might begin with a segment that the repository has. */
+  private void awaitEmptyQueue(JvmNode primary) {
+    var waiting = "SELECT name FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'";
+    cluster.await("the archiver", TestCluster.TIMEOUT, () -> primary.query(waiting).isEmpty());
   }
 
   private void writeBacklog(Cast cast, Clients clients) {

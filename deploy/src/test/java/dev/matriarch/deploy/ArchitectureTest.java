@@ -201,7 +201,7 @@ class ArchitectureTest {
     // The server of a restore runs beside the data directory.
     onlyCalledBy(
         "(PgStop|DrainingStop|PgStart)\\.<init>",
-        "operation\\..*|postgres\\..*|restore\\.PrivateServer");
+        "operation\\..*|postgres\\..*|replay\\.CopyServer");
     onlyCalledBy("DirectorySwap\\.run", "replacement\\.NewData|upgrade\\.UpgradedDataSwitch");
     onlyCalledBy(
         "NewData\\.beginSwap|UpgradedDataSwitch\\.adopt", "server\\.LocalServer|Supervisor");

@@ -1,14 +1,21 @@
 package dev.matriarch.actors.backup;
 
-import dev.matriarch.protocol.backup.BackupRules;
+import dev.matriarch.postgres.file.SecretFile;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.ControlFile;
+import dev.matriarch.postgres.wal.RestorePointSearch;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.backup.WalArchive;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.timeline.TimelineHistory;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -31,6 +38,14 @@ public final class ListedArchive implements WalArchive {
   /** An archive can have more segments than fit into the heap. */
   private static final int DIRECTORIES_KEPT = 16;
 
+  private static final int DIRECTORY_DIGITS = 16;
+
+  /** Segments are uploaded in parallel, so one can appear this much later than the next. */
+  private static final int UPLOAD_SECONDS = 3;
+
+  /** Less than a command waits for a plan. */
+  private static final Duration SEARCH_TIMEOUT = Duration.ofMinutes(8);
+
   /** Without partial segments, backup labels and unfinished uploads. */
   private static final Pattern SEGMENT = Pattern.compile("([0-9A-F]{24})-[0-9a-f]+(\\.\\w{2,3})?");
 
@@ -41,6 +56,7 @@ public final class ListedArchive implements WalArchive {
   private final PgBackRest pgBackRest;
   private final List<Stanza.Database> databases;
   private final long segmentBytes;
+  private final Runnable beforeListing;
   private final Map<String, NavigableMap<String, File>> directories = new HashMap<>();
   private final Map<Integer, Optional<String>> lastSegments = new HashMap<>();
   private final Map<Integer, Lineage> lineages = new HashMap<>();
@@ -50,6 +66,16 @@ public final class ListedArchive implements WalArchive {
    *     of them
    */
   public ListedArchive(PgBackRest pgBackRest, List<Stanza.Database> databases, long segmentBytes) {
+    this(pgBackRest, databases, segmentBytes, () -> {});
+  }
+
+  /** For a caller whose timeout grows with the size of the archive. */
+  public ListedArchive(
+      PgBackRest pgBackRest,
+      List<Stanza.Database> databases,
+      long segmentBytes,
+      Runnable beforeListing) {
+    this.beforeListing = beforeListing;
     this.pgBackRest = pgBackRest;
     this.databases = List.copyOf(databases);
     this.segmentBytes = segmentBytes;
@@ -96,6 +122,49 @@ public final class ListedArchive implements WalArchive {
                 segmentBytes));
   }
 
+  @Override
+  public Optional<Instant> recordedStart(int timeline) {
+    return StoredConfiguration.of(this, timeline).map(it -> Instant.ofEpochMilli(it.began()));
+  }
+
+  @Override
+  public Optional<Lsn> restorePoint(String name, Stream<String> segments) {
+    var search = new RestorePointSearch(name);
+    var deadline = HostClock.now().plus(SEARCH_TIMEOUT);
+    for (var each = segments.iterator(); each.hasNext(); ) {
+      var segment = each.next();
+      var found = readSegment(segment, search::lastIn);
+      if (found.isPresent()) {
+        return found;
+      }
+      if (HostClock.now().compareTo(deadline) > 0) {
+        throw new PgBackRest.Failure(
+            "could not find restore point \"%s\" within %d minutes; the WAL archived since %s does not have it. Check the name, or choose a time or an LSN."
+                .formatted(name, SEARCH_TIMEOUT.toMinutes(), archivedAt(segment).orElseThrow()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** pgBackRest decompresses a segment only for a data directory that has the same data. */
+  private <T> T readSegment(String segment, PgBackRest.Parser<T> parser) {
+    var local =
+        pgBackRest
+            .member()
+            .flatMap(it -> ControlFile.read(it.dataDir()))
+            .map(ControlData::systemIdentifier);
+    if (!local.equals(Optional.of(databases.getFirst().systemIdentifier()))) {
+      var file = find(segment).orElseThrow();
+      return file.reader().getDecompressed(file.path(), parser);
+    }
+    try (var file = SecretFile.of(pgBackRest.scratch(), "", pgBackRest.user())) {
+      pgBackRest.fetch(segment, file.path());
+      return parser.parse(file.path());
+    } catch (IOException e) {
+      throw new PgBackRest.Failure("could not read WAL segment %s: %s".formatted(segment, e));
+    }
+  }
+
   /** When any server last wrote to the archive, by the repository's clock. */
   public Instant lastWrite() {
     return Stream.concat(names("").stream(), timelines().stream().map(this::lastSegment))
@@ -127,19 +196,46 @@ public final class ListedArchive implements WalArchive {
   private Optional<File> find(String name) {
     var isSegment = name.matches("[0-9A-F]{24}");
     return Optional.ofNullable(
-        files(isSegment ? name.substring(0, BackupRules.DIRECTORY_DIGITS) : "").get(name));
+        files(isSegment ? name.substring(0, DIRECTORY_DIGITS) : "").get(name));
   }
 
   private NavigableMap<String, File> files(String directory) {
     if (directories.size() > DIRECTORIES_KEPT) {
       directories.keySet().removeIf(it -> !it.isEmpty());
     }
-    return directories.computeIfAbsent(directory, this::list);
+    return directories.computeIfAbsent(directory, this::listSettled);
+  }
+
+  private NavigableMap<String, File> listSettled(String directory) {
+    var files = list(directory);
+    for (var i = 0; i < UPLOAD_SECONDS && !directory.isEmpty() && hasRecentGap(files); i++) {
+      try {
+        Thread.sleep(Duration.ofSeconds(1));
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+        throw new PgBackRest.Failure("canceled while the repository was listed");
+      }
+      files = list(directory).headMap(files.lastKey(), true);
+    }
+    return files;
+  }
+
+  private boolean hasRecentGap(NavigableMap<String, File> segments) {
+    var recent = Instant.now().minusSeconds(UPLOAD_SECONDS);
+    return segments.entrySet().stream()
+        .filter(it -> it.getValue().time().isAfter(recent))
+        .anyMatch(it -> {
+          var previous = segments.lowerKey(it.getKey());
+          return previous != null
+              && WalName.start(it.getKey(), segmentBytes) - WalName.start(previous, segmentBytes)
+                  > segmentBytes;
+        });
   }
 
   private NavigableMap<String, File> list(String directory) {
     var files = new TreeMap<String, File>();
     for (var database : databases) {
+      beforeListing.run();
       var reader = new RepositoryReader(pgBackRest, database.repository());
       var path = Path.of("archive", pgBackRest.stanza(), database.archiveId(), directory);
       reader
@@ -154,10 +250,5 @@ public final class ListedArchive implements WalArchive {
           });
     }
     return files;
-  }
-
-  @Override
-  public Optional<Instant> recordedStart(int timeline) {
-    return StoredConfiguration.of(this, timeline).map(it -> Instant.ofEpochMilli(it.began()));
   }
 }

@@ -177,9 +177,18 @@ public record PgBackRest(
 
   /** The output stays in a file of this process, so root never reads what postgres can replace. */
   <T> T parse(Parser<T> parser, String command, String... options) {
+    return parse("", parser, command, List.of(options));
+  }
+
+  /**
+   * Passes the output through another program first.
+   *
+   * @param pipe such as {@code | gzip -d}
+   */
+  <T> T parse(String pipe, Parser<T> parser, String command, List<String> options) {
     try (var output = SecretFile.of(scratch(), "", Optional.empty())) {
       var result =
-          program(shell("\"$@\"", output), command, List.of(options), "error")
+          program(shell("\"$@\"" + pipe, output), command, options, "error")
               .runInto(output.path(), IDLE_TIMEOUT, it -> member.isEmpty() && it.startsWith(" "));
       if (result instanceof PgCommand.Result.Exited(var code, _, var said)
           && said.equals(PgCommand.SILENT)) {

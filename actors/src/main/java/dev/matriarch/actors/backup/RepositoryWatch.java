@@ -165,8 +165,7 @@ final class RepositoryWatch {
                 backup,
                 primary,
                 backlog,
-                new ListedArchive(pgBackRest, List.of(backup.database()), primary.segmentBytes())
-                    ::names);
+                new ListedArchive(pgBackRest, List.of(backup.database()), primary.segmentBytes()));
     return new Repository(
         last.map(Stanza.Backup::summary),
         last.flatMap(hole),

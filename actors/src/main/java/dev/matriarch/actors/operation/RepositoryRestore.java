@@ -16,22 +16,20 @@ import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.process.RestoreTraffic;
 import dev.matriarch.postgres.sql.ReplicationProtocol;
-import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.CloneRules;
 import dev.matriarch.protocol.backup.Lineage;
+import dev.matriarch.protocol.backup.RecoveryRules;
 import dev.matriarch.protocol.backup.RepositorySpeed;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.Rebuilding;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -138,10 +136,10 @@ final class RepositoryRestore {
         new Lineage(
             identifier, tools.binaries().version().major(), wal.timeline(), wal.history(), size);
     listedBy = Optional.of(HostClock.now().plus(RepositorySpeed.PATIENCE));
-    var backup = lastGood(lineage);
+    var backup = choose(lineage, wal.retained().from());
     var start = new Lsn(lineage.number(backup.firstSegment()) * size);
     var directories = destination.plan(backup, start.bytesBehind(leaderEnd()));
-    requireWal(backup, lineage, wal.retained().from());
+
     requireTablespaces(backup, directories);
     listedBy = Optional.empty();
 
@@ -163,36 +161,24 @@ final class RepositoryRestore {
     return new Result.Restored(backup, start, leaderEnd(), size);
   }
 
-  private Stanza.Backup lastGood(Lineage lineage) throws IOException {
+  private Stanza.Backup choose(Lineage lineage, Lsn retained) {
     var stanza = pgBackRest.info();
+    var own = stanza.databases().stream().filter(lineage::matches).toList();
+    var archive =
+        new ListedArchive(
+            pgBackRest,
+            own,
+            lineage.segmentBytes(),
+            () -> listedBy = listedBy.map(PER_LISTING::plus));
     var backup =
-        BackupRules.lastGood(stanza, lineage)
-            .orElseThrow(() ->
-                new StepFailure(
-                    stanza.errors().stream()
-                        .findFirst()
-                        .orElse("the repository has no good backup")));
+        switch (RecoveryRules.forStandby(stanza, archive, lineage, retained)) {
+          case RecoveryRules.Route route -> route.backup();
+          case RecoveryRules.Refused refused ->
+              throw new StepFailure(stanza.errors().stream().findFirst().orElse(refused.reason()));
+        };
     StepFailure.ifAny(
         CloneRules.superseded(backup, host.resources().generation().get()).stream().toList());
     return backup;
-  }
-
-  private void requireWal(Stanza.Backup backup, Lineage lineage, Lsn retained) {
-    var streamed =
-        new ArchiveBacklog(lineage.segment(retained.bytes() / lineage.segmentBytes()), List.of());
-    var archive = new ListedArchive(pgBackRest, List.of(backup.database()), lineage.segmentBytes());
-    var hole =
-        BackupRules.hole(
-            backup,
-            lineage,
-            streamed,
-            directory -> {
-              listedBy = listedBy.map(PER_LISTING::plus);
-              return archive.names(directory);
-            });
-    if (hole.filter(it -> !it.endsWith(".history")).isPresent()) {
-      throw new StepFailure("the archive lacks " + hole.get());
-    }
   }
 
   private void requireTablespaces(Stanza.Backup backup, ReplicaDirectories directories) {

@@ -4,6 +4,9 @@ import dev.matriarch.actors.backup.BackupRestore;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.actors.replay.CopyServer;
+import dev.matriarch.actors.replay.CopySettings;
+import dev.matriarch.actors.replay.Replay;
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.ClusterBootstrap;
 import dev.matriarch.postgres.PostgresHost;
@@ -12,10 +15,16 @@ import dev.matriarch.postgres.data.SingleUser;
 import dev.matriarch.postgres.data.SuperuserReset;
 import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.postgres.file.NewDataDir;
+import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.protocol.backup.RecoveryRequest;
+import dev.matriarch.protocol.backup.RecoveryRules;
+import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -26,6 +35,9 @@ import org.slf4j.LoggerFactory;
 /** Creates the data of a new cluster from a repository, to which it writes nothing. It blocks. */
 public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup source) {
   private static final Logger LOG = LoggerFactory.getLogger(BackupBootstrap.class);
+
+  private static final String REMEDY =
+      "To accept the loss, set bootstrap.from_backup.stop_at_hole to true.";
 
   /** Without its slot name, dropping a subscription leaves the original's slot alone. */
   private static final String DETACH_SUBSCRIPTIONS =
@@ -40,7 +52,7 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
                 .formatted(source.stanza()));
       }
 
-      var plan = plan();
+      var plan = plan(source.request());
       var tools =
           switch (host.resources().tools().find(Optional.of(plan.major()))) {
             case PostgresInstallation.Search.Found(var found) -> found;
@@ -63,8 +75,8 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
     }
   }
 
-  private RecoveryPlan plan() {
-    var plan = RecoveryPlan.read(pgBackRest(), source.request());
+  private RecoveryPlan plan(RecoveryRequest request) {
+    var plan = RecoveryPlan.read(pgBackRest(), request, REMEDY);
     if (source.lastWrite().filter(plan.lastWrite()::isAfter).isPresent()) {
       throw new StepFailure(
           "a cluster wrote to stanza %s at %s, after this member's folder was made. If it is running, this one must not start. Otherwise run `matriarch init --from-backup` again."
@@ -103,49 +115,105 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
         new BackupRestore(
             pgBackRest().with("process-max", Integer.toString(processes)),
             plan.route().backup(),
-            progress(plan));
+            progress("restored {}% of backup " + plan.label()));
     restore.into(data, Map.of());
-    prepare(tools, dynamic);
-    var replay = new ArchiveReplay(tools, data, source, plan.route());
-    var reached = replay.run();
+    var route = plan.route();
+    var reached = replay(plan, route.target(), dynamic);
+    while (reached.drop().isPresent()) {
+      var drop = reached.drop().get();
+      LOG.info("restoring backup {} again, to stop before the DROP at {}", plan.label(), drop);
+      restore.over(data, Map.of());
+      reached = replay(plan, new RestoreTarget.Position(drop), dynamic);
+    }
 
     var server = new SingleUser(tools.binaries(), tools.user(), data, host.agentDir());
-    var drop = replay.replayedDrop(server);
-    if (drop.isPresent()) {
-      LOG.info(
-          "restoring backup {} again, to stop before the DROP at {}", plan.label(), drop.get());
-      restore.over(data, Map.of());
-      prepare(tools, dynamic);
-      reached = replay.runUntil(drop.get());
-    }
     StepFailure.unless(new SuperuserReset(server, host.settings().superuser()).run());
     if (source.isCopy()) {
       StepFailure.unless(server.run(DETACH_SUBSCRIPTIONS));
     } else {
       // The original may have returned during the restore.
-      var _ = plan();
+      var request = source.request();
+      var _ =
+          plan(
+              new RecoveryRequest(
+                  route.target(),
+                  request.timeline(),
+                  request.stopsAtHole(),
+                  request.allowsDamage()));
     }
     var note =
         "Recovered from backup %s of stanza %s: %s"
-            .formatted(plan.label(), source.stanza(), reached);
+            .formatted(plan.label(), source.stanza(), describe(reached, route));
     RecoveryNote.write(data, note);
     LOG.info("{}", note);
     return new Outcome.Done(note);
   }
 
-  private static IntConsumer progress(RecoveryPlan plan) {
+  private Replay.Reached replay(RecoveryPlan plan, RestoreTarget target, DynamicSettings dynamic)
+      throws IOException {
+    var server = new CopyServer(host, host.dataDir(), plan.major(), false);
+    new GenerationFile(host.dataDir()).delete();
+    new RestoredFiles(host.dataDir(), source.isCopy()).detach();
+    StepFailure.unless(new ClusterBootstrap(host).prepareRecovery(server.tools(), dynamic));
+    var settings = new CopySettings(server, dynamic).recovery(source.stanza());
+    server.prepare();
+
+    var route = plan.route();
+    var replay =
+        new Replay(
+            server, pgBackRest(), route.timeline(), target, Optional.of(route.wal()), REMEDY);
+    var progress = progress("replayed {}% of the WAL");
+    try {
+      var reached =
+          replay.run(
+              settings,
+              it -> it.fraction().ifPresent(done -> progress.accept((int) (done * 100))),
+              () -> {});
+      server.release();
+      return reached;
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new StepFailure("canceled while PostgreSQL was recovering the backup");
+    } catch (SQLException e) {
+      throw new StepFailure(StepFailure.reason(e));
+    } finally {
+      stop(server);
+    }
+  }
+
+  /** Also after an interrupt, because the directory is moved next. */
+  private static void stop(CopyServer server) throws IOException {
+    var isInterrupted = Thread.interrupted();
+    try {
+      server.stop(PgStop.Mode.IMMEDIATE);
+    } finally {
+      if (isInterrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private static String describe(Replay.Reached reached, RecoveryRules.Route route) {
+    var wal = route.wal();
+    var lost =
+        wal.stopsAtHole() && !wal.mayContain(route.target())
+            ? wal.hole()
+            : Optional.<String>empty();
+    return reached
+            .lastCommit()
+            .map("last commit at "::concat)
+            .orElse(
+                "no commit after the backup, which ended at "
+                    + Instant.ofEpochSecond(route.backup().summary().finishedAt()))
+        + lost.map("; the WAL from the missing %s on is lost"::formatted).orElse("");
+  }
+
+  private static IntConsumer progress(String message) {
     var logged = new AtomicInteger();
     return percent -> {
       if (logged.getAndSet(percent / 10) != percent / 10) {
-        LOG.info("restored {}% of backup {}", percent, plan.label());
+        LOG.info(message, percent);
       }
     };
-  }
-
-  private void prepare(PostgresInstallation.Tools tools, DynamicSettings dynamic)
-      throws IOException {
-    new GenerationFile(host.dataDir()).delete();
-    new RestoredFiles(host.dataDir(), source.isCopy()).detach();
-    StepFailure.unless(new ClusterBootstrap(host).prepareRecovery(tools, dynamic));
   }
 }

@@ -31,16 +31,17 @@ public record RecoveryPlan(
   /**
    * Blocks while it reads the repository.
    *
+   * @param remedy what the operator does about a hole
    * @throws PgBackRest.Failure also if the request cannot be fulfilled
    */
-  public static RecoveryPlan read(PgBackRest pgBackRest, RecoveryRequest request) {
+  public static RecoveryPlan read(PgBackRest pgBackRest, RecoveryRequest request, String remedy) {
     var stanza = new SelectedRepository(pgBackRest).info();
     var listed = new HashMap<Stanza.Database, ListedArchive>();
     Function<Stanza.Database, ListedArchive> archives =
         it -> listed.computeIfAbsent(it, _ -> archive(pgBackRest, stanza, it));
 
     return switch (RecoveryRules.choose(stanza, archives::apply, request)) {
-      case RecoveryRules.Refused(var reason) -> throw new PgBackRest.Failure(reason);
+      case RecoveryRules.Refused it -> throw new PgBackRest.Failure(it.text(remedy));
       case RecoveryRules.Route route -> {
         var database = route.backup().database();
         var current = stanza.databases().getLast();

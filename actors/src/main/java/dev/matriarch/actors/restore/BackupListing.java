@@ -1,20 +1,15 @@
 package dev.matriarch.actors.restore;
 
-import dev.matriarch.actors.backup.PgBackRest;
-import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.backup.ArchiveCoverage;
 import dev.matriarch.protocol.backup.ArchiveCoverage.Status;
-import dev.matriarch.protocol.backup.BackupRules;
-import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.response.BackupCatalog;
 import dev.matriarch.protocol.restore.RestoreRules;
-import dev.matriarch.protocol.restore.RestoreTestRules;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
 import java.time.Duration;
@@ -54,13 +49,11 @@ public record BackupListing(PostgresHost host, NodeView view) {
 
   /** Blocks while it reads the repository. */
   public String json() throws IOException {
-    StepFailure.ifAny(RestoreRules.unconfigured(view).stream().toList());
-    var pgBackRest = new PgBackRest(host, view.settings().backup().orElseThrow().stanza());
-    var stanza = pgBackRest.info();
-    StepFailure.ifAny(BackupRules.unavailable(stanza).stream().toList());
+    var archive = ClusterArchive.read(host, view);
+    var stanza = archive.stanza();
     var backups = new ArrayList<BackupCatalog.Backup>();
     var ranges = new ArrayList<BackupCatalog.Range>();
-    var coverages = coverages(pgBackRest, stanza);
+    var coverages = coverages(archive);
     coverages.forEach((since, coverage) ->
         coverage
             .spans()
@@ -103,22 +96,11 @@ public record BackupListing(PostgresHost host, NodeView view) {
   }
 
   /** For each generation of the data, by the epoch second from which it served. */
-  private SortedMap<Long, ArchiveCoverage> coverages(PgBackRest pgBackRest, Stanza stanza) {
-    var record = view.record().orElseThrow();
-    var planner = new RestorePlanner(host, view);
-    var databases = planner.databases(stanza);
-    var archived = planner.archived(pgBackRest, stanza);
+  private SortedMap<Long, ArchiveCoverage> coverages(ClusterArchive archive) {
     var coverages = new TreeMap<Long, ArchiveCoverage>();
-    RestoreRules.generations(record)
-        .forEach((since, timelines) -> {
-          var firstUnarchived =
-              RestoreTestRules.firstUnarchived(view).filter(_ -> timelines.isCurrent());
-          databases.stream()
-              .findFirst()
-              .flatMap(it -> planner.lineage(pgBackRest, it, timelines))
-              .ifPresent(it ->
-                  coverages.put(since, new ArchiveCoverage(stanza, it, firstUnarchived, archived)));
-        });
+    RestoreRules.generations(view.record().orElseThrow())
+        .forEach((since, timelines) ->
+            archive.coverage(timelines).ifPresent(it -> coverages.put(since, it)));
     return coverages;
   }
 

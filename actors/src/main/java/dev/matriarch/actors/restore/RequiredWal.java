@@ -2,24 +2,24 @@ package dev.matriarch.actors.restore;
 
 import dev.matriarch.actors.replacement.StepFile;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.protocol.backup.ExpectedWal;
 import dev.matriarch.protocol.restore.RestorePlan;
 import java.io.IOException;
 import java.util.Optional;
 
 /**
- * How far a restore to {@code latest} must get. It is stored apart from the plan, whose format is
+ * The WAL that the replay of a restore must read. It is stored apart from the plan, whose format is
  * released.
  *
  * @param suffix that of the plan
- * @param end the first segment that was not archived when the plan was made
  */
-record RequiredWal(String suffix, String end) {
+record RequiredWal(String suffix, ExpectedWal wal) {
   static StepFile<RequiredWal> file(PostgresHost host) {
     return StepFile.of(host, "restore-wal", RequiredWal.class);
   }
 
-  /** Empty if the restore has a target time, or may stop at a hole. */
-  static Optional<String> endOf(PostgresHost host, RestorePlan plan) throws IOException {
-    return file(host).read().filter(it -> it.suffix.equals(plan.suffix())).map(RequiredWal::end);
+  /** Empty if an agent of 0.5.0 or earlier has begun the restore. */
+  static Optional<ExpectedWal> of(PostgresHost host, RestorePlan plan) throws IOException {
+    return file(host).read().filter(it -> it.suffix.equals(plan.suffix())).map(RequiredWal::wal);
   }
 }

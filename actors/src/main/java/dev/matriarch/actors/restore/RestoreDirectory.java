@@ -6,6 +6,8 @@ import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.DataLayout;
 import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.actors.replay.CopyServer;
+import dev.matriarch.actors.replay.CopySettings;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.DirectorySwap;
 import dev.matriarch.postgres.data.KeptConfiguration;
@@ -13,10 +15,8 @@ import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.file.GenerationFile;
-import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.TimelineNumbers;
 import dev.matriarch.postgres.os.OsUser;
-import dev.matriarch.postgres.process.PgStart;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.restore.RestorePlan;
@@ -24,7 +24,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
@@ -41,23 +40,21 @@ import java.util.function.IntConsumer;
  * and the tablespaces get such a sibling too, and {@link DirectorySwap} gives them their names.
  */
 record RestoreDirectory(PostgresHost host, RestorePlan plan) {
-  private static final String KEPT = ".restored";
   private static final int SOCKET_PATH_MAX = 107;
-
-  /** What a recovery keeps in {@code pg_wal} with the default {@code max_wal_size}. */
-  static final long WAL_BYTES = 1L << 30;
-
-  /** They could name the paths of the running server, so the private server must not read them. */
-  private static final List<String> SETTINGS = List.of("postgresql.conf", "postgresql.auto.conf");
 
   Path path() throws IOException {
     return beside(DirectorySwap.place(host.dataDir()));
   }
 
+  CopyServer server() throws IOException {
+    return new CopyServer(host, path(), plan.major(), plan.isDisposable());
+  }
+
   /** Why a backup of this size cannot be restored here. */
   List<String> problems(long bytes) throws IOException {
     var problems =
-        new ArrayList<String>(plan.onlyTests() ? List.of() : DataLayout.problems(host.dataDir()));
+        new ArrayList<String>(
+            plan.isDisposable() ? List.of() : DataLayout.problems(host.dataDir()));
     all().stream()
         .map(DurableFiles::parentOf)
         .filter(it -> !Files.isDirectory(it) || !Files.isWritable(it))
@@ -84,7 +81,7 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
           .forEach((oid, it) -> needed.put(Path.of(it), manifest.tablespaceBytes(oid)));
     }
     needed.put(path(), bytes - needed.values().stream().mapToLong(it -> it).sum());
-    needed.merge(walDirectory().orElse(path()), WAL_BYTES, Long::sum);
+    needed.merge(walDirectory().orElse(path()), CopySettings.WAL_BYTES, Long::sum);
     return needed;
   }
 
@@ -94,7 +91,7 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
         .during(
             work,
             () -> {
-              new PrivateServer(host, plan).stop(PgStop.Mode.IMMEDIATE);
+              server().stop(PgStop.Mode.IMMEDIATE);
               delete();
             });
   }
@@ -130,15 +127,11 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
       Files.delete(link);
       Files.createSymbolicLink(link, wal.get());
     }
-    for (var name : SETTINGS) {
-      rename(name, name + KEPT);
-    }
-    Files.deleteIfExists(path().resolve(PgStart.STANDBY_SIGNAL));
     new GenerationFile(path()).delete();
     var numbers = new TimelineNumbers(path(), path());
     StepFailure.unless(numbers.reserve(plan.timeline(), plan.newTimeline()));
     numbers.keep();
-    var _ = OwnedFile.replace(path().resolve(PgStart.RECOVERY_SIGNAL), new byte[0], path());
+    server().prepare();
   }
 
   /**
@@ -153,9 +146,6 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
 
   /** Gives the stopped data the configuration files with which this member runs it. */
   void adoptConfiguration() throws IOException {
-    for (var name : SETTINGS) {
-      rename(name + KEPT, name);
-    }
     KeptConfiguration.copy(host.dataDir(), path());
   }
 
@@ -193,12 +183,6 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
         }
       }
       MoveAside.delete(path());
-    }
-  }
-
-  private void rename(String from, String to) throws IOException {
-    if (Files.exists(path().resolve(from), LinkOption.NOFOLLOW_LINKS)) {
-      Files.move(path().resolve(from), path().resolve(to), StandardCopyOption.ATOMIC_MOVE);
     }
   }
 

@@ -86,7 +86,10 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
         // A cutover that failed has left the member's file there, which the next one copies again.
         Files.deleteIfExists(path().resolve("postgresql.auto.conf"));
         var settings = cluster.view().settings();
-        var drop = server().recover(settings, it -> progress.show("replaying WAL segment " + it));
+        var drop =
+            server()
+                .recover(
+                    settings, RequiredWal.of(host, state().plan()), it -> progress.show(it.text()));
         yield drop.isPresent() ? again.apply(drop.get()) : next.apply(server().open(settings));
       }
       case Work.Prepare(var next) -> {

@@ -5,7 +5,9 @@ import dev.matriarch.actors.replacement.StepFile;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.protocol.backup.RecoveryRequest;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.restore.RestorePlan;
 import dev.matriarch.protocol.restore.RestoreTestRules;
 import dev.matriarch.protocol.status.DisplayText;
 import dev.matriarch.protocol.status.NodeView;
@@ -116,11 +118,11 @@ public final class RestoreTests {
   private String check(long id, NodeView view) throws IOException, InterruptedException {
     TestCopy.cleanUp(host);
     var began = HostClock.now();
-    var plan = new RestorePlanner(host, view).planTest();
+    var planned = new RestorePlanner(host, view).plan(RecoveryRequest.LATEST, RestorePlan.TEST);
+    var plan = planned.plan();
     LOG.info("testing the restore of backup {}", plan.backup());
     var lastCommit =
-        new TestCopy(host, plan)
-            .check(view.settings(), RestoreTestRules.firstUnarchived(view), it -> show(id, it));
+        new TestCopy(host, plan).check(view.settings(), planned.wal(), it -> show(id, it));
     return "backup %s was restored and checked on %s in %d s%s"
         .formatted(
             plan.backup(),

@@ -11,11 +11,13 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.process.ControlFile;
+import dev.matriarch.protocol.backup.RecoveryRequest;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.response.RestoreReport;
+import dev.matriarch.protocol.restore.RestorePlan;
 import dev.matriarch.protocol.restore.RestoreRules;
 import dev.matriarch.protocol.restore.RestoreState;
 import dev.matriarch.protocol.restore.RestoreState.Step;
@@ -134,13 +136,14 @@ public final class Restores {
     if (job.filter(it -> it.state().step() != Step.DONE).isPresent()) {
       throw new StepFailure("a restore exists on this member. Confirm or abort it first.");
     }
-    var planned = new RestorePlanner(host, cluster.view()).plan(request);
+    var view = cluster.view();
+    StepFailure.ifAny(RestoreRules.obstacle(view).stream().toList());
+    var recovery =
+        new RecoveryRequest(
+            request.target(), Optional.empty(), request.stopsAtHole(), request.allowsDamage());
+    var planned = new RestorePlanner(host, view).plan(recovery, RestorePlan.RESTORE);
     var plan = planned.plan();
-    if (planned.required().isPresent()) {
-      RequiredWal.file(host).write(planned.required().get());
-    } else {
-      RequiredWal.file(host).delete();
-    }
+    RequiredWal.file(host).write(new RequiredWal(plan.suffix(), planned.wal()));
     var consent = new RestoreState.Consent(request.ignoresUnreachable());
     start(RestoreState.begun(plan, Optional.of(consent).filter(_ -> request.isConfirmed())), true);
   }

@@ -2,13 +2,16 @@ package dev.matriarch.actors.restore;
 
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
+import dev.matriarch.actors.replay.CopyServer;
+import dev.matriarch.actors.replay.CopySettings;
+import dev.matriarch.actors.replay.ReplayLog;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.HostMemory;
 import dev.matriarch.postgres.os.PgCommand;
-import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.protocol.backup.ExpectedWal;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.restore.RestorePlan;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -19,7 +22,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
@@ -29,8 +31,6 @@ record TestCopy(PostgresHost host, RestorePlan plan) {
       "a tablespace was created after the backup began, so the recovery could overwrite files of"
           + " this member. Run `matriarch backup`, and test again.";
 
-  private static final long FREE_MEMORY_MIN_MB = 128;
-  private static final long BUFFERS_MAX_MB = 512;
   private static final Pattern PERCENT = Pattern.compile("\\((\\d+)%\\) computed");
 
   /** A database that an interrupted DROP has left has the limit -2. */
@@ -68,59 +68,39 @@ record TestCopy(PostgresHost host, RestorePlan plan) {
   /**
    * Fails unless the backup is good. In any case {@link #cleanUp} must follow.
    *
-   * @param firstUnarchived the replay must reach this segment
    * @return the time of the last commit, unless none was replayed
    */
-  Optional<String> check(
-      DynamicSettings dynamic, Optional<String> firstUnarchived, Consumer<String> progress)
+  Optional<String> check(DynamicSettings dynamic, ExpectedWal wal, Consumer<String> progress)
       throws IOException, InterruptedException {
     var directory = new RestoreDirectory(host, plan);
-    var server = new PrivateServer(host, plan);
-    var _ = buffers(HostMemory.OWN); // fails before a copy that may take hours
+    var _ =
+        CopySettings.disposableBuffers(HostMemory.OWN); // fails before a copy that may take hours
     file(host).write(plan);
     directory.copy(
         it -> progress.accept("copying backup %s: %d%%".formatted(plan.backup(), it / 5 * 5)));
     directory.forbidNewTablespaces();
-    directory.guard(() -> {
-      server.start(settings(server, dynamic), it -> progress.accept("replaying WAL segment " + it));
-      var control = control(server.tools(), directory.path());
-      server.requireWalUntil(
-          firstUnarchived, "See `matriarch backup --list`, and take a new backup.");
-      checkDatabases(directory.path(), !control.dataChecksums(), progress);
-      server.stop();
-      if (control.dataChecksums()) {
-        directory.unlinkDroppedTablespaces();
-        checkPages(server.tools(), directory.path(), progress);
-      }
-    });
-    return server.lastCommit();
-  }
-
-  private SortedMap<String, String> settings(PrivateServer server, DynamicSettings dynamic) {
-    var settings = server.recovery(dynamic);
-    settings.put("archive_mode", "off");
-    settings.put("autovacuum", "off");
-    settings.put("fsync", "off");
-    settings.put("restart_after_crash", "off");
-    settings.put("shared_buffers", buffers(HostMemory.OWN));
-    return settings;
-  }
-
-  static String buffers(HostMemory memory) {
-    var free = memory.available() >> 20;
-    if (free < FREE_MEMORY_MIN_MB) {
-      throw new StepFailure(
-          "the test needs %d MB of free memory, and this member has %d MB. Use --on with another member."
-              .formatted(FREE_MEMORY_MIN_MB, free));
+    var server = directory.server();
+    var hasChecksums = server.control().dataChecksums();
+    try {
+      directory.guard(() -> {
+        var _ =
+            new PrivateServer(host, plan)
+                .replay(Optional.of(wal))
+                .run(
+                    new CopySettings(server, dynamic).recovery(plan.stanza()),
+                    it -> progress.accept(it.text()),
+                    () -> checkDatabases(directory.path(), !hasChecksums, progress));
+        if (hasChecksums) {
+          directory.unlinkDroppedTablespaces();
+          checkPages(server.tools(), directory.path(), progress);
+        }
+      });
+    } catch (StepFailure e) {
+      throw StepFailure.reason(e).contains("symbolic link \"pg_tblspc/")
+          ? new StepFailure(NEW_TABLESPACE)
+          : e;
     }
-    return Math.min(BUFFERS_MAX_MB, free / 8) + "MB";
-  }
-
-  private static ControlData control(PostgresInstallation.Tools tools, Path directory) {
-    return switch (ControlData.read(tools.binaries(), tools.user(), directory)) {
-      case ControlData.Reading.Read(var control) -> control;
-      case ControlData.Reading.Unreadable(var reason) -> throw new StepFailure(reason);
-    };
+    return ReplayLog.read(server.log()).lastCommit();
   }
 
   private void checkDatabases(Path directory, boolean readsTables, Consumer<String> progress)
@@ -155,7 +135,7 @@ record TestCopy(PostgresHost host, RestorePlan plan) {
 
   private static void checkPages(
       PostgresInstallation.Tools tools, Path directory, Consumer<String> progress) {
-    var argv = new ArrayList<>(PrivateServer.EXPENDABLE);
+    var argv = new ArrayList<>(CopyServer.EXPENDABLE);
     argv.addAll(
         List.of(
             tools.binaries().program("pg_checksums"),

@@ -10,6 +10,7 @@ import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.WalSwitch;
+import dev.matriarch.actors.replay.CopySettings;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestMount;
 import dev.matriarch.postgres.TestPrograms;
@@ -19,6 +20,7 @@ import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
+import dev.matriarch.protocol.backup.ExpectedWal;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.restore.RestorePlan;
@@ -159,7 +161,7 @@ class TrialRestoreTest {
       assertThat(directory.problems(backup.bytes())).isEmpty();
       directory.copy(_ -> {});
       var server = new PrivateServer(host.postgres, plan);
-      requireStopped(directory, () -> server.recover(host.dynamic(), _ -> {}));
+      requireStopped(directory, () -> server.recover(host.dynamic(), Optional.empty(), _ -> {}));
 
       var test = "cd %s && %s".formatted(host.dataDir(), DiskReserve.SHELL_TEST);
       asOwner("sh", "-c", test);
@@ -191,8 +193,9 @@ class TrialRestoreTest {
           .doesNotContain("restore_command", "recovery_target");
       try {
         host.execute("ALTER SYSTEM SET shared_buffers = '1GB'");
-        assertThat(server.recovery(host.dynamic())).containsEntry("shared_buffers", "256MB");
-        assertThat(server.recover(host.dynamic(), _ -> {})).isEmpty();
+        assertThat(new CopySettings(directory.server(), host.dynamic()).recovery("main"))
+            .containsEntry("shared_buffers", "256MB");
+        assertThat(server.recover(host.dynamic(), Optional.empty(), _ -> {})).isEmpty();
         assertThat(server.open(host.dynamic())).isPresent();
         assertThat(folder.resolve("main-archive-get-async.log")).content().contains("found 0000");
         assertThat(directory.path()).isDirectoryNotContaining("glob:**.spool");
@@ -261,8 +264,8 @@ class TrialRestoreTest {
       new RestoreDirectory(host.postgres, plan(backup)).copy(_ -> {});
       var restore = new PrivateServer(host.postgres, plan(backup));
       try {
-        assertThatThrownBy(() -> restore.recover(host.dynamic(), _ -> {}))
-            .hasMessageStartingWith("a tablespace was created during the restore");
+        assertThatThrownBy(() -> restore.recover(host.dynamic(), Optional.empty(), _ -> {}))
+            .hasMessageContaining("a tablespace was created during the restore");
       } finally {
         restore.stop();
       }
@@ -306,10 +309,11 @@ class TrialRestoreTest {
 
     private Optional<String> test(Stanza.Backup backup, Consumer<String> progress)
         throws Exception {
-      var current = host.query("SELECT pg_walfile_name(pg_current_wal_insert_lsn())");
+      var last = host.query("SELECT pg_walfile_name(pg_current_wal_insert_lsn() - (16 << 20))");
+      var wal =
+          new ExpectedWal(backup.firstSegment(), last, last, 16 << 20, 0, Optional.empty(), false);
       try {
-        return new TestCopy(host.postgres, testPlan(backup))
-            .check(host.dynamic(), Optional.of(current), progress);
+        return new TestCopy(host.postgres, testPlan(backup)).check(host.dynamic(), wal, progress);
       } finally {
         TestCopy.cleanUp(host.postgres);
         for (var disk : List.of("data/a", "wal", "space")) {

@@ -84,7 +84,7 @@ record BackupOrigin(
   @Override
   public String summary() {
     var route = plan.route();
-    var reachesEnd = target.isAfter(route.archivedAt());
+    var reachesEnd = !route.wal().mayContain(route.target());
     return """
     %s
       Backup:    %s, PostgreSQL %d, %d MB
@@ -105,8 +105,8 @@ record BackupOrigin(
             route.timeline(),
             reachesEnd
                 ? "the WAL archived at "
-                    + route.archivedAt()
-                    + route.hole().map(", after which %s is missing"::formatted).orElse("")
+                    + route.wal().archivedAt()
+                    + route.wal().hole().map(", after which %s is missing"::formatted).orElse("")
                 : target.text(),
             settings(),
             notes().stream().map("Note: %s\n"::formatted).collect(Collectors.joining()));

@@ -9,6 +9,7 @@ import dev.matriarch.actors.recovery.SelectedRepository;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.protocol.backup.RecoveryRequest;
+import dev.matriarch.protocol.backup.RecoveryRules;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -35,9 +36,10 @@ final class FromBackupOptions {
 
   @Option(
       names = "--to",
-      paramLabel = "TIME",
+      paramLabel = "TARGET",
       description =
-          "With --from-backup: leave out the commits after TIME, such as '2027-03-14 02:00+01'.")
+          "With --from-backup: stop at a time such as '2027-03-14 02:00+01', before an LSN such as"
+              + " 0/3000148, or at the restore point point:NAME.")
   private Optional<String> time = Optional.empty();
 
   @Option(
@@ -113,7 +115,8 @@ final class FromBackupOptions {
 
     var keys = new LinkedHashMap<String, Object>();
     keys.put("backup", Objects.requireNonNull(typed.get("backup")));
-    keys.put("to", request.target().text());
+    // The agent need not search for a restore point again.
+    keys.put("to", plan.route().target().text());
     timeline.ifPresent(it -> keys.put("timeline", it));
     keys.put("stop_at_hole", stopsAtHole);
     if (allowsDamage) {
@@ -171,7 +174,8 @@ final class FromBackupOptions {
         pgBackRest(
             backup.stanza(),
             SelectedRepository.environment(backup.repository().orElseThrow(), secrets));
-    return reading(() -> RecoveryPlan.read(pgBackRest, request));
+    return reading(
+        () -> RecoveryPlan.read(pgBackRest, request, RecoveryRules.Refused.STOP_AT_HOLE));
   }
 
   static PgBackRest pgBackRest(String stanza, Map<String, String> environment) {

@@ -19,11 +19,10 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /**
- * Recovers a backup up to a target, promotes it to a new timeline, and stops it. No client can
- * connect meanwhile: TCP is off, and the socket is in the data directory.
+ * Recovers the data of a custom bootstrap method up to a target, promotes it to a new timeline, and
+ * stops it. No client can connect meanwhile: TCP is off, and the socket is in the data directory.
  *
  * @param recovery the parameters for the WAL source and the target; they are passed only on the
  *     command line
@@ -56,11 +55,7 @@ public record TargetRecovery(
 
   /** An interrupt cancels it. */
   public Outcome run() {
-    return run(Map.of(), _ -> {});
-  }
 
-  /** With further environment variables for the server, and a reader of its log. */
-  public Outcome run(Map<String, String> variables, Consumer<String> log) {
     try {
       OwnedFile.replace(dataDir.resolve(PgStart.RECOVERY_SIGNAL), new byte[0], dataDir);
     } catch (IOException e) {
@@ -69,8 +64,7 @@ public record TargetRecovery(
     var ended = new CompletableFuture<PgCommand.Result>();
     var server =
         BackgroundTask.start(
-            "recovery",
-            () -> ended.complete(new LongProgram("recovery", false).run(command(variables), log)));
+            "recovery", () -> ended.complete(new LongProgram("recovery", false).run(command())));
     try {
       while (!ended.isDone()) {
         if (PidFile.read(dataDir).filter(it -> it.status() == PidFile.Status.READY).isPresent()) {
@@ -90,12 +84,12 @@ public record TargetRecovery(
     }
   }
 
-  private PgCommand command(Map<String, String> variables) {
+  private PgCommand command() {
     var argv = new ArrayList<>(List.of(binaries.program("postgres"), "-D", dataDir.toString()));
     recovery.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
     ALONE.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
     var environment = new TreeMap<>(user.environment());
-    environment.putAll(variables);
+
     environment.putAll(RunningPostmaster.ignoringStaleFile(dataDir));
     return new PgCommand(user.switchTo(), argv, environment);
   }

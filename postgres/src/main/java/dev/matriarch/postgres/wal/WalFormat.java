@@ -48,13 +48,22 @@ record WalFormat(short magic, long systemIdentifier, int segmentBytes, int pageB
     try (var file = Files.newInputStream(segment)) {
       file.readNBytes(bytes, 0, SEGMENT_HEADER);
     }
-    var system = Long.parseUnsignedLong(control.systemIdentifier());
+    return of(header)
+        .filter(it -> it.systemIdentifier == Long.parseUnsignedLong(control.systemIdentifier()))
+        .map(it ->
+            new WalFormat(it.magic, it.systemIdentifier, control.walSegmentBytes(), it.pageBytes));
+  }
+
+  /** Empty unless these bytes can be the header of a segment. */
+  static Optional<WalFormat> of(ByteBuffer header) {
     var page = header.getInt(PAGE_BYTES_AT);
-    return header.getLong(SYSTEM_AT) == system
-            && Integer.bitCount(page) == 1
-            && page >= PAGE_BYTES_MIN
-            && page <= PAGE_BYTES_MAX
-        ? Optional.of(new WalFormat(header.getShort(0), system, control.walSegmentBytes(), page))
+    return Integer.bitCount(page) == 1 && page >= PAGE_BYTES_MIN && page <= PAGE_BYTES_MAX
+        ? Optional.of(
+            new WalFormat(
+                header.getShort(0),
+                header.getLong(SYSTEM_AT),
+                header.getInt(SEGMENT_BYTES_AT),
+                page))
         : Optional.empty();
   }
 

@@ -4,15 +4,22 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Finds which backups of one timeline history can be recovered, and how far. It reads only file
- * names.
+ * How far the archive continues the backups of one timeline history. PostgreSQL takes a missing
+ * segment for the end of the WAL, so only this tells a hole from the end. It reads only file names.
+ *
+ * @param lastTimeline of the data; later than that of {@code data} if a history file is missing
+ * @param firstUnarchived the primary's, if known, from before the archive is listed
  */
-public final class ArchiveCoverage {
+public record ArchiveCoverage(
+    Stanza stanza,
+    WalArchive archive,
+    Lineage data,
+    int lastTimeline,
+    Optional<String> firstUnarchived) {
+
   /** What a backup is worth, best first. */
   public enum Status {
     GOOD,
@@ -23,92 +30,126 @@ public final class ArchiveCoverage {
   }
 
   /**
-   * Unbroken WAL, from the oldest backup that it continues.
+   * Unbroken WAL, from the start of a backup to beyond its end.
    *
    * @param end the number of the first segment that is not archived
    * @param hole the name of that segment, if later WAL exists
    */
   public record Span(Stanza.Backup backup, long end, Optional<String> hole) {}
 
-  private final Lineage data;
-  private final Function<String, Set<String>> archived;
-  private final List<Span> spans = new ArrayList<>();
-  private String listed = "";
-  private Set<String> files = Set.of();
-
-  /**
-   * @param firstUnarchived the primary's, from before the archive is listed
-   * @param archived the WAL file names in a directory of the archive
-   */
-  public ArchiveCoverage(
-      Stanza stanza,
-      Lineage data,
-      Optional<String> firstUnarchived,
-      Function<String, Set<String>> archived) {
-    this.data = data;
-    this.archived = archived;
-    var backups =
-        stanza.backups().stream()
-            .filter(it -> defect(it).isEmpty())
-            .sorted(Comparator.comparing(Stanza.Backup::firstSegment))
-            .toList();
-    var end = 0L;
-    for (var backup : backups) {
-      if (data.number(backup.firstSegment()) < end) {
-        continue;
-      }
-      end = data.number(backup.firstSegment());
-      while (isArchived(data.segment(end))) {
-        end++;
-      }
-      var missing = data.segment(end);
-      var isHole =
-          backups.getLast().lastSegment().compareTo(missing) >= 0
-              || firstUnarchived
-                  .map(it -> data.number(it) > data.number(missing))
-                  .orElseGet(() -> files.stream().anyMatch(it -> it.compareTo(missing) > 0));
-      if (end > data.number(backup.lastSegment())) {
-        spans.add(new Span(backup, end, Optional.of(missing).filter(_ -> isHole)));
-      }
+  /** Empty if the backup's own WAL is incomplete. */
+  public Optional<Span> span(Stanza.Backup backup) {
+    var end = firstMissing(backup);
+    if (end <= data.number(backup.lastSegment())) {
+      return Optional.empty();
     }
+    var isHole = isPassedByPrimary(end) || end < knownEnd();
+    return Optional.of(
+        new Span(backup, end, isHole ? Optional.of(data.segment(end)) : Optional.empty()));
   }
 
-  /** Oldest first. */
+  /** A segment after the start of the backup that is neither archived nor waiting for that. */
+  public Optional<String> lostSegment(Stanza.Backup backup) {
+    var missing = firstMissing(backup);
+    return isPassedByPrimary(missing) ? Optional.of(data.segment(missing)) : Optional.empty();
+  }
+
+  /** Each from the oldest backup that it continues, oldest first. */
   public List<Span> spans() {
-    return List.copyOf(spans);
+    var spans = new ArrayList<Span>();
+    for (var backup : goodBackups()) {
+      if (spans.isEmpty() || data.number(backup.firstSegment()) >= spans.getLast().end()) {
+        span(backup).ifPresent(spans::add);
+      }
+    }
+    return spans;
   }
 
   public Status status(Stanza.Backup backup) {
-    var hasWal =
-        spans.stream()
-            .anyMatch(it ->
-                it.backup().firstSegment().compareTo(backup.firstSegment()) <= 0
-                    && data.number(backup.lastSegment()) < it.end());
-    return defect(backup).orElse(hasWal ? Status.GOOD : Status.WAL_MISSING);
-  }
-
-  /** The names of a span's segments, newest first. */
-  public Stream<String> segments(Span span) {
-    var first = data.number(span.backup().lastSegment());
-    return Stream.iterate(span.end() - 1, it -> it >= first, it -> it - 1).map(data::segment);
-  }
-
-  private Optional<Status> defect(Stanza.Backup backup) {
     if (!data.matches(backup.database())) {
-      return Optional.of(Status.OTHER_DATA);
+      return Status.OTHER_DATA;
     }
     if (!data.contains(backup.lastSegment())) {
-      return Optional.of(Status.ABANDONED_TIMELINE);
+      return Status.ABANDONED_TIMELINE;
     }
-    return Optional.of(Status.CHECKSUM_ERRORS).filter(_ -> backup.hasErrors());
+    if (backup.hasErrors()) {
+      return Status.CHECKSUM_ERRORS;
+    }
+    var own =
+        newestFirst(data.number(backup.firstSegment()), data.number(backup.lastSegment()) + 1);
+    return own.allMatch(this::isArchived) ? Status.GOOD : Status.WAL_MISSING;
+  }
+
+  /** The segments of a span from the end of its backup on, newest first. */
+  public Stream<String> segments(Span span) {
+    return newestFirst(data.number(span.backup().lastSegment()), span.end());
+  }
+
+  /** The archived segments after the oldest good backup, newest first. It skips holes. */
+  public Stream<String> segments() {
+    var backups = goodBackups();
+    if (backups.isEmpty()) {
+      return Stream.empty();
+    }
+    var end =
+        Math.max(Math.max(knownEnd(), forkSegment()), firstUnarchived.map(data::number).orElse(0L));
+    return newestFirst(data.number(backups.getFirst().lastSegment()) + 1, end)
+        .filter(this::isArchived);
+  }
+
+  /** Oldest first, by WAL position, because the clocks of the members can differ. */
+  List<Stanza.Backup> goodBackups() {
+    return stanza.backups().stream()
+        .filter(it -> BackupRules.isGood(it, data))
+        .sorted(
+            Comparator.comparing(Stanza.Backup::lastSegment)
+                .thenComparingLong(it -> it.summary().finishedAt()))
+        .toList();
+  }
+
+  /** For an operator who accepts damaged pages. */
+  ArchiveCoverage allowingDamage() {
+    return new ArchiveCoverage(
+        stanza.allowingDamage(), archive, data, lastTimeline, firstUnarchived);
+  }
+
+  private long firstMissing(Stanza.Backup backup) {
+    var number = data.number(backup.firstSegment());
+    while (isArchived(data.segment(number))) {
+      number++;
+    }
+    return number;
+  }
+
+  /** The archiver finishes an abandoned branch before it begins the next timeline. */
+  private boolean isPassedByPrimary(long number) {
+    return firstUnarchived
+        .filter(it -> number < data.number(it) && data.segment(number).compareTo(it) < 0)
+        .isPresent();
+  }
+
+  /** The number after the last segment that the repository shows to have been written. */
+  private long knownEnd() {
+    var lastSegments =
+        Stream.concat(
+            archive.timelines().subSet(data.timeline(), true, lastTimeline, true).stream()
+                .map(archive::lastSegment),
+            goodBackups().stream().map(Stanza.Backup::lastSegment));
+    // A new primary archives its history file first, and then what its predecessor has left.
+    var fork = firstUnarchived.isPresent() ? 0 : forkSegment();
+    return lastSegments.mapToLong(it -> data.number(it) + 1).reduce(fork, Math::max);
+  }
+
+  private long forkSegment() {
+    var ancestors = data.history().ancestors();
+    return ancestors.isEmpty() ? 0 : ancestors.getLast().forkLsn().bytes() / data.segmentBytes();
+  }
+
+  private Stream<String> newestFirst(long first, long end) {
+    return Stream.iterate(end - 1, it -> it >= first, it -> it - 1).map(data::segment);
   }
 
   private boolean isArchived(String segment) {
-    var directory = segment.substring(0, BackupRules.DIRECTORY_DIGITS);
-    if (!directory.equals(listed)) {
-      listed = directory;
-      files = archived.apply(directory);
-    }
-    return files.contains(segment);
+    return archive.archivedAt(segment).isPresent();
   }
 }

@@ -1,22 +1,16 @@
 package dev.matriarch.protocol.backup;
 
 import dev.matriarch.protocol.model.WalName;
-import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /** Decides whether a stanza could restore the primary's present state. */
 public final class BackupRules {
-  /** pgBackRest stores a segment in a directory named after its first digits. */
-  public static final int DIRECTORY_DIGITS = 16;
-
   private BackupRules() {}
 
   /**
@@ -47,28 +41,6 @@ public final class BackupRules {
         && primary.contains(backup.lastSegment());
   }
 
-  /** Why no backup can be restored to the target, and what to do. */
-  public static String noneReaches(Stanza stanza, RestoreTarget target) {
-    var refusal =
-        "stanza %s has no good backup from which a recovery reaches %s."
-            .formatted(stanza.name(), target.text());
-    var damaged =
-        stanza.backups().stream()
-            .filter(it -> it.hasErrors() && it.isCompleteAt(target))
-            .map(it -> it.summary().label())
-            .max(Comparator.naturalOrder());
-    if (damaged.isPresent()) {
-      return "%s Backup %s has pages with invalid checksums; `pgbackrest --stanza=%s --set=%2$s info` lists the files. To restore it with that damage, add --allow-damaged."
-          .formatted(refusal, damaged.get(), stanza.name());
-    }
-    return refusal
-        + stanza.backups().stream()
-            .map(it -> Instant.ofEpochSecond(it.summary().finishedAt()))
-            .min(Comparator.naturalOrder())
-            .map(" The oldest backup ended at %s."::formatted)
-            .orElse(" It has no backups.");
-  }
-
   /** The repositories of this data other than the one that has {@code newest}. */
   public static List<BackupReport.Other> others(
       Stanza stanza,
@@ -92,45 +64,23 @@ public final class BackupRules {
    * waiting to be archived.
    *
    * @param backlog of the primary, from before the archive is listed
-   * @param archived the WAL file names in a directory of the archive; "" has the history files
    */
   public static Optional<String> hole(
-      Stanza.Backup backup,
-      Lineage primary,
-      ArchiveBacklog backlog,
-      Function<String, Set<String>> archived) {
-    var listed = "";
-    var files = Set.<String>of();
-    var end = primary.number(backlog.firstSegment());
-    for (var number = primary.number(backup.firstSegment()); number < end; number++) {
-      var segment = primary.segment(number);
-      if (segment.compareTo(backlog.firstSegment()) >= 0) {
-        break; // the archiver is still at an earlier timeline
-      }
-      if (!segment.substring(0, DIRECTORY_DIGITS).equals(listed)) {
-        listed = segment.substring(0, DIRECTORY_DIGITS);
-        files = archived.apply(listed);
-      }
-      if (!files.contains(segment)) {
-        return Optional.of(segment);
-      }
-    }
-    return missingHistory(backup, primary, backlog, archived);
+      Stanza.Backup backup, Lineage primary, ArchiveBacklog backlog, WalArchive archive) {
+    var alone = new Stanza("", List.of(backup.database()), List.of(backup), List.of());
+    return new ArchiveCoverage(
+            alone, archive, primary, primary.timeline(), Optional.of(backlog.firstSegment()))
+        .lostSegment(backup)
+        .or(() -> missingHistory(backup, primary, backlog, archive));
   }
 
   /** Skipped numbers count too: the search for the latest timeline stops at a missing file. */
   private static Optional<String> missingHistory(
-      Stanza.Backup backup,
-      Lineage primary,
-      ArchiveBacklog backlog,
-      Function<String, Set<String>> archived) {
-    var needed =
-        IntStream.rangeClosed(WalName.timeline(backup.lastSegment()) + 1, primary.timeline())
-            .mapToObj(WalName::history)
-            .filter(it -> !backlog.historyFiles().contains(it))
-            .toList();
-    var files = needed.isEmpty() ? Set.<String>of() : archived.apply("");
-    return needed.stream().filter(it -> !files.contains(it)).findFirst();
+      Stanza.Backup backup, Lineage primary, ArchiveBacklog backlog, WalArchive archive) {
+    return IntStream.rangeClosed(WalName.timeline(backup.lastSegment()) + 1, primary.timeline())
+        .mapToObj(WalName::history)
+        .filter(it -> !backlog.historyFiles().contains(it) && archive.archivedAt(it).isEmpty())
+        .findFirst();
   }
 
   /** Why no backup can be taken, other than a {@link StanzaMismatch}. */

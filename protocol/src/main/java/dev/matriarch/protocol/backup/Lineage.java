@@ -29,7 +29,7 @@ public record Lineage(
     return segment(number(segment)).equals(segment);
   }
 
-  boolean matches(Stanza.Database database) {
+  public boolean matches(Stanza.Database database) {
     return database.systemIdentifier().equals(systemIdentifier)
         && database.major().equals(Integer.toString(major));
   }

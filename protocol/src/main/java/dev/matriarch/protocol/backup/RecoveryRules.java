@@ -1,14 +1,18 @@
 package dev.matriarch.protocol.backup;
 
-import dev.matriarch.protocol.model.WalName;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Chooses the backup and the timeline when the cluster's record, with its history, is lost. */
-public record RecoveryRules(Stanza stanza, WalArchive archive, RecoveryRequest request) {
+/** Plans every recovery from the repository: the backup, the timeline, and the WAL to expect. */
+public final class RecoveryRules {
+  /** How far the repository's clock may lag, if a primary has just archived its WAL. */
+  private static final Duration SKEW = Duration.ofMinutes(1);
 
   /** The result of the choice. */
   public sealed interface Choice {}
@@ -16,23 +20,33 @@ public record RecoveryRules(Stanza stanza, WalArchive archive, RecoveryRequest r
   /**
    * What to restore and replay.
    *
-   * @param lastSegment the last one that a recovery can read
-   * @param archivedAt when that segment was archived
-   * @param hole the segment after it, if the archive has later ones
+   * @param target the requested one, or the position of the requested restore point
    */
-  public record Route(
-      Stanza.Backup backup,
-      int timeline,
-      String lastSegment,
-      Instant archivedAt,
-      Optional<String> hole)
+  public record Route(Stanza.Backup backup, int timeline, RestoreTarget target, ExpectedWal wal)
       implements Choice {}
 
-  /** The reason says what to do. */
-  public record Refused(String reason) implements Choice {}
+  /**
+   * Why a target is not reached.
+   *
+   * @param isHole the operator can accept that. Otherwise the reason says what to do
+   */
+  public record Refused(String reason, boolean isHole) implements Choice {
+    public static final String STOP_AT_HOLE = "To accept the loss, add --stop-at-hole.";
+
+    public Refused(String reason) {
+      this(reason, false);
+    }
+
+    /** With what the operator of this command does about a hole. */
+    public String text(String remedy) {
+      return isHole ? reason + " " + remedy : reason;
+    }
+  }
+
+  private RecoveryRules() {}
 
   /**
-   * Chooses for a stanza in one repository.
+   * Chooses without the cluster's record, for a stanza in one repository.
    *
    * @param stanza with the databases from before each major upgrade too, oldest first
    */
@@ -44,17 +58,13 @@ public record RecoveryRules(Stanza stanza, WalArchive archive, RecoveryRequest r
                 .filter(it -> !it.hasErrors() && it.isCompleteAt(request.target()))
                 .toList();
     if (usable.isEmpty()) {
-      return new Refused(BackupRules.noneReaches(stanza, request.target()));
+      return noBackup(stanza, stanza.databases(), request.target());
     }
 
     var database = usable.getLast().database();
     var backups = usable.stream().filter(it -> it.database().equals(database)).toList();
-    var choice =
-        new RecoveryRules(
-                new Stanza(stanza.name(), List.of(database), backups, List.of()),
-                archives.apply(database),
-                request)
-            .choose();
+    var own = new Stanza(stanza.name(), List.of(database), backups, List.of());
+    var choice = new TimelineChoice(own, archives.apply(database), request).choose();
 
     var current = stanza.databases().getLast();
     return choice instanceof Route route
@@ -62,123 +72,127 @@ public record RecoveryRules(Stanza stanza, WalArchive archive, RecoveryRequest r
             && !database.equals(current)
         ? new Refused(
             "stanza %s was upgraded to other data (PostgreSQL %s), of which it has no good backup. To recover the data from before that, add: --to %s"
-                .formatted(stanza.name(), current.major(), route.archivedAt()))
+                .formatted(stanza.name(), current.major(), route.wal().archivedAt()))
         : choice;
   }
 
-  private Choice choose() {
-    var timelines = archive.timelines();
-    if (request.timeline().isPresent()) {
-      return timelines.contains(request.timeline().get())
-          ? follow(request.timeline().get())
-          : new Refused(
-              "the archive has no WAL of timeline %d. Its timelines are %s."
-                  .formatted(request.timeline().get(), timelines));
+  /**
+   * Chooses on a known timeline history: the newest backup that has its WAL, and precedes the
+   * target.
+   */
+  public static Choice choose(ArchiveCoverage history, RecoveryRequest request) {
+    var coverage = request.allowsDamage() ? history.allowingDamage() : history;
+    var target = request.target();
+    if (target instanceof RestoreTarget.Point(var name) && !coverage.goodBackups().isEmpty()) {
+      var point = coverage.archive().restorePoint(name, coverage.segments());
+      if (point.isEmpty()) {
+        return new Refused(
+            "the WAL archive has no restore point \"%s\" after the oldest good backup, on the history of timeline %d. Check the name, or choose a time."
+                .formatted(name, coverage.data().timeline()));
+      }
+      target = new RestoreTarget.Position(point.get());
     }
 
-    var served = timelines.reversed().stream().filter(this::hadServed).findFirst();
-    if (served.isEmpty()) {
-      return new Refused(
-          "the archive has none of the WAL that the backups need. Check that the repository is"
-              + " complete.");
-    }
-
-    int chosen = served.get();
-    var unexplained = Optional.<Integer>empty();
-    for (var next : timelines.tailSet(chosen, false)) {
-      if (continues(next, chosen)) {
-        chosen = next;
-        unexplained = Optional.empty();
-      } else if (mayHaveServed(next)) {
-        unexplained = Optional.of(next);
+    var withoutWal = Optional.<Stanza.Backup>empty();
+    for (var backup : coverage.goodBackups().reversed()) {
+      if (precedes(backup, target, coverage.data())) {
+        var span = coverage.span(backup);
+        if (span.isPresent()) {
+          return checked(coverage, span.get(), target, request.stopsAtHole());
+        }
+        withoutWal = withoutWal.or(() -> Optional.of(backup));
       }
     }
-
-    return unexplained.isEmpty()
-        ? follow(chosen)
-        : new Refused(
-            "could not tell which timeline has the cluster's data: %s, or %s, which does not continue it. A restore or failover may have begun the latter, or a copy that wrote to this archive. Choose one with --timeline."
-                .formatted(described(chosen), described(unexplained.get())));
-  }
-
-  /** Whether the cluster is known to have been on this timeline before the target. */
-  private boolean hadServed(int timeline) {
-    return stanza.backups().stream().anyMatch(it -> WalName.timeline(it.lastSegment()) == timeline)
-        || archive.recordedStart(timeline).filter(request.target()::isAfter).isPresent();
-  }
-
-  private boolean mayHaveServed(int timeline) {
-    return archive
-        .recordedStart(timeline)
-        .or(() -> archive.archivedAt(WalName.history(timeline)))
-        .map(request.target()::isAfter)
-        .orElse(true);
+    var stanza = coverage.stanza();
+    if (withoutWal.isPresent()) {
+      return new Refused(
+          "backup %s cannot be restored: files are missing from the WAL archive of stanza %s. Check that the repository is complete."
+              .formatted(withoutWal.get().summary().label(), stanza.name()));
+    }
+    return noBackup(
+        stanza, stanza.databases().stream().filter(coverage.data()::matches).toList(), target);
   }
 
   /**
-   * As after a failover: following {@code next} loses nothing that is archived of {@code parent}.
+   * Chooses for a standby, which needs the archive only up to the WAL that the leader still has.
+   *
+   * @param streamedFrom the start of that WAL
    */
-  private boolean continues(int next, int parent) {
-    var lineage = archive.lineage(next);
-    var end = lineage.number(archive.lastSegment(parent)) * lineage.segmentBytes();
-    return lineage.history().forkOf(parent).isPresent()
-        && lineage.history().ancestors().stream()
-            .filter(it -> it.timeline() >= parent)
-            .allMatch(it ->
-                it.forkLsn().bytes() >= end
-                    && !it.reason().matches("(before|after|at|reached) .*"));
-  }
-
-  private String described(int timeline) {
-    return "%d (last archived at %s)"
-        .formatted(timeline, archive.archivedAt(archive.lastSegment(timeline)).orElseThrow());
-  }
-
-  private Choice follow(int timeline) {
-    var lineage = archive.lineage(timeline);
-    var last = lineage.number(archive.lastSegment(timeline));
-    var newestFirst =
-        stanza.backups().reversed().stream()
-            .filter(it -> lineage.contains(it.lastSegment()))
-            .toList();
-
-    for (var backup : newestFirst) {
-      var next = lineage.number(backup.firstSegment());
-      while (next <= last && archive.archivedAt(lineage.segment(next)).isPresent()) {
-        next++;
-      }
-      if (next > lineage.number(backup.lastSegment())) {
-        var reached = lineage.segment(next - 1);
-        return checked(
-            new Route(
-                backup,
-                timeline,
-                reached,
-                archive.archivedAt(reached).orElseThrow(),
-                next <= last ? Optional.of(lineage.segment(next)) : Optional.empty()));
-      }
+  public static Choice forStandby(
+      Stanza stanza, WalArchive archive, Lineage leader, Lsn streamedFrom) {
+    var streamed = Optional.of(leader.segment(streamedFrom.bytes() / leader.segmentBytes()));
+    var coverage = new ArchiveCoverage(stanza, archive, leader, leader.timeline(), streamed);
+    var choice =
+        choose(
+            coverage,
+            new RecoveryRequest(new RestoreTarget.Latest(), Optional.empty(), true, false));
+    if (!(choice instanceof Route route)) {
+      return new Refused("the repository has no good backup");
     }
+    var lost = coverage.lostSegment(route.backup());
+    return lost.isPresent() ? new Refused("the archive lacks " + lost.get(), true) : route;
+  }
 
+  /**
+   * Why no backup precedes the target, and what to do.
+   *
+   * @param own the databases of the stanza that have the cluster's data
+   */
+  public static Refused noBackup(Stanza stanza, List<Stanza.Database> own, RestoreTarget target) {
+    var refusal =
+        "stanza %s has no good backup from which a recovery reaches %s."
+            .formatted(stanza.name(), target.text());
+    var backups = stanza.backups().stream().filter(it -> own.contains(it.database())).toList();
+    var damaged =
+        backups.stream()
+            .filter(it -> it.hasErrors() && it.isCompleteAt(target))
+            .map(it -> it.summary().label())
+            .max(Comparator.naturalOrder());
+    if (damaged.isPresent()) {
+      return new Refused(
+          "%s Backup %s has pages with invalid checksums; `pgbackrest --stanza=%s --set=%2$s info` lists the files. To restore it with that damage, add --allow-damaged."
+              .formatted(refusal, damaged.get(), stanza.name()));
+    }
+    var former =
+        stanza.backups().stream()
+            .filter(it -> !backups.contains(it) && !it.hasErrors() && it.isCompleteAt(target))
+            .reduce((_, last) -> last);
+    if (former.isPresent() && target instanceof RestoreTarget.At) {
+      return new Refused(
+          "backup %s precedes %s, but has former data of the stanza (PostgreSQL %s), as from before a major upgrade. It cannot replace this cluster's data. Recover it as a new cluster: matriarch init --from-backup --to '%2$s'"
+              .formatted(
+                  former.get().summary().label(), target.text(), former.get().database().major()));
+    }
     return new Refused(
-        "stanza %s has no good backup from which timeline %d reaches %s, or files are missing from its archive. Choose another time, or one of %s with --timeline."
-            .formatted(stanza.name(), timeline, request.target().text(), archive.timelines()));
+        refusal
+            + backups.stream()
+                .map(it -> Instant.ofEpochSecond(it.summary().finishedAt()))
+                .min(Comparator.naturalOrder())
+                .map(" The oldest backup ended at %s."::formatted)
+                .orElse(" It has no backups of this data."));
   }
 
-  private Choice checked(Route route) {
-    if (!request.target().isAfter(route.archivedAt().plusSeconds(1))) {
-      return route;
-    }
-    if (route.hole().isPresent()) {
-      return request.stopsAtHole()
-          ? route
-          : new Refused(
-              "the WAL archive has a hole: %s is missing, so commits after about %s cannot be recovered. To accept their loss, add --stop-at-hole."
-                  .formatted(route.hole().get(), route.archivedAt()));
-    }
-    return request.target() instanceof RestoreTarget.Latest
-        ? route
-        : new Refused(
-            "the WAL of timeline %d ends at %s, before %s. Choose an earlier time, or omit --to for the latest data."
-                .formatted(route.timeline(), route.archivedAt(), request.target().text()));
+  /** A backup ends with a segment switch, so no commit follows it in its last segment. */
+  private static boolean precedes(Stanza.Backup backup, RestoreTarget target, Lineage data) {
+    return target instanceof RestoreTarget.Position(var lsn)
+        ? data.number(backup.lastSegment()) < Long.divideUnsigned(lsn.bytes(), data.segmentBytes())
+        : backup.isCompleteAt(target);
+  }
+
+  private static Choice checked(
+      ArchiveCoverage coverage,
+      ArchiveCoverage.Span span,
+      RestoreTarget target,
+      boolean stopsAtHole) {
+    var wal = ExpectedWal.of(coverage, span, target, stopsAtHole);
+    var route = new Route(span.backup(), coverage.data().timeline(), target, wal);
+    var mayBeSkewed =
+        target instanceof RestoreTarget.At
+            && coverage.firstUnarchived().isPresent()
+            && span.hole().isEmpty()
+            && !target.isAfter(wal.archivedAt().plus(SKEW));
+    var refusal =
+        wal.mayContain(target) || mayBeSkewed ? Optional.<Refused>empty() : wal.atEnd(target);
+    return refusal.isPresent() ? refusal.get() : route;
   }
 }

@@ -1,10 +1,12 @@
 package dev.matriarch.protocol.backup;
 
+import dev.matriarch.protocol.model.Lsn;
 import java.time.Instant;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.stream.Stream;
 
-/** The archive of one {@link Stanza.Database}, as far as it is known without the cluster. */
+/** The WAL archive of one {@link Stanza.Database}. */
 public interface WalArchive {
 
   /** The timelines that have segments. */
@@ -21,4 +23,11 @@ public interface WalArchive {
 
   /** When the timeline began, if the cluster's leader has recorded that. */
   Optional<Instant> recordedStart(int timeline);
+
+  /**
+   * Where the last restore point of this name begins. This reads the segments.
+   *
+   * @param segments archived ones, newest first
+   */
+  Optional<Lsn> restorePoint(String name, Stream<String> segments);
 }

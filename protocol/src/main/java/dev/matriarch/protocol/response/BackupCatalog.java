@@ -14,7 +14,7 @@ public record BackupCatalog(
       Optional<Integer> timeline,
       Optional<Long> bytes,
       String status) {
-    /** For a backup of other data, which is not examined. */
+    /** For a backup of a stopped server, which is not examined. */
     public static Backup withoutDetails(String label, String status) {
       return new Backup(
           label,

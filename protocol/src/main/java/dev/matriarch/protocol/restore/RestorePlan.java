@@ -2,6 +2,7 @@ package dev.matriarch.protocol.restore;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.operator.request.RestoreTarget;
 import java.util.Map;
 import java.util.Optional;
 
@@ -15,7 +16,8 @@ import java.util.Optional;
  * @param newTimeline that it begins at the target
  * @param suffix is appended to the names of the data, WAL and tablespace directories
  * @param tablespaces the directories of the backup's tablespaces, by OID
- * @param stopBefore replaces the target, if a recovery to that has replayed a later DROP
+ * @param stopBefore replaces the target: the position of a restore point, or of a later DROP that a
+ *     recovery to the target has replayed
  */
 public record RestorePlan(
     String target,
@@ -28,6 +30,9 @@ public record RestorePlan(
     String suffix,
     Map<String, String> tablespaces,
     @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Lsn> stopBefore) {
+  /** Ends the suffix of a copy that can replace the cluster's data. */
+  public static final String RESTORE = "restore";
+
   /** Ends the suffix of a copy that is only checked and deleted. */
   public static final String TEST = "restore-test";
 
@@ -47,6 +52,18 @@ public record RestorePlan(
         suffix,
         tablespaces,
         Optional.of(drop));
+  }
+
+  /** Where the replay stops. */
+  public RestoreTarget stop() {
+    return stopBefore
+        .<RestoreTarget>map(RestoreTarget.Position::new)
+        .orElseGet(() -> RestoreTarget.parse(target));
+  }
+
+  /** Whether the copy is only read and deleted, so that it need not survive a crash. */
+  public boolean isDisposable() {
+    return !suffix.endsWith("." + RESTORE);
   }
 
   public boolean onlyTests() {

@@ -1,10 +1,8 @@
 package dev.matriarch.protocol.restore;
 
 import dev.matriarch.protocol.backup.ArchiveCoverage;
-import dev.matriarch.protocol.backup.BackupRules;
-import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
-import dev.matriarch.protocol.model.WalName;
+import dev.matriarch.protocol.backup.WalArchive;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
@@ -14,13 +12,11 @@ import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Instant;
 import java.time.ZoneOffset;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Chooses what a restore replays. {@link RestoreSteps} decides what it does to the cluster. */
@@ -113,47 +109,22 @@ public final class RestoreRules {
     return own.isEmpty() || own.getFirst().beginsGeneration() ? record.wholeHistory() : own;
   }
 
-  /** The newest good backup that was complete at the target. */
-  public static Optional<Stanza.Backup> backup(Stanza stanza, Lineage data, RestoreTarget target) {
-    var complete = stanza.backups().stream().filter(it -> it.isCompleteAt(target)).toList();
-    return BackupRules.lastGood(
-        new Stanza(stanza.name(), stanza.databases(), complete, stanza.errors()), data);
-  }
-
   /**
-   * The unbroken WAL after a backup; empty if even the backup's own WAL is incomplete. PostgreSQL
-   * takes a missing segment for the end of the WAL, so only this tells a hole from the end.
+   * The history of the newest of these timelines that the archive has. A skipped number has an
+   * empty history file.
    *
    * @param firstUnarchived the leader's, which may be unknown or a few seconds old
-   * @param directories of the archive's segments
-   * @param archived the WAL file names in one of them
    */
-  public static Optional<ArchiveCoverage.Span> span(
-      Stanza.Backup backup,
-      Lineage data,
-      Timelines timelines,
-      Optional<String> firstUnarchived,
-      Set<String> directories,
-      Function<String, Set<String>> archived) {
-    // A later timeline of this generation counts too: the archive may only lack its history file.
-    var afterLast =
-        directories.stream()
-            .filter(it -> it.compareTo(directoryOf(backup.firstSegment())) >= 0)
-            .sorted(Comparator.reverseOrder())
-            .flatMap(it -> archived.apply(it).stream().sorted(Comparator.reverseOrder()))
-            .filter(it -> WalName.timeline(it) <= timelines.last())
-            .filter(it -> data.contains(it) || WalName.timeline(it) > data.timeline())
-            .findFirst()
-            .map(it -> data.segment(data.number(it) + 1));
-    var end =
-        Stream.concat(afterLast.stream(), firstUnarchived.stream())
-            .max(Comparator.comparingLong(data::number));
-    var alone = new Stanza("", List.of(backup.database()), List.of(backup), List.of());
-    return new ArchiveCoverage(alone, data, end, archived).spans().stream().findFirst();
-  }
-
-  private static String directoryOf(String segment) {
-    return segment.substring(0, BackupRules.DIRECTORY_DIGITS);
+  public static Optional<ArchiveCoverage> coverage(
+      Stanza stanza, WalArchive archive, Timelines timelines, Optional<String> firstUnarchived) {
+    var primary = timelines.isCurrent() ? firstUnarchived : Optional.<String>empty();
+    for (var timeline = timelines.last(); timeline >= timelines.first(); timeline--) {
+      var data = archive.lineage(timeline);
+      if (!data.history().ancestors().isEmpty() || timeline == 1) {
+        return Optional.of(new ArchiveCoverage(stanza, archive, data, timelines.last(), primary));
+      }
+    }
+    return Optional.empty();
   }
 
   /**

@@ -11,8 +11,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class BackupRulesTest {
@@ -218,27 +216,16 @@ class BackupRulesTest {
 
   private static ArchiveCoverage coverage(
       Stanza stanza, Optional<String> firstUnarchived, String missing) {
-    return new ArchiveCoverage(
-        stanza,
-        PRIMARY,
-        firstUnarchived,
-        directory ->
-            ARCHIVE.stream()
-                .filter(it -> it.startsWith(directory) && !it.equals(missing))
-                .collect(Collectors.toSet()));
+    return new ArchiveCoverage(stanza, archive(missing), PRIMARY, 4, firstUnarchived);
   }
 
   private static Optional<String> hole(
       Stanza.Backup backup, ArchiveBacklog backlog, String... missing) {
-    return BackupRules.hole(
-        backup,
-        PRIMARY,
-        backlog,
-        directory ->
-            ARCHIVE.stream()
-                .filter(it -> Stream.of(missing).noneMatch(it::equals))
-                .filter(it -> directory.equals(it.endsWith(".history") ? "" : it.substring(0, 16)))
-                .collect(Collectors.toSet()));
+    return BackupRules.hole(backup, PRIMARY, backlog, archive(missing));
+  }
+
+  private static WalArchive archive(String... missing) {
+    return ArchiveInMemory.of(ARCHIVE.stream().filter(it -> !List.of(missing).contains(it)));
   }
 
   private static Stanza.Backup backup(int timeline, int first, int last) {

@@ -1,18 +1,16 @@
 package dev.matriarch.protocol.backup;
 
+import static dev.matriarch.protocol.backup.ArchiveInMemory.minute;
+import static dev.matriarch.protocol.backup.ArchiveInMemory.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.status.BackupReport;
-import dev.matriarch.protocol.timeline.TimelineHistory;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -21,7 +19,7 @@ class RecoveryRulesTest {
   private static final Stanza.Database DATA = new Stanza.Database(1, "15-1", "7", "15");
   private static final String PROMOTED = " no recovery target specified\n";
 
-  private final Archive archive = new Archive();
+  private final ArchiveInMemory archive = new ArchiveInMemory();
   private final List<Stanza.Database> databases = new ArrayList<>(List.of(DATA));
   private final List<Stanza.Backup> backups = new ArrayList<>();
 
@@ -112,8 +110,95 @@ class RecoveryRulesTest {
 
     assertThat(latest())
         .contains("Backup late has pages with invalid checksums", "--allow-damaged");
-    assertThat(RecoveryRules.choose(stanza, _ -> archive, allowing))
+    assertThat(RecoveryRules.choose(stanza, archive::as, allowing))
         .isInstanceOf(RecoveryRules.Route.class);
+  }
+
+  @Test
+  void anLsnNeedsABackupThatEndsBeforeItAlsoOnAnEarlierTimeline() {
+    archive.add(2, "1 0/A000100" + PROMOTED, 10, 12, 10);
+
+    assertThat(to("0/7000100", 2)).isEqualTo("early to " + segment(2, 12));
+    assertThat(to("0/8000028", 2)).isEqualTo("late to " + segment(2, 12));
+    assertThat(to("0/D000000", 2)).startsWith("late");
+    assertThat(to("0/D000028", 2)).contains("ends at 0/D000000, before 0/D000028");
+    assertThat(to("FFFFFFFF/0", 2)).contains("ends at 0/D000000");
+    assertThat(to("0/2000100", 2)).contains("no good backup");
+
+    archive.files.remove(segment(1, 5));
+    assertThat(to("0/4000100", 2)).isEqualTo("early to " + segment(1, 4));
+    assertThat(to("0/6000100", 2)).contains(segment(1, 5) + " is missing");
+    assertThat(to("0/8000100", 2)).startsWith("late");
+  }
+
+  @Test
+  void theLastRestorePointOfANameIsFoundAlsoBeforeTheNewestBackup() {
+    archive.points.putAll(
+        Map.of(
+            Lsn.parse("0/1000100"),
+            "old",
+            Lsn.parse("0/3000100"),
+            "p",
+            Lsn.parse("0/4000100"),
+            "p"));
+
+    assertThat(withHistory("point:p", 1, Optional.empty()))
+        .isInstanceOfSatisfying(
+            RecoveryRules.Route.class, it -> assertThat(it.target().text()).isEqualTo("0/4000100"));
+    assertThat(to("point:p", 1)).startsWith("early");
+    assertThat(to("point:old", 1))
+        .contains("no restore point \"old\" after the oldest good backup");
+    archive.files.remove(segment(1, 3));
+    assertThat(to("point:p", 1)).contains(segment(1, 3) + " is missing");
+  }
+
+  @Test
+  void aBackupOnAnAbandonedBranchIsPassedOver() {
+    archive.add(2, "1 0/5000100" + PROMOTED, 5, 9, 10);
+
+    assertThat(text(withHistory("latest", 2, Optional.empty())))
+        .isEqualTo("early to " + segment(2, 9));
+  }
+
+  @Test
+  void aTimeBeforeAnUpgradeNamesTheCommandThatRecoversIt() {
+    var former = new Stanza.Database(1, "14-1", "6", "14");
+    databases.add(former);
+    backUp("former", 1, 1, 0);
+
+    assertThat(text(withHistory(minute(1).toString(), 1, Optional.empty())))
+        .contains("backup former", "PostgreSQL 14", "init --from-backup --to '1970-01-01");
+  }
+
+  @Test
+  void theClockOfTheRepositoryMayLagWhileAPrimaryArchives() {
+    var target = minute(9).plusSeconds(30).toString();
+
+    assertThat(to(target, 1)).contains("ends at");
+    assertThat(text(withHistory(target, 1, Optional.of(segment(1, 10))))).startsWith("late");
+  }
+
+  @Test
+  void aStandbyNeedsTheArchiveOnlyUpToTheLeadersWal() {
+    archive.files.remove(segment(1, 8));
+
+    assertThat(forStandby("0/8000000")).startsWith("late");
+    assertThat(forStandby("0/9000000")).contains("lacks " + segment(1, 8));
+  }
+
+  @Test
+  void aReplayMustReadAllThatThePlanHasFound() {
+    var route =
+        (RecoveryRules.Route)
+            withHistory(minute(5).plusSeconds(30).toString(), 1, Optional.empty());
+    var wal = route.wal();
+
+    assertThat(wal.shortfall(route.target(), segment(1, 10))).isEmpty();
+    assertThat(wal.shortfall(route.target(), segment(1, 9)).orElseThrow().reason())
+        .contains("ended early", segment(1, 9));
+    assertThat(List.of(2, 4, 7))
+        .map(it -> wal.fraction(segment(1, it)))
+        .containsExactly(0.0, 0.4, 1.0);
   }
 
   private String latest() {
@@ -130,10 +215,37 @@ class RecoveryRulesTest {
 
   private String choose(RestoreTarget target, Optional<Integer> timeline, boolean stops) {
     var stanza = new Stanza("main", databases, backups, List.of());
-    return switch (RecoveryRules.choose(
-        stanza, _ -> archive, new RecoveryRequest(target, timeline, stops, false))) {
-      case RecoveryRules.Refused(var reason) -> reason;
-      case RecoveryRules.Route it -> it.backup().summary().label() + " to " + it.lastSegment();
+    return text(
+        RecoveryRules.choose(
+            stanza, archive::as, new RecoveryRequest(target, timeline, stops, false)));
+  }
+
+  private RecoveryRules.Choice withHistory(
+      String target, int timeline, Optional<String> firstUnarchived) {
+    var stanza = new Stanza("main", databases, backups, List.of());
+    return RecoveryRules.choose(
+        new ArchiveCoverage(stanza, archive, archive.lineage(timeline), timeline, firstUnarchived),
+        new RecoveryRequest(RestoreTarget.parse(target), Optional.empty(), false, false));
+  }
+
+  /** Both ways to plan must agree. */
+  private String to(String target, int timeline) {
+    var text = text(withHistory(target, timeline, Optional.empty()));
+    assertThat(choose(RestoreTarget.parse(target), Optional.empty(), false)).isEqualTo(text);
+    return text;
+  }
+
+  private String forStandby(String streamedFrom) {
+    var stanza = new Stanza("main", databases, backups, List.of());
+    return text(
+        RecoveryRules.forStandby(stanza, archive, archive.lineage(1), Lsn.parse(streamedFrom)));
+  }
+
+  private static String text(RecoveryRules.Choice choice) {
+    return switch (choice) {
+      case RecoveryRules.Refused it -> it.text(RecoveryRules.Refused.STOP_AT_HOLE);
+      case RecoveryRules.Route it ->
+          it.backup().summary().label() + " to " + it.wal().lastSegment();
     };
   }
 
@@ -147,51 +259,5 @@ class RecoveryRulesTest {
             name,
             false,
             1));
-  }
-
-  private static String segment(int timeline, int number) {
-    return "%08X%016X".formatted(timeline, number);
-  }
-
-  private static Instant minute(int number) {
-    return Instant.ofEpochSecond(number * 60L);
-  }
-
-  private static final class Archive implements WalArchive {
-    final TreeMap<String, Instant> files = new TreeMap<>();
-    final TreeMap<Integer, String> histories = new TreeMap<>();
-    final Map<Integer, Instant> starts = new TreeMap<>();
-
-    void add(int timeline, String history, int first, int last, int time) {
-      histories.put(timeline, history);
-      IntStream.rangeClosed(first, last)
-          .forEach(it -> files.put(segment(timeline, it), minute(time + it - first)));
-    }
-
-    @Override
-    public NavigableSet<Integer> timelines() {
-      return histories.navigableKeySet();
-    }
-
-    @Override
-    public String lastSegment(int timeline) {
-      return files.headMap(segment(timeline + 1, 0)).lastKey();
-    }
-
-    @Override
-    public Optional<Instant> archivedAt(String file) {
-      return Optional.ofNullable(files.get(file));
-    }
-
-    @Override
-    public Lineage lineage(int timeline) {
-      return new Lineage(
-          "7", 15, timeline, TimelineHistory.parse(histories.getOrDefault(timeline, "")), 16 << 20);
-    }
-
-    @Override
-    public Optional<Instant> recordedStart(int timeline) {
-      return Optional.ofNullable(starts.get(timeline));
-    }
   }
 }

@@ -3,8 +3,6 @@ package dev.matriarch.protocol.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.matriarch.protocol.backup.Lineage;
-import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.explain.Members;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -15,8 +13,6 @@ import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.restore.RestoreRules.Timelines;
 import dev.matriarch.protocol.restore.RestoreState.Step;
-import dev.matriarch.protocol.status.BackupReport;
-import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +26,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class RestoreRulesTest {
   private static final NodeId A = new NodeId("a");
-  private static final Stanza.Database OURS = new Stanza.Database(1, "17-1", "7001", "17");
   private static final RestorePlan PLAN =
       new RestorePlan("latest", "main", 1, "1F", 2, 12, 17, ".x", Map.of(), Optional.empty());
 
@@ -88,6 +83,9 @@ class RestoreRulesTest {
   @CsvSource({
     "2027-03-14 02:00, has no time zone",
     "yesterday, not a valid time",
+    "0/123456789, an LSN like",
+    "point:, 1 to 63 printable",
+    "point:a\tb, 1 to 63 printable",
     "'', not a valid"
   })
   void otherTargetsAreRefused(String text, String message) {
@@ -96,17 +94,15 @@ class RestoreRulesTest {
         .withMessageContaining(message);
   }
 
-  @Test
-  void theBackupIsTheNewestOnTheHistoryThatEndedBeforeTheTarget() {
-    var history = TimelineHistory.parse("1\t0/5000100\tfailover");
-    var data = new Lineage("7001", 17, 2, history, 16 << 20);
-    var abandoned = backup(1, 7, 200);
-    var backups = List.of(backup(1, 3, 100), abandoned, backup(2, 9, 300));
-    var stanza = new Stanza("main", List.of(OURS), backups, List.of());
-
-    assertThat(RestoreRules.backup(stanza, data, at(100))).isEmpty();
-    assertThat(RestoreRules.backup(stanza, data, at(300))).contains(backups.getFirst());
-    assertThat(RestoreRules.backup(stanza, data, at(302))).contains(backups.getLast());
+  @ParameterizedTest
+  @CsvSource({
+    "' 0/3000148 ', 0/3000148",
+    "ab/0c, AB/C",
+    "'point:it''s $(x) ', 'point:it''s $(x) '"
+  })
+  void anLsnAndARestorePointAreTargets(String typed, String text) {
+    assertThat(RestoreTarget.parse(typed).text()).isEqualTo(text);
+    assertThat(RestoreTarget.parse(text)).isEqualTo(RestoreTarget.parse(typed));
   }
 
   @Test
@@ -151,15 +147,5 @@ class RestoreRulesTest {
     var history = new ArrayList<>(record.history());
     history.add(new HistoryEntry(timeline, timeline, Lsn.ZERO, A, at, reason));
     return record.ledBy(timeline, A, timeline).withHistory(history);
-  }
-
-  private static RestoreTarget at(long second) {
-    return RestoreTarget.parse(Instant.ofEpochSecond(second).toString());
-  }
-
-  private static Stanza.Backup backup(int timeline, int segment, long finishedAt) {
-    var name = "%08X%016X".formatted(timeline, segment);
-    return new Stanza.Backup(
-        new BackupReport.Backup(name, "full", 0, finishedAt), OURS, name, name, false, 0);
   }
 }

@@ -64,6 +64,12 @@ record BackupList(BackupCatalog catalog) {
     if (catalog.ranges().isEmpty()) {
       lines.add(" No time can be restored. Run `matriarch backup`.");
     }
+    if (catalog.backups().stream()
+        .anyMatch(it -> it.status().equals("other_data") && it.finishedAt().isPresent())) {
+      lines.add(
+          " Other data, as from before a major upgrade, is recovered as a new cluster: matriarch"
+              + " init --from-backup --to TIME");
+    }
     catalog.errors().forEach(it -> lines.add(" Not listed: " + it));
     return String.join("\n", lines);
   }

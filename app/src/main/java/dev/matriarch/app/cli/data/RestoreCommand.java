@@ -32,10 +32,11 @@ import picocli.CommandLine.ParameterException;
 public final class RestoreCommand extends ChangeCommand {
   @Option(
       names = "--to",
-      paramLabel = "TIME",
+      paramLabel = "TARGET",
       description =
-          "Begin a restore to this time, such as '2027-03-14 02:00:00+01'; latest replays the whole"
-              + " WAL archive.")
+          "Begin a restore to a time such as '2027-03-14 02:00:00+01', to just before an LSN such"
+              + " as 0/3000148, or to the restore point point:NAME; latest replays the whole WAL"
+              + " archive.")
   private Optional<String> to = Optional.empty();
 
   @Option(
@@ -57,7 +58,7 @@ public final class RestoreCommand extends ChangeCommand {
 
   @Option(
       names = "--stop-at-hole",
-      description = "With --to latest: accept the loss of all commits after a missing WAL segment.")
+      description = "With --to: accept the loss of all commits after a missing WAL segment.")
   private boolean stopsAtHole;
 
   @Option(
@@ -90,8 +91,8 @@ public final class RestoreCommand extends ChangeCommand {
           "of --to, --replace-data, --abort and --finish, only the first two can be combined");
     }
     var target = to.map(this::target);
-    if (stopsAtHole && !target.equals(Optional.of(new RestoreTarget.Latest()))) {
-      throw new ParameterException(spec.commandLine(), "--stop-at-hole requires --to latest");
+    if (stopsAtHole && target.isEmpty()) {
+      throw new ParameterException(spec.commandLine(), "--stop-at-hole requires --to");
     }
     if (allowsDamage && target.isEmpty()) {
       throw new ParameterException(spec.commandLine(), "--allow-damaged requires --to");

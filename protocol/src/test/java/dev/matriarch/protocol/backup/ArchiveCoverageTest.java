@@ -1,21 +1,18 @@
-package dev.matriarch.protocol.restore;
+package dev.matriarch.protocol.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.protocol.backup.Lineage;
-import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Segments are written as TIMELINE/NUMBER. The cluster's last timeline is 3. */
-class RestoreSpanTest {
+class ArchiveCoverageTest {
   /** The newest timeline with a history file in the archive. It begins in segment FE. */
   private static final Lineage DATA =
       new Lineage("7", 17, 2, TimelineHistory.parse("1 0/FE000100\n"), 16 << 20);
@@ -37,6 +34,8 @@ class RestoreSpanTest {
     "an abandoned branch,           1/FC 1/FD 1/FE 1/FF 2/FE,  ,     ",
     "a copy of a later restore,     1/FC 1/FD 2/FE 13/100,     ,     ",
     "before a failover,             1/FC 2/FE,                 ,     1/FD",
+    "known only from the history,    1/FC,                      ,     1/FD",
+    "waiting after a failover,       1/FC,                      1/FD, ",
     "at the end of a directory,     1/FC 1/FD 2/FE 2/100,      ,     2/FF",
     "after the leader's status,     1/FC 1/FD 2/FF,            2/FE, 2/FE",
     "known only to the leader,      1/FC 1/FD 2/FE,            2/100, 2/FF",
@@ -44,21 +43,17 @@ class RestoreSpanTest {
   })
   void aHoleIsToldFromTheEndAlsoWithoutALeader(
       String name, String archive, @Nullable String firstUnarchived, @Nullable String hole) {
-    var files = Stream.of(archive.split(" ", -1)).map(RestoreSpanTest::segment).toList();
+    var files = Stream.of(archive.split(" ", -1)).map(ArchiveCoverageTest::segment).toList();
 
-    var span =
-        RestoreRules.span(
-            BACKUP,
-            DATA,
-            new RestoreRules.Timelines(1, 3, true),
-            Optional.ofNullable(firstUnarchived).map(RestoreSpanTest::segment),
-            files.stream().map(it -> it.substring(0, 16)).collect(Collectors.toSet()),
-            directory ->
-                files.stream().filter(it -> it.startsWith(directory)).collect(Collectors.toSet()));
+    var stanza = new Stanza("main", List.of(BACKUP.database()), List.of(BACKUP), List.of());
+    var primary = Optional.ofNullable(firstUnarchived).map(ArchiveCoverageTest::segment);
 
-    assertThat(span.orElseThrow().hole())
+    var coverage =
+        new ArchiveCoverage(stanza, ArchiveInMemory.of(files.stream()), DATA, 3, primary);
+
+    assertThat(coverage.spans().getFirst().hole())
         .as(name)
-        .isEqualTo(Optional.ofNullable(hole).map(RestoreSpanTest::segment));
+        .isEqualTo(Optional.ofNullable(hole).map(ArchiveCoverageTest::segment));
   }
 
   private static String segment(String text) {

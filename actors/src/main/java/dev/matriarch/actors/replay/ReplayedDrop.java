@@ -1,23 +1,19 @@
-package dev.matriarch.actors.restore;
+package dev.matriarch.actors.replay;
 
+import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.data.SingleUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
-import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.Outcome;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
@@ -25,9 +21,9 @@ import java.util.regex.Pattern;
  * PostgreSQL stops only at the first commit after a target time, and these commands delete files
  * before they commit. The recovery must then be repeated, up to the first record of the command.
  */
-public final class ReplayedDrop {
+record ReplayedDrop(CopyServer server, PgBackRest pgBackRest, ReplayLog log) {
   /** Whether to search at all: the WAL since the last commit can be very long. */
-  public static final String IS_SUSPECTED =
+  private static final String IS_SUSPECTED =
       """
       SELECT EXISTS (
         SELECT FROM pg_catalog.pg_database WHERE datconnlimit = -2
@@ -58,52 +54,30 @@ public final class ReplayedDrop {
       """;
 
   private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(3);
-  private static final String LSN = "(\\p{XDigit}+/\\p{XDigit}+)";
-  private static final Pattern RECORD = Pattern.compile("lsn: " + LSN);
-  private static final Pattern RESTORED = Pattern.compile("restored log file \"([0-9A-F]{24})\"");
-  private static final Pattern CONSISTENT =
-      Pattern.compile("consistent recovery state reached at " + LSN);
-  private static final Pattern END = Pattern.compile("redo done at " + LSN);
-
-  /** By the name, without a timeline, of the first segment that was read from each. */
-  private final NavigableMap<String, Integer> timelines = new TreeMap<>();
-
-  private Optional<Lsn> consistent = Optional.empty();
-  private Optional<Lsn> end = Optional.empty();
-
-  /** The settings that end a recovery just before this record. */
-  public static Map<String, String> stoppingBefore(Lsn drop) {
-    return Map.of("recovery_target_lsn", drop.format(), "recovery_target_inclusive", "off");
-  }
-
-  /** Takes the lines of the recovery's log. */
-  public synchronized void observe(String line) {
-    if (end.isPresent()) {
-      return;
-    }
-    first(RESTORED, line)
-        .filter(it -> timelineOf(it) != WalName.timeline(it))
-        .ifPresent(it -> timelines.put(it.substring(8), WalName.timeline(it)));
-    consistent = consistent.or(() -> first(CONSISTENT, line).map(Lsn::parse));
-    end = first(END, line).map(Lsn::parse);
-  }
+  private static final Pattern RECORD = Pattern.compile("lsn: (\\p{XDigit}+/\\p{XDigit}+)");
 
   /**
-   * Reads the archive backwards, from the end of the recovery to its last commit. It blocks.
+   * Reads the archive backwards, from the end of the recovery to its last commit. The server must
+   * be stopped. It blocks.
    *
-   * @param variables for pgBackRest
    * @return the first record of the command, unless a commit or the backup's end came after it
    */
-  public synchronized Optional<Lsn> find(
-      PostgresInstallation.Tools tools, Path data, String stanza, Map<String, String> variables) {
-    if (consistent.isEmpty() || end.isEmpty() || end.get().compareTo(consistent.get()) <= 0) {
+  Optional<Lsn> find() {
+    var consistent = log.consistent();
+    var end = log.end();
+    if (consistent.isEmpty()
+        || end.isEmpty()
+        || end.get().compareTo(consistent.get()) <= 0
+        || !isSuspected()) {
       return Optional.empty();
     }
+    var tools = server.tools();
+    var data = server.directory();
     var first = consistent.get().bytes();
     var last = end.get().bytes();
     long size = ControlFile.read(data).map(ControlData::walSegmentBytes).orElseThrow();
     var environment = new HashMap<>(tools.user().environment());
-    environment.putAll(variables);
+    environment.putAll(pgBackRest.overrides());
     var waldump = tools.binaries().program("pg_waldump");
 
     var drop = Optional.<Lsn>empty();
@@ -111,18 +85,31 @@ public final class ReplayedDrop {
     for (var segment = (last & -size) - size; ; segment -= size) {
       var from = new Lsn(Math.max(segment, first));
       var to = new Lsn(Math.min(segment + 2 * size, last));
-      var argv = new ArrayList<>(List.of("sh", "-c", SCAN, "sh", waldump, stanza));
+      var argv = new ArrayList<>(List.of("sh", "-c", SCAN, "sh", waldump, pgBackRest.stanza()));
       argv.addAll(List.of(data.toString(), from.format(), to.format()));
       for (var at = from.bytes() & -size; at < to.bytes(); at += size) {
-        argv.add(WalName.segment(timelineOf(WalName.segment(0, at, size)), at, size));
+        argv.add(WalName.segment(log.timelineOf(WalName.segment(0, at, size)), at, size));
       }
       var found = run(new PgCommand(tools.user().switchTo(), argv, environment));
-      var record = first(RECORD, found).map(Lsn::parse);
+      var record = ReplayLog.first(RECORD, found).map(Lsn::parse);
       drop = record.isPresent() ? record : drop;
       if (found.startsWith("commit") || segment <= first) {
         return drop;
       }
     }
+  }
+
+  /** Single-user mode needs no role, and the copy's roles may differ from the member's. */
+  private boolean isSuspected() {
+    var tools = server.tools();
+    var sql =
+        new SingleUser(
+            tools.binaries(), tools.user(), server.directory(), server.host().agentDir());
+    return switch (sql.run(IS_SUSPECTED)) {
+      case Outcome.Done(var output) -> output.contains("suspected = \"true\"");
+      case Outcome.Failed(var reason) ->
+          throw new StepFailure("could not check the recovered databases: " + reason);
+    };
   }
 
   private static String run(PgCommand command) {
@@ -133,14 +120,5 @@ public final class ReplayedDrop {
               "the restored data lacks a database or tablespace, and the search for its DROP in the WAL archive failed: %s. Try again, or choose a time before the last commit"
                   .formatted(reason));
     };
-  }
-
-  private int timelineOf(String segment) {
-    return Objects.requireNonNullElse(timelines.floorEntry(segment.substring(8)), Map.entry("", 0))
-        .getValue();
-  }
-
-  private static Optional<String> first(Pattern pattern, String text) {
-    return pattern.matcher(text).results().findFirst().map(it -> it.group(1));
   }
 }

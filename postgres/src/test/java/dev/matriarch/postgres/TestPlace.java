@@ -22,7 +22,7 @@ public final class TestPlace {
         : Files.createTempDirectory(prefix);
   }
 
-  static void delete(Path directory) throws IOException {
+  public static void delete(Path directory) throws IOException {
     DurableFiles.deleteContent(directory);
     Files.delete(directory);
   }

@@ -27,6 +27,7 @@ import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.ReplicationRow;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.slot.ArchiveRetention;
 import dev.matriarch.protocol.status.EtcdReport;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.InstanceDetail;
@@ -246,7 +247,7 @@ public final class StatusPublisher {
                 replayedAt.map(StatusPublisher::seconds),
                 standby.filter(InstanceStatus.Standby::replayPaused).isPresent(),
                 status.walSenders().stream().map(StatusPublisher::row).toList(),
-                status.slots(),
+                ArchiveRetention.otherSlots(status.slots()),
                 fencedAt,
                 node.tasks().restarting(),
                 Service.AS_OBSERVED))

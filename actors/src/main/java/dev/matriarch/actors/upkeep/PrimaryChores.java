@@ -71,6 +71,7 @@ public final class PrimaryChores {
   private final Consumer<JobReport> reports;
   private final SlotNotes notes;
   private final SlotKeeper slots;
+  private final RetentionKeeper retention;
   private final LookupRoleWatch lookupRole;
   private final LogicalSlotKeeper logicalSlots;
   private Optional<Integer> checkpointed = Optional.empty();
@@ -103,6 +104,7 @@ public final class PrimaryChores {
             names -> reports.accept(new Report.SlotsNoted(names)));
     slots =
         new SlotKeeper(notes.names(), now, problems, it -> LOG.warn("replication slots: {}", it));
+    retention = new RetentionKeeper(host, problems);
     logicalSlots = new LogicalSlotKeeper(host, inbox, reports, problems, notes.names());
   }
 
@@ -151,6 +153,7 @@ public final class PrimaryChores {
   /** Begins what is due. */
   public void look(NodeState node, Duration now) {
     slots.look(node, now).ifPresent(this::apply);
+    retention.look(node, now);
     logicalSlots.look(node, now);
     lookupRole.look(node, checkpointed.isPresent() && checkpointed.equals(rolesMadeOn), now);
     var status = node.postgres().status();

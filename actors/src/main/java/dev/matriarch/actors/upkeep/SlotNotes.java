@@ -3,10 +3,12 @@ package dev.matriarch.actors.upkeep;
 import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.file.MemberSlotsFile;
 import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.protocol.slot.ArchiveRetention;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,11 +56,17 @@ final class SlotNotes {
   }
 
   Set<String> names() {
-    return noted.orElse(Set.of());
+    var names = new TreeSet<>(noted.orElse(Set.of()));
+    names.remove(ArchiveRetention.SLOT);
+    return names;
   }
 
   /** Saves the names in the background, if they have changed. */
-  void look(Set<String> names, Duration now) {
+  void look(Set<String> slots, Duration now) {
+    var names = new TreeSet<>(slots);
+    // An agent up to 0.5.0 would not advance this slot. It drops listed slots that it does not
+    // need.
+    names.add(ArchiveRetention.SLOT);
     if (writing || noted.equals(Optional.of(names)) || now.minus(begunAt).compareTo(EVERY) < 0) {
       return;
     }
@@ -69,7 +77,7 @@ final class SlotNotes {
         "slot-names",
         () -> {
           file.note(names);
-          return Optional.of(names);
+          return Optional.<Set<String>>of(names);
         },
         written,
         e -> {

@@ -92,6 +92,28 @@ final class SwitchoverDialogTest {
   }
 
   @Test
+  void aCandidateThatLacksUnarchivedWalIsNamedBeforeTheQuestion() {
+    var cluster =
+        """
+        {"scope": "main", "members": [
+          {"name": "db1", "role": "leader", "state": "running", "host": "a", "api_url": "http://AGENT"},
+          {"name": "db2", "role": "replica", "state": "streaming", "host": "b"},
+          {"name": "db3", "role": "replica", "state": "streaming", "host": "c"}],
+         "conditions": [{"code": "unarchived_wal_missing", "severity": "note", "member": "db2", "text": "db2 is new"}]}
+        """;
+    agent.after("/switchover", Map.of("/cluster", cluster));
+    assertThat(run("switchover", "--force").status()).isZero();
+
+    answers("n");
+    assertThat(
+            run("switchover", "--leader", "db1", "--candidate", "db2", "--scheduled", "now").out())
+        .containsSubsequence(
+            "Warning: db2 does not have all WAL that db1 has not archived", "Are you sure");
+    assertThat(run("switchover", "--force").out()).contains("Warning: db2");
+    assertThat(run("switchover", "--candidate", "db3", "--force").out()).doesNotContain("Warning");
+  }
+
+  @Test
   void whatIsMissingIsAskedFor() throws IOException {
     answers("", "db2", "y");
     var invoked = run("switchover");

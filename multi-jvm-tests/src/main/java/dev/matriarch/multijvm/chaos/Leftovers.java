@@ -4,6 +4,7 @@ import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
+import dev.matriarch.protocol.slot.ArchiveRetention;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -58,7 +59,10 @@ public final class Leftovers {
     return found;
   }
 
-  /** Allows only slots for other members, which on the primary must be active. */
+  /**
+   * Allows only slots for other members, which on the primary must be active, and a standby's slot
+   * for unarchived WAL.
+   */
   private List<String> slots(JvmNode node) {
     if (node.isWitness()) {
       return List.of();
@@ -72,6 +76,9 @@ public final class Leftovers {
     var found = new ArrayList<String>();
     for (var slot : node.query("SELECT slot_name || ' ' || active FROM pg_replication_slots")) {
       var words = List.of(slot.split(" ", -1));
+      if (!leads && words.getFirst().equals(ArchiveRetention.SLOT)) {
+        continue;
+      }
       if (!others.contains(words.getFirst())) {
         found.add("%s has the slot %s, which is no other member's".formatted(node, slot));
       } else if (leads && !words.getLast().equals("true")) {

@@ -64,9 +64,19 @@ public final class MemberSlots {
 
   /** Attempts every step, even after a failure. The result names each slot that failed. */
   public static Outcome apply(Connection connection, SlotPlan plan) {
+    return apply(connection, plan.steps(), !plan.fillingDisk().isEmpty());
+  }
+
+  /** As above, for steps that need no checkpoint. */
+  public static Outcome apply(Connection connection, List<SlotPlan.Step> steps) {
+    return apply(connection, steps, false);
+  }
+
+  private static Outcome apply(
+      Connection connection, List<SlotPlan.Step> steps, boolean checkpoints) {
     var done = new ArrayList<String>();
     var failed = new ArrayList<String>();
-    for (var step : plan.steps()) {
+    for (var step : steps) {
       switch (step) {
         case SlotPlan.Step.Drop(var name) ->
             attempt("drop slot " + name, () -> Sql.execute(connection, DROP, name), done, failed);
@@ -90,13 +100,18 @@ public final class MemberSlots {
                 failed);
       }
     }
-    if (!plan.fillingDisk().isEmpty()) {
+    if (checkpoints) {
       // The checkpoint continues if the statement times out.
       attempt("wait for a checkpoint", () -> Sql.execute(connection, "CHECKPOINT"), done, failed);
     }
     return failed.isEmpty()
         ? new Outcome.Done(String.join(", ", done))
         : new Outcome.Failed(String.join("; ", failed));
+  }
+
+  /** The value of {@code max_replication_slots} that is in effect. */
+  public static int maximum(Connection connection) throws SQLException {
+    return Sql.row(connection, "SHOW max_replication_slots", row -> row.getInt(1));
   }
 
   /** Creates the missing slots, if the server is a standby. */

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.settings.SlotSettings;
+import dev.matriarch.protocol.slot.ArchiveRetention;
 import dev.matriarch.protocol.slot.SlotCopies;
 import dev.matriarch.protocol.slot.SlotOverview;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -60,14 +61,18 @@ final class SlotRules {
   static Optional<SlotReport> report(NodeState node) {
     return node.postgres()
         .status()
-        .map(it -> new SlotReport(limited(node, it.slots()), ready(node, node.slots().copies())));
+        .map(it ->
+            new SlotReport(
+                limited(node, ArchiveRetention.otherSlots(it.slots())),
+                ready(node, node.slots().copies())));
   }
 
   /** For operators: the slot, the agent's or a user's, whose WAL is filling the local disk. */
   static Optional<String> problem(NodeState node) {
     var end = StandbyProvisions.walEnd(node).orElse(Lsn.ZERO);
     var space = node.writes().disk().space();
-    return node.postgres().status().map(InstanceStatus::slots).orElse(List.of()).stream()
+    var slots = node.postgres().status().map(InstanceStatus::slots).orElse(List.of());
+    return ArchiveRetention.otherSlots(slots).stream()
         .max(Comparator.comparingLong(it -> it.retainedBytes(end)))
         .filter(slot -> space.filter(it -> it.isThreatenedBy(slot.retainedBytes(end))).isPresent())
         .map(it ->

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle;
 
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -97,8 +98,20 @@ final class SwitchoverRules {
             steps,
             turn.node().term(),
             turn.now,
-            asked.stopTimeout());
+            asked.stopTimeout(),
+            archiveWarning(turn.node(), successor));
+    plan.archiveWarning().ifPresent(it -> turn.warn(asked.request().kind().noun() + ": " + it));
     new SwitchoverRules(turn, new Switchover(plan, turn.now)).begin();
+  }
+
+  /** It is no refusal: a broken archive may be the reason for leaving this leader. */
+  private static Optional<String> archiveWarning(NodeState node, NodeId successor) {
+    var lacksWal =
+        node.members().of(successor).flatMap(MemberStatus::conditions).orElse(List.of()).stream()
+            .anyMatch(it -> it.has(ConditionCode.UNARCHIVED_WAL_MISSING));
+    return lacksWal
+        ? node.leader().map(it -> SwitchoverPolicy.archiveWarning(successor.value(), it.value()))
+        : Optional.empty();
   }
 
   static void advance(NodeTurn turn) {
@@ -261,7 +274,9 @@ final class SwitchoverRules {
       fail("%s %s; %s is the leader again".formatted(successor, why, self));
     } else if (leader.filter(this::isPrimary).isPresent()) {
       var done = OperatorAnswer.done(plan.request().kind(), successor, leader.get());
-      end(done.withNote(current.loss()));
+      var warning =
+          leader.get().equals(successor) ? plan.archiveWarning() : Optional.<String>empty();
+      end(done.withNote(current.loss()).withNote(warning));
     } else if (turn.node().orders().fetch().isPresent()) {
       turn.switchover =
           Optional.of(current.withStepRestarted(turn.now)); // a fetch has its own limit

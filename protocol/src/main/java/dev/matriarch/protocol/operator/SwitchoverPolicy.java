@@ -81,6 +81,12 @@ public final class SwitchoverPolicy {
         : Optional.of(OperatorAnswer.notPossible(noGood(Kind.FAILOVER, barred(candidate, tags))));
   }
 
+  /** What it means to promote a member that reports {@code unarchived_wal_missing}. */
+  public static String archiveWarning(String successor, String leader) {
+    return "%1$s does not have all WAL that %2$s has not archived, so the WAL archive has a gap unless %2$s archives that WAL as a standby"
+        .formatted(successor, leader);
+  }
+
   private static Verdict named(Kind kind, NodeId candidate, SwitchoverView view) {
     var status = Optional.ofNullable(view.others().get(candidate));
     if (status.isEmpty()) {

@@ -30,6 +30,11 @@ public record WalSpace(long freeBytes, long segmentBytes) {
     return retainedBytes > HARMLESS_SEGMENTS * segmentBytes && retainedBytes > freeBytes / 2;
   }
 
+  /** How much WAL may be retained as a precaution: as much as remains free beside it. */
+  public long retainableBytes() {
+    return Math.max(freeBytes, HARMLESS_SEGMENTS * segmentBytes);
+  }
+
   /** Whether a primary could write here for a good while. */
   public boolean hasAmpleSpace() {
     return freeBytes >= ROOMY_SEGMENTS * segmentBytes;

@@ -8,6 +8,8 @@ import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.operator.SwitchoverPolicy;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -69,6 +71,9 @@ record SwitchoverDialog(
     chosen.ifPresent(it -> body.put("candidate", it));
     var later = time.apply(cluster);
     later.ifPresent(it -> body.put("scheduled_at", it));
+    if (present.isPresent() && !dialect.isPatroni()) {
+      warnOfArchiveGap(cluster, present.get(), chosen);
+    }
     confirm(cluster, present, chosen, later);
     var executor =
         leading
@@ -165,6 +170,18 @@ record SwitchoverDialog(
               .formatted(chosen.get(), cluster.scope()));
     }
     return chosen;
+  }
+
+  /** Without a named candidate, the leader may choose any of them. */
+  private void warnOfArchiveGap(ClusterReport cluster, String leader, Optional<String> candidate) {
+    cluster.conditions().orElse(List.of()).stream()
+        .filter(it -> it.code().equals(ConditionCode.UNARCHIVED_WAL_MISSING.text()))
+        .flatMap(it -> it.member().stream())
+        .filter(it -> it.equals(candidate.orElse(it)))
+        .forEach(it ->
+            out.printf(
+                "Warning: %s. Let the archive catch up before you promote %s.%n",
+                SwitchoverPolicy.archiveWarning(it, leader), it));
   }
 
   private void confirm(

@@ -26,6 +26,7 @@ public record Switchover(
    * @param id of the operator's request
    * @param term of the leadership that is to end
    * @param stopTimeout how long PostgreSQL may take to stop
+   * @param archiveWarning for the operator, that the successor lacks unarchived WAL
    */
   public record Plan(
       long id,
@@ -34,7 +35,8 @@ public record Switchover(
       List<SwitchoverStep> steps,
       long term,
       Duration begunAt,
-      Duration stopTimeout) {}
+      Duration stopTimeout,
+      Optional<String> archiveWarning) {}
 
   public SwitchoverStep step() {
     return plan.steps().get(index);

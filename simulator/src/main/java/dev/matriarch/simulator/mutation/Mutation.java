@@ -525,7 +525,12 @@ public enum Mutation {
       Needs.EITHER,
       Shows.VIOLATION,
       "archive-backlog",
-      "a new primary archives the WAL that its predecessor has not archived");
+      "a new primary archives the WAL that its predecessor has not archived"),
+  UNARCHIVED_WAL_REMOVED(
+      Needs.EITHER,
+      Shows.VIOLATION,
+      "archive-retention",
+      "a standby keeps the WAL that its leader has not archived");
 
   private enum Needs {
     EITHER,

@@ -56,7 +56,7 @@ public record Surroundings(
           new SyncPolicy(SyncMode.QUORUM, true, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD);
       return new Surroundings(Optional.of(quorum), 0, false, false, false, false, false);
     }
-    if (mutation == Mutation.BACKLOG_NOT_ARCHIVED) {
+    if (mutation == Mutation.BACKLOG_NOT_ARCHIVED || mutation == Mutation.UNARCHIVED_WAL_REMOVED) {
       return new Surroundings(Optional.empty(), 0, true, false, false, false, false);
     }
     if (mutation == Mutation.HAND_PROMOTED_DATA_COUNT

@@ -1,5 +1,6 @@
 package dev.matriarch.simulator.world;
 
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.timeline.RestoreLimit;
@@ -7,6 +8,8 @@ import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -19,12 +22,16 @@ import java.util.TreeMap;
 final class Archive {
   private static final long SEGMENT_BYTES = 64;
 
+  /** During the faults, no primary gets on with its backlog for the second half of each period. */
+  private static final long BACKLOG_EVERY_US = 10_000_000;
+
   private final World<?> world;
 
   /** The archived WAL of each timeline, including that of its ancestors. */
   private final SortedMap<Integer, Wal> kept = new TreeMap<>();
 
   private final ArchivedSegments segments = new ArchivedSegments(SEGMENT_BYTES);
+  private final Map<Host, RetainedWal> retained = new HashMap<>();
 
   Archive(World<?> world) {
     this.world = world;
@@ -49,8 +56,25 @@ final class Archive {
           host.postgres.wal.orElseThrow(),
           world.mutation == Mutation.BACKLOG_NOT_ARCHIVED
               ? Optional.of(segments.end(before))
-              : host.postgres.inherited);
+              : host.postgres.inherited,
+          retainedBy(host));
     }
+  }
+
+  /** An agent has made a decision. */
+  void keep(Host host, NodeState node) {
+    if (isUsed() && host.postgres.wal.isPresent()) {
+      retainedBy(host).keep(node);
+    }
+  }
+
+  /** A clone, a rewind or other data comes without the slot, and without older segments. */
+  void replaced(Host host) {
+    retained.remove(host);
+  }
+
+  private RetainedWal retainedBy(Host host) {
+    return retained.computeIfAbsent(host, it -> new RetainedWal(it, SEGMENT_BYTES));
   }
 
   /** The archiver of a primary, as long as this primary runs. */
@@ -67,7 +91,10 @@ final class Archive {
           if (host.postgres.run() == run && host.postgres.phase == Postgres.Phase.PRIMARY) {
             var wal = host.postgres.wal.orElseThrow();
             put(wal.upTo(wal.end() / SEGMENT_BYTES * SEGMENT_BYTES));
-            segments.archive(wal);
+            if (!world.injectsFaults
+                || world.time.nowUs() % BACKLOG_EVERY_US < BACKLOG_EVERY_US / 2) {
+              segments.archive(wal);
+            }
             archive(host, run);
           }
         });

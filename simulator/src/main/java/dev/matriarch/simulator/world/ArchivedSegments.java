@@ -15,12 +15,16 @@ import java.util.stream.LongStream;
 
 /**
  * Which WAL segments have reached the archive. A standby takes all WAL that it receives for
- * archived, so there is a hole unless a new primary takes over the backlog of its predecessor.
+ * archived, so there is a hole unless a new primary has kept and takes over the backlog of its
+ * predecessor.
  */
 final class ArchivedSegments {
 
   private final long segmentBytes;
   private final Set<String> stored = new HashSet<>();
+
+  /** The segments that a successor could not have kept. It reports them as a gap. */
+  private final Set<String> explained = new HashSet<>();
 
   /** The number of the segment that the primary of a timeline archives next. */
   private final Map<Wal.Branch, Long> next = new HashMap<>();
@@ -46,16 +50,22 @@ final class ArchivedSegments {
   }
 
   /** A standby with {@code before} has been promoted, and now has {@code wal}. */
-  void promoted(Wal before, Wal wal, Optional<ArchiveBacklog> backlog) {
+  void promoted(Wal before, Wal wal, Optional<ArchiveBacklog> backlog, RetainedWal retained) {
     var complete = before.end() / segmentBytes;
     var segments = LongStream.rangeClosed(0, complete).mapToObj(it -> name(before, it)).toList();
     var inheritance = new Inheritance(backlog, before.timeline(), before.history(), segmentBytes);
     var archived = segments.stream().takeWhile(it -> inheritance.of(it) != Inheritance.Verdict.DUE);
     var first = Math.min(complete, archived.count());
-    next.put(wal.branches().getLast(), first);
-    for (var segment : segments.subList(0, (int) first)) {
+    var firstKept = Math.min(complete, Math.max(first, retained.oldest()));
+    next.put(wal.branches().getLast(), firstKept);
+    for (var number = 0; number < firstKept; number++) {
+      var segment = segments.get(number);
+      if (number >= first && number < retained.excusedBefore()) {
+        explained.add(segment);
+      }
       Violation.require(
-          stored.contains(segment), () -> "no primary will archive the segment " + segment);
+          stored.contains(segment) || explained.contains(segment),
+          () -> "no primary will archive the segment " + segment);
     }
   }
 

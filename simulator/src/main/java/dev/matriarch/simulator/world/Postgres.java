@@ -172,6 +172,7 @@ public final class Postgres {
   /** Replaces the WAL, and keeps the ID of the data directory. */
   void copied(Wal data) {
     wal = Optional.of(data);
+    world.archive.replaced(host);
     primaryOnDisk = Optional.empty();
     promotedTo = Optional.empty();
     shutDown = false;

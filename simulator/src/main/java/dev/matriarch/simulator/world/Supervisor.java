@@ -216,6 +216,7 @@ public final class Supervisor {
       case NodeEffect.Publish(_, var pollIn) -> {
         status.due(node).ifPresent(leadership::publish);
         world.slots.keep(host, node);
+        world.archive.keep(host, node);
         connections.look(node);
         AheadWatch.look(host, node);
         pollWithin(pollIn);

@@ -111,7 +111,7 @@ class UnarchivedWalTest {
     TestHost.eventually(
         "the leader knows it",
         () ->
-            a.view().members().get(B).conditions().orElseThrow().stream()
+            a.view().statusIfReachable(B).orElseThrow().conditions().orElseThrow().stream()
                 .anyMatch(it -> it.has(ConditionCode.UNARCHIVED_WAL_MISSING)));
 
     assertThat(switchOver(b))
@@ -246,7 +246,7 @@ class UnarchivedWalTest {
     var last = write(1, primary).getFirst();
     TestHost.eventually("the archive works", () -> Files.exists(archive.resolve(last)));
     assertThat(segments)
-        .allMatch(it -> Files.exists(archive.resolve(it)) || Files.exists(wal(primary, it)));
+        .allMatch(it -> Files.exists(wal(primary, it)) || Files.exists(archive.resolve(it)));
     for (var segment : segments) {
       TestHost.eventually(segment + " is archived", () -> Files.exists(archive.resolve(segment)));
     }

@@ -9,7 +9,6 @@ import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.slot.ArchiveRetention;
-import dev.matriarch.protocol.slot.SlotView;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -56,16 +55,20 @@ final class RetentionKeeper {
     var view = StandbyProvisions.slotView(node);
     if (ArchiveRetention.applies(view) || retention.cause().isPresent()) {
       var promotable = node.readings().tags().mayLead();
-      checks.run(now, () -> check(view, promotable, status.get().startedAt(), now));
+      var timeline = node.postgres().standby().map(it -> it.timeline()).orElse(0);
+      var startedAt = status.get().startedAt();
+      checks.run(
+          now,
+          () ->
+              check(
+                  new ArchiveRetention.View(view, promotable, timeline, slotsMax(startedAt)), now));
     } else {
       checks.suspend(now);
     }
   }
 
-  private void check(SlotView view, boolean promotable, Instant startedAt, Duration now)
-      throws SQLException {
-    var next =
-        retention.next(new ArchiveRetention.View(view, promotable, slotsMax(startedAt)), now);
+  private void check(ArchiveRetention.View view, Duration now) throws SQLException {
+    var next = retention.next(view, now);
     retention = next;
     var wal = host.dataDir().resolve("pg_wal");
     var isRemoved = next.exposed().filter(it -> Files.notExists(wal.resolve(it))).isPresent();

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.postgres.WalSpace;
@@ -53,9 +54,10 @@ public record ArchiveRetention(
    * What the decision depends on.
    *
    * @param promotable by the member's own tags. Maintenance mode ends, and so does not count
+   * @param timeline that a standby is on
    * @param slotsMax {@code max_replication_slots}
    */
-  public record View(SlotView slots, boolean promotable, int slotsMax) {}
+  public record View(SlotView slots, boolean promotable, int timeline, int slotsMax) {}
 
   /** Without the slot. It has no consumer, so what is reported about slots does not apply to it. */
   public static List<ReplicationSlot> otherSlots(List<ReplicationSlot> slots) {
@@ -103,7 +105,12 @@ public record ArchiveRetention(
       return new ArchiveRetention(
           List.of(new Step.Drop(SLOT), create), first, Optional.of(Cause.INVALIDATED), since);
     }
-    return advance(slot.get(), first, view.end().get(), view.space().get(), since);
+    return advance(
+        slot.get(),
+        first,
+        new Position(input.timeline(), view.end().get()),
+        view.space().get(),
+        since);
   }
 
   /**
@@ -113,14 +120,17 @@ public record ArchiveRetention(
   private ArchiveRetention advance(
       ReplicationSlot slot,
       Optional<String> first,
-      Lsn replayed,
+      Position end,
       WalSpace space,
       Optional<Duration> since) {
     var size = space.segmentBytes();
+    var replayed = end.lsn().bytes();
     var at = slot.restartLsn().orElseThrow().bytes() / size * size;
     var needed = first.map(it -> WalName.start(it, size)).orElse(at);
-    var affordable = (replayed.bytes() - space.retainableBytes()) / size * size;
-    var to = Math.min(Math.max(needed, affordable), replayed.bytes() / size * size);
+    var affordable = (replayed - space.retainableBytes()) / size * size;
+    // The archive of another timeline can have passed WAL that this standby has in its place.
+    var archived = first.map(WalName::timeline).equals(Optional.of(end.timeline())) ? needed : at;
+    var to = Math.min(Math.max(archived, affordable), replayed / size * size);
     var moves =
         to > at ? List.<Step>of(new Step.Advance(SLOT, new Lsn(to), true)) : List.<Step>of();
     if (affordable > Math.max(needed, at)) {

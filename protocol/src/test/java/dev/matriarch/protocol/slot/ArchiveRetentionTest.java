@@ -29,6 +29,7 @@ class ArchiveRetentionTest {
   private ArchiveRetention retention = ArchiveRetention.NONE;
   private Duration now = Duration.ZERO;
   private boolean promotable = true;
+  private int timeline = 1;
   private int slotsMax = 10;
 
   @BeforeEach
@@ -45,6 +46,16 @@ class ArchiveRetentionTest {
     isArchivedBefore(70);
     assertThat(steps()).containsExactly(advance(50));
     assertThat(retention.condition(true)).isEmpty();
+  }
+
+  @Test
+  void theArchiveOfAnotherTimelineReleasesOnlyWhatTheDiskLimitRequires() {
+    timeline = 2;
+    isArchivedBefore(30);
+    assertThat(steps()).isEmpty();
+    hasFree(35);
+    assertThat(steps()).containsExactly(advance(15));
+    assertThat(retention.cause()).isEmpty();
   }
 
   @Test
@@ -158,7 +169,9 @@ class ArchiveRetentionTest {
   }
 
   private List<Step> steps() {
-    retention = retention.next(new ArchiveRetention.View(scene.view(), promotable, slotsMax), now);
+    retention =
+        retention.next(
+            new ArchiveRetention.View(scene.view(), promotable, timeline, slotsMax), now);
     return retention.steps();
   }
 

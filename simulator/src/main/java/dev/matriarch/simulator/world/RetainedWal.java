@@ -58,6 +58,10 @@ final class RetainedWal {
 
   /** Decides on what the agent last saw, and acts on the server as it is now. */
   void keep(NodeState node) {
+    var end = host.postgres.wal.orElseThrow().end();
+    // A fault may have taken away the end of the WAL.
+    oldest = Math.min(oldest, end / segmentBytes);
+    slot = slot.map(it -> new Lsn(Math.min(it.bytes(), end)));
     var nowUs = host.world.time.nowUs();
     if (nowUs - decidedUs < DECIDE_EVERY_US
         || !host.postgres.runs()
@@ -69,14 +73,18 @@ final class RetainedWal {
     var isFull = host.world.injectsFaults && nowUs % FULL_EVERY_US > FULL_EVERY_US * 9 / 10;
     var space = new WalSpace(isFull ? 0 : 1L << 40, segmentBytes);
     var promotable = node.readings().tags().mayLead();
+    var timeline = node.postgres().standby().map(it -> it.timeline()).orElse(0);
     retention =
         retention.next(
-            new ArchiveRetention.View(view(node, space), promotable, SLOTS_MAX), host.now());
+            new ArchiveRetention.View(view(node, space), promotable, timeline, SLOTS_MAX),
+            host.now());
     var isStandby = host.postgres.phase == Postgres.Phase.STANDBY;
-    var end = host.postgres.wal.orElseThrow().end();
     retention.steps().forEach(it -> take(it, isStandby, end));
     isObliged =
-        promotable && node.postgres().primary().isEmpty() && (isObliged || slot.isPresent());
+        promotable
+            && node.dynamic().standbyCluster().isEmpty()
+            && node.postgres().primary().isEmpty()
+            && (isObliged || slot.isPresent());
     if (isFull) {
       excusedBefore = Math.max(excusedBefore, (end - space.retainableBytes()) / segmentBytes);
     }

@@ -81,6 +81,8 @@ class ArchiverProgressTest {
       awaitArchiver(host, later);
       awaitArchiver(host, contested);
       assertThat(pair.gap(host).orElseThrow()).contains("a different " + contested);
+      var kept = host.postgres.unarchivedWal().directories().getFirst();
+      assertThat(kept.path().resolve(contested)).exists();
     }
   }
 

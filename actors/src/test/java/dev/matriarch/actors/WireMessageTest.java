@@ -48,6 +48,7 @@ import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.settings.ServerProfile;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Access;
+import dev.matriarch.protocol.status.ArchiveRepair;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.Failover;
@@ -58,6 +59,7 @@ import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.RestoreTestReport;
+import dev.matriarch.protocol.status.SegmentRange;
 import dev.matriarch.protocol.status.Warmth;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import java.io.IOException;
@@ -555,7 +557,10 @@ class WireMessageTest {
         Optional.empty(),
         Optional.of(List.of(ConditionCode.DISK_LOW.of("is low on space").advise("Add some"))),
         Optional.empty(),
-        Optional.of(new Warmth(3, 2, 1)));
+        Optional.of(new Warmth(3, 2, 1)),
+        Optional.of(
+            new ArchiveRepair(
+                List.of(SegmentRange.ALL), Optional.of(SegmentRange.ALL), List.of())));
   }
 
   private static MemberStatus emptyStatus() {

@@ -22,6 +22,9 @@ import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.wal.ArchivedRanges;
+import dev.matriarch.postgres.wal.UnarchivedWal;
+import dev.matriarch.postgres.wal.WalOrigin;
 import dev.matriarch.postgres.wal.WalRepair;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
@@ -82,7 +85,8 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
         agent.postgresql().orElseThrow(),
         resources.syncSetting(),
         resources.members(),
-        resources.feed().get());
+        resources.feed().get(),
+        unarchivedWal());
   }
 
   public Path dataDir() {
@@ -122,6 +126,14 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   public ArchiveGapFile archiveGap() {
     return new ArchiveGapFile(resources.guardian().controlDir());
+  }
+
+  public UnarchivedWal unarchivedWal() {
+    return new UnarchivedWal(dataDir(), agentDir(), resources.guardian().controlDir());
+  }
+
+  public ArchivedRanges archivedRanges(WalOrigin origin) {
+    return new ArchivedRanges(resources.guardian().controlDir(), origin);
   }
 
   public DataVolume dataVolume() {

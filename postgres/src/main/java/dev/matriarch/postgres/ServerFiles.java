@@ -29,6 +29,7 @@ import dev.matriarch.postgres.process.PgReload;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.sync.SyncSettingWriter;
 import dev.matriarch.postgres.sync.SyncVersions;
+import dev.matriarch.postgres.wal.UnarchivedWal;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.SyncMode;
@@ -54,7 +55,8 @@ public record ServerFiles(
     PostgresSettings settings,
     SyncSettingWriter syncSetting,
     MemberAddresses members,
-    Optional<RepositoryFeed> feed) {
+    Optional<RepositoryFeed> feed,
+    UnarchivedWal unarchived) {
   /** Turned off while a standby creates the first WAL segment of a new timeline, to save time. */
   public static final String WAL_INIT_ZERO = "wal_init_zero";
 
@@ -222,6 +224,9 @@ public record ServerFiles(
         .forConfiguration()
         .ifPresent(it -> parameters.put(SyncSettingFile.PARAMETER, it.format()));
     parameters.putAll(new HostSizing(agent, dynamic).parameters());
+    if (unarchived.mayHaveLinks()) {
+      parameters.put(UnarchivedWal.WAL_RECYCLE, "off");
+    }
     if (holdsConsumers(dynamic, conf)) {
       parameters.putIfAbsent(SynchronizedSlots.PARAMETER, SynchronizedSlots.DERIVED);
     }

@@ -63,7 +63,7 @@ class PgBackRestTest {
       var _ = server.standby();
       var local = PgConnection.to(new Endpoint("127.0.0.1", server.port), PgFixture.SUPERUSER);
 
-      done(new LastSegment(local, server.dataDir, user, TestHost.PATIENCE).archive(stopped));
+      done(new LastSegment(local, server.dataDir, server.user, TestHost.PATIENCE).archive(stopped));
 
       assertThat(shared.resolve("archive")).isDirectoryRecursivelyContaining("glob:**.gz");
     }

@@ -8,11 +8,15 @@ import dev.matriarch.postgres.conf.SettingLookup;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.Promote;
 import dev.matriarch.postgres.file.ArchiveQueue;
+import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.sql.Archiver;
 import dev.matriarch.postgres.sync.SyncSettingRollout;
+import dev.matriarch.postgres.wal.UnarchivedWal;
+import dev.matriarch.protocol.backup.Lineage;
+import dev.matriarch.protocol.backup.UnarchivedWalRules;
 import dev.matriarch.protocol.lifecycle.PromotionRules;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -22,6 +26,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.sql.Connection;
@@ -143,12 +148,16 @@ record Promotion(PostgresHost host) {
       Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes) {
     var queue = new ArchiveQueue(host.dataDir());
     try {
-      queue
-          .takeOver(backlog, timeline, segmentBytes)
-          .map(
-              "the previous primary had not archived %s, and this member had already removed it"
-                  ::formatted)
-          .ifPresent(host.archiveGap()::record);
+      var first = queue.takeOver(backlog, timeline, segmentBytes);
+      if (first.isPresent()) {
+        var history = TimelineFiles.history(host.dataDir(), timeline).orElse(TimelineHistory.EMPTY);
+        host.archiveGap()
+            .recordMissing(
+                UnarchivedWalRules.missing(
+                    first.get(),
+                    UnarchivedWal.names(host.dataDir().resolve("pg_wal")),
+                    Lineage.ofWal(timeline, history, segmentBytes)));
+      }
     } catch (IOException | UncheckedIOException e) {
       host.archiveGap().record("could not queue the WAL of the previous primary: " + e);
     }

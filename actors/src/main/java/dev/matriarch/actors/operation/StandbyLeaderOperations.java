@@ -74,10 +74,7 @@ record StandbyLeaderOperations(
         && control.state() == ControlData.State.SHUT_DOWN
         && host.withTools(tools ->
             new LastSegment(
-                    host.local(),
-                    host.dataDir(),
-                    tools.user().switchTo(),
-                    host.settings().pgCtlTimeout())
+                    host.local(), host.dataDir(), tools.user(), host.settings().pgCtlTimeout())
                 .archive(control))
             instanceof Outcome.Failed(var reason)) {
       LOG.warn(reason);

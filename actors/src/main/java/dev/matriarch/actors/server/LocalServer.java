@@ -27,6 +27,7 @@ import dev.matriarch.actors.upkeep.StallWatch;
 import dev.matriarch.actors.upkeep.StandbyIdentityWatch;
 import dev.matriarch.actors.upkeep.StreamTlsWatch;
 import dev.matriarch.actors.upkeep.SyncKeeper;
+import dev.matriarch.actors.upkeep.UnarchivedWalWatch;
 import dev.matriarch.actors.upkeep.VolumeWatch;
 import dev.matriarch.actors.upkeep.WalReceiverRetry;
 import dev.matriarch.actors.upkeep.WriteAttempts;
@@ -51,6 +52,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.ArchiveRepair;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.Rebuilding;
@@ -72,12 +74,14 @@ public final class LocalServer {
       Rebuilding.Amount copied,
       Optional<Rehearsal> rehearsal,
       Optional<ArchiveBacklog> archiveBacklog,
+      Optional<ArchiveRepair> archiveRepair,
       Optional<BackupReport> backup,
       VolumeWatch.Found files) {
     public static final Upkeep NONE =
         new Upkeep(
             false,
             Rebuilding.Amount.UNKNOWN,
+            Optional.empty(),
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
@@ -105,6 +109,7 @@ public final class LocalServer {
   private final RecoveryNote recoveryNote;
   private final ForeignTimelines foreignTimelines;
   private final ArchiveWatch archive;
+  private final UnarchivedWalWatch unarchived;
   private final ArchiveAccessWatch archiveAccess;
   private final Backups backups;
   private final ConfigurationWatch configuration;
@@ -151,6 +156,7 @@ public final class LocalServer {
     recoveryNote = new RecoveryNote(host.dataDir());
     foreignTimelines = new ForeignTimelines(host, problems);
     archive = new ArchiveWatch(host, problems, foreignTimelines);
+    unarchived = new UnarchivedWalWatch(host, inbox, problems, foreignTimelines);
     archiveAccess = new ArchiveAccessWatch(host, problems);
     backups = new Backups(host, problems);
     disks = new VolumeWatch(host, problems);
@@ -165,6 +171,7 @@ public final class LocalServer {
     addresses.close();
     backups.close();
     configurationBackup.close();
+    unarchived.close();
     archiveAccess.close();
     foreignTimelines.close();
     identity.close();
@@ -273,7 +280,7 @@ public final class LocalServer {
   }
 
   private void begin(NodeState node, Supplier<OperationResult> work) {
-    current.begin(node.work().busy().orElseThrow(), work);
+    current.begin(node.work().busy().orElseThrow(), unarchived.before(node, work));
   }
 
   /** Passes a report to the job that sent it, and returns the node machine's input for it. */
@@ -335,6 +342,7 @@ public final class LocalServer {
         operations.copied(),
         Optional.of(rehearsals.look(node, now)),
         archive.backlog(),
+        unarchived.look(node, archive.backlog(), now),
         BackupReport.of(backup, tests, recoveryNote.look(node)),
         disks.look(now));
   }

@@ -176,7 +176,8 @@ public final class StatusPublisher {
             upkeep.archiveBacklog(),
             upkeep.backup(),
             upkeep.files().serverLog(),
-            warmth.get());
+            warmth.get(),
+            upkeep.archiveRepair());
     var status = MemberReport.of(node, details, now);
     if (!toldMembers.equals(Optional.of(status))) {
       toldMembers = Optional.of(status);

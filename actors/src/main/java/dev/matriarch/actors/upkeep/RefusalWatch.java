@@ -179,10 +179,20 @@ final class RefusalWatch {
       case SET_ASIDE -> {
         if (queue.isUnarchived(file)) {
           host.archiveGap().record(decision.reason());
+          keepCopy(file);
           var _ = queue.skip(file);
           proceed(remaining);
         }
       }
+    }
+  }
+
+  /** A full disk must not keep the archiver from passing the file. */
+  private void keepCopy(String file) {
+    try {
+      host.unarchivedWal().adopt(file);
+    } catch (IOException e) {
+      LOG.warn("could not keep a copy of {}: {}", file, e.toString());
     }
   }
 

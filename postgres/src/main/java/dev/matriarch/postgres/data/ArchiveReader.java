@@ -39,9 +39,14 @@ public record ArchiveReader(Path dataDir, String restoreCommand) {
    * @param archived a file that the archive is known to have, to tell a missing file from a failure
    */
   public Copy compare(String name, Optional<String> archived) throws IOException {
+    return compare(dataDir.resolve("pg_wal"), name, archived);
+  }
+
+  /** As above, for a file of another directory. */
+  public Copy compare(Path directory, String name, Optional<String> archived) throws IOException {
     // First, so that the end of an outage between the two reads is not taken for a missing file.
     var works = archived.isPresent() && read(archived.get(), _ -> true).isPresent();
-    var own = dataDir.resolve("pg_wal").resolve(name);
+    var own = directory.resolve(name);
     return read(name, it -> Files.mismatch(it, own) < 0 ? Copy.IDENTICAL : Copy.DIFFERENT)
         .orElse(works ? Copy.ABSENT : Copy.UNKNOWN);
   }

@@ -3,6 +3,7 @@ package dev.matriarch.postgres.data;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.ArchiveQueue;
+import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -10,9 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Archives the WAL segment with a demoted primary's shutdown checkpoint, which PostgreSQL leaves
@@ -23,8 +22,7 @@ import java.util.regex.Pattern;
  *
  * @param timeout the member can begin no other operation meanwhile
  */
-public record LastSegment(
-    PgConnection local, Path dataDir, Optional<String> osUser, Duration timeout) {
+public record LastSegment(PgConnection local, Path dataDir, OsUser user, Duration timeout) {
   /**
    * The member's problem after a failure. Do not reword it: {@code demote-cluster} looks for this
    * text, because agents of 0.4.0 send no condition codes.
@@ -49,22 +47,13 @@ public record LastSegment(
     if (command.isEmpty()) {
       return new Outcome.Done("archive_command is not set");
     }
-    var line =
-        Pattern.compile("%[pf%]")
-            .matcher(command.get())
-            .replaceAll(it ->
-                switch (it.group()) {
-                  case "%p" -> "pg_wal/" + name;
-                  case "%f" -> name;
-                  default -> "%";
-                });
-    var argv = List.of("env", "--chdir=" + dataDir, "sh", "-c", line);
+    var archive = new ArchiveCommand(command.get(), dataDir, user, timeout);
     var queue = new ArchiveQueue(dataDir);
     try {
       // With archive-async, pgBackRest takes only files that are queued.
       var added = queue.add(name);
       try {
-        return run(argv, name);
+        return outcome(archive.run(name), name);
       } finally {
         if (added) {
           queue.remove(name);
@@ -75,8 +64,8 @@ public record LastSegment(
     }
   }
 
-  private Outcome run(List<String> argv, String name) {
-    return switch (PgCommand.of(osUser, argv).run(timeout)) {
+  private static Outcome outcome(PgCommand.Result result, String name) {
+    return switch (result) {
       case PgCommand.Result.Exited(var code, _, _) when code == 0 ->
           new Outcome.Done("archived " + name);
       case PgCommand.Result.Exited(_, _, var said) -> failed(name, said);

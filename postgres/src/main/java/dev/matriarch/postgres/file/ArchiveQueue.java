@@ -178,6 +178,21 @@ public record ArchiveQueue(Path dataDir) {
     return names(status(), ANY, DEFERRED).stream().filter(this::hasNoStatus).toList();
   }
 
+  /** The files that are queued or deferred. */
+  public Set<String> pending() throws IOException {
+    return Set.copyOf(Stream.concat(ready().stream(), deferred().stream()).toList());
+  }
+
+  /** The files that count as archived. */
+  public Set<String> archived() throws IOException {
+    return Set.copyOf(names(status(), ANY, DONE));
+  }
+
+  /** For a file that has reached the archive in another way, and may still be in {@code pg_wal}. */
+  public void markArchived(String name) throws IOException {
+    var _ = skip(name) || changeStatus(name, DEFERRED, DONE) || create(name, DONE);
+  }
+
   public void queueDeferred() throws IOException {
     for (var name : names(status(), ANY, DEFERRED)) {
       var _ = add(name);

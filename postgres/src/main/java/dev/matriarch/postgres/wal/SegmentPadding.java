@@ -4,6 +4,7 @@ import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.protocol.model.WalName;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.slf4j.Logger;
@@ -32,7 +33,45 @@ public final class SegmentPadding {
 
   /** Zeroes them in a complete segment, and returns whether that has changed it. */
   public static boolean clear(Path dataDir, String segment) throws IOException {
-    var path = dataDir.resolve("pg_wal").resolve(segment);
+    return clear(dataDir, dataDir.resolve("pg_wal").resolve(segment), segment);
+  }
+
+  /**
+   * Zeroes them in a segment of another directory, unless that has been truncated or recycled under
+   * another name.
+   *
+   * @return whether the file still has the WAL of its name
+   */
+  public static boolean clearIfIntact(Path dataDir, Path directory, String segment)
+      throws IOException {
+    var path = directory.resolve(segment);
+    var control =
+        ControlFile.read(dataDir)
+            .orElseThrow(() -> new IOException("could not read the control file"));
+    var format = WalFormat.of(path, control).orElse(null);
+    if (format == null || Files.size(path) != format.segmentBytes()) {
+      return false;
+    }
+    var start = WalName.start(segment, format.segmentBytes());
+    var header = new byte[WalFormat.SEGMENT_HEADER];
+    var isPadding = false;
+    try (var file = new RandomAccessFile(path.toFile(), "r")) {
+      for (var at = 0; at < format.segmentBytes(); at += format.pageBytes()) {
+        file.seek(at);
+        file.readFully(header);
+        // A leftover is older than its place, and a page of a later segment is newer.
+        var age = start + at - WalFormat.view(header).getLong(WalFormat.ADDRESS_AT);
+        if (age < 0 || (age == 0 && isPadding) || (age > 0 && at == 0)) {
+          return false;
+        }
+        isPadding = age > 0;
+      }
+    }
+    var _ = clear(dataDir, path, segment);
+    return true;
+  }
+
+  private static boolean clear(Path dataDir, Path path, String segment) throws IOException {
     var control = ControlFile.read(dataDir).filter(_ -> WalName.isSegment(segment));
     var format = control.isPresent() ? WalFormat.of(path, control.get()).orElse(null) : null;
     if (format == null) {

@@ -12,6 +12,11 @@ import dev.matriarch.protocol.timeline.TimelineHistory;
 public record Lineage(
     String systemIdentifier, int major, int timeline, TimelineHistory history, long segmentBytes) {
 
+  /** For the names of segments only; it matches no database of a repository. */
+  public static Lineage ofWal(int timeline, TimelineHistory history, long segmentBytes) {
+    return new Lineage("", 0, timeline, history, segmentBytes);
+  }
+
   /**
    * The name of the segment that a recovery to this timeline reads at that number. The segment in
    * which a timeline begins is read from the new timeline.

@@ -26,6 +26,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.ArchiveRepair;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.DisplayText;
 import dev.matriarch.protocol.status.Hindrance;
@@ -66,7 +67,8 @@ public final class MemberReport {
       Optional<ArchiveBacklog> archiveBacklog,
       Optional<BackupReport> backup,
       Optional<String> serverLog,
-      Optional<Warmth> warmth) {}
+      Optional<Warmth> warmth,
+      Optional<ArchiveRepair> archiveRepair) {}
 
   public static MemberStatus of(NodeState node, Agent agent, Duration now) {
     var status = node.postgres().status();
@@ -146,6 +148,7 @@ public final class MemberReport {
         .conditions(Optional.of(conditions))
         .serverLog(agent.serverLog())
         .warmth(agent.warmth())
+        .archiveRepair(agent.archiveRepair())
         .build();
   }
 

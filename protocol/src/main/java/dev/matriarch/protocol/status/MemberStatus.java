@@ -63,6 +63,7 @@ import java.util.Set;
  * @param conditions what only this member can know about itself
  * @param serverLog the path of PostgreSQL's log
  * @param warmth only on a standby that prewarms its cache
+ * @param archiveRepair only while the WAL archive has a gap, or this member has WAL set aside
  */
 public record MemberStatus(
     NodeId node,
@@ -105,7 +106,8 @@ public record MemberStatus(
     Optional<String> procedure,
     Optional<List<Condition>> conditions,
     Optional<String> serverLog,
-    Optional<Warmth> warmth) {
+    Optional<Warmth> warmth,
+    Optional<ArchiveRepair> archiveRepair) {
 
   /** The replication state of a delayed replica that replays what it holds before it connects. */
   public static final String WAITING = "waiting";

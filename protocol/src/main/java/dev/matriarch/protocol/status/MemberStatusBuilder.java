@@ -56,6 +56,7 @@ public final class MemberStatusBuilder {
   private Optional<List<Condition>> conditions = Optional.empty();
   private Optional<String> serverLog = Optional.empty();
   private Optional<Warmth> warmth = Optional.empty();
+  private Optional<ArchiveRepair> archiveRepair = Optional.empty();
 
   MemberStatusBuilder(NodeId node) {
     this.node = node;
@@ -256,6 +257,11 @@ public final class MemberStatusBuilder {
     return this;
   }
 
+  public MemberStatusBuilder archiveRepair(Optional<ArchiveRepair> value) {
+    archiveRepair = value;
+    return this;
+  }
+
   public MemberStatusBuilder warmth(Optional<Warmth> value) {
     warmth = value;
     return this;
@@ -303,6 +309,7 @@ public final class MemberStatusBuilder {
         procedure,
         conditions,
         serverLog,
-        warmth);
+        warmth,
+        archiveRepair);
   }
 }

@@ -102,6 +102,7 @@ class OperationResultRulesTest {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
+            Optional.empty(),
             Optional.empty());
     assertThat(MemberReport.of(node.state, agent, node.now).rebuilding())
         .contains(new Rebuilding(false, B, why, copied));

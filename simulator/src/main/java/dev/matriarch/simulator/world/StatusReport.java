@@ -105,6 +105,7 @@ final class StatusReport {
             archiveBacklog,
             Optional.empty(),
             Optional.empty(),
+            Optional.empty(),
             Optional.empty());
     return MemberReport.of(node, details, host.now());
   }

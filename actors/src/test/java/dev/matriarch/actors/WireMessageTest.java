@@ -546,10 +546,16 @@ class WireMessageTest {
                     new BackupReport.Job(
                         4, 50, Optional.of(new BackupReport.Result(false, "canceled")))),
                 Optional.of(
-                    RestoreTestReport.NONE.after(
-                        new RestoreTestReport.Job(5, RestoreTestReport.State.FAILED, "damaged"),
-                        "b",
-                        6)),
+                    RestoreTestReport.NONE
+                        .after(
+                            new RestoreTestReport.Job(5, RestoreTestReport.State.FAILED, "damaged"),
+                            "b",
+                            6,
+                            "7 0 main /backup")
+                        .merged(
+                            Optional.empty(),
+                            Optional.of(new RestoreTestReport.Canceled(2, "c", 7, "stopped")))
+                        .withOutdated(true)),
                 Optional.of("Recovered"))),
         Optional.empty(),
         Optional.empty(),

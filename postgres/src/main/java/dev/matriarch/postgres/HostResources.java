@@ -11,6 +11,7 @@ import dev.matriarch.postgres.guardian.GuardianHome;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.sync.SyncSettingWriter;
+import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.status.RestoreTestReport;
 import java.nio.file.Path;
@@ -28,6 +29,7 @@ import java.util.function.Supplier;
  * @param generation the data generation in the newest local cluster record
  * @param feed present while the standby needs the backup repository
  * @param reloadRequested an operator has requested a reload that PostgreSQL has not received yet
+ * @param restoredCopy the condition for the copy of a restore
  * @param restoreTests what the member publishes about them
  */
 public record HostResources(
@@ -41,6 +43,7 @@ public record HostResources(
     Latest<Optional<Generation>> generation,
     Latest<Optional<RepositoryFeed>> feed,
     AtomicBoolean reloadRequested,
+    Latest<Optional<Condition>> restoredCopy,
     AtomicReference<RestoreTestReport> restoreTests) {
   /**
    * Creates the resources of an agent.
@@ -63,6 +66,7 @@ public record HostResources(
         generation,
         new Latest<>(Optional.empty()),
         new AtomicBoolean(),
+        new Latest<>(Optional.empty()),
         new AtomicReference<>(RestoreTestReport.NONE));
   }
 }

@@ -278,7 +278,11 @@ public record PgBackRest(
       case PgCommand.Result.Exited(var code, var output, _) when code == 0 -> output;
       case PgCommand.Result.Exited(var code, _, var said) ->
           throw failure(
-              "pgbackrest %s exited with status %d%s".formatted(command, code, meaning(code)),
+              "pgbackrest %s exited with status %d%s"
+                  .formatted(
+                      command,
+                      code,
+                      PublicReason.of(said).map(" (%s)"::formatted).orElse(meaning(code))),
               said);
       case PgCommand.Result.TimedOut(var after, _) ->
           throw new Failure(

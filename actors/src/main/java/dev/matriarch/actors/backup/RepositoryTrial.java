@@ -4,6 +4,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -34,6 +35,12 @@ public record RepositoryTrial(PostgresHost host) {
                     .isEmpty());
     if (changed.isEmpty()) {
       return Optional.empty();
+    }
+    var unsupported =
+        InstalledPgBackRest.refusal(
+            OsUser.of(host.dataDir()).switchTo(), changed.get(), PgVersion.majorOf(host.dataDir()));
+    if (unsupported.isPresent()) {
+      return unsupported.map("backup.repository: "::concat);
     }
     var path = Path.of(changed.get().path());
     var isS3 = changed.get().bucket().isPresent();

@@ -93,8 +93,11 @@ final class StanzaJson {
         // These errors are public, and the message can quote a file or a request.
         var type = ERROR_TYPE.matcher(message);
         errors.add(
-            "repo%d: %s. See the agent's log"
-                .formatted(key, type.lookingAt() ? type.group(1) : "unreadable"));
+            "repo%d: %s%s. See the agent's log"
+                .formatted(
+                    key,
+                    type.lookingAt() ? type.group(1) : "unreadable",
+                    PublicReason.of(message).map(" (%s)"::formatted).orElse("")));
       }
       stanza
           .path("db")

@@ -84,7 +84,11 @@ public final class DataRequests {
 
   /** Called every second. */
   public void look(NodeView view) {
+    restores.ifPresent(Restores::look);
     tests.ifPresent(it -> it.look(view));
+    if (tests.filter(it -> it.repeats(view, HostClock.now())).isPresent()) {
+      take(BackupInspection.TEST, _ -> {});
+    }
   }
 
   public void close() {

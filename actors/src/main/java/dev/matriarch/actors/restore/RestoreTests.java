@@ -7,11 +7,14 @@ import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.backup.RecoveryRequest;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.restore.RestorePlan;
 import dev.matriarch.protocol.restore.RestoreTestRules;
+import dev.matriarch.protocol.restore.TestRepetition;
 import dev.matriarch.protocol.status.DisplayText;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.RestoreTestReport;
+import dev.matriarch.protocol.status.RestoreTestReport.Canceled;
 import dev.matriarch.protocol.status.RestoreTestReport.Job;
 import dev.matriarch.protocol.status.RestoreTestReport.Result;
 import dev.matriarch.protocol.status.RestoreTestReport.State;
@@ -28,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the restore tests of this member, and keeps the cluster's newest result. Used only by the
- * operator actor; one thread at a time does the work on files.
+ * Runs the restore tests of this member, keeps the cluster's newest result, and repeats a canceled
+ * test. Used only by the operator actor; one thread at a time does the work on files.
  */
 public final class RestoreTests {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreTests.class);
@@ -39,6 +42,11 @@ public final class RestoreTests {
   private final PostgresHost host;
   private final AtomicReference<RestoreTestReport> report;
   private final StepFile<Result> file;
+
+  /** This member's test without a result. It is written at the start, because an agent can die. */
+  private final StepFile<Canceled> unfinished;
+
+  private Optional<Duration> calmSince = Optional.empty();
   private Optional<BackgroundTask> worker = Optional.empty();
   private boolean beganAsLeader;
 
@@ -53,19 +61,39 @@ public final class RestoreTests {
     this.host = host;
     report = host.resources().restoreTests();
     file = StepFile.of(host, "restore-test-result", Result.class);
+    unfinished = StepFile.of(host, "restore-test-unfinished", Canceled.class);
   }
 
   /** Called every second. */
   public void look(NodeView view) {
     for (var member : view.members().values()) {
-      report.updateAndGet(it -> it.merged(RestoreTestReport.of(member).last()));
+      var other = RestoreTestReport.of(member);
+      report.updateAndGet(it -> it.merged(other.last(), other.canceled()));
     }
+    view.record().ifPresent(record -> report.updateAndGet(it -> judged(it, record, view)));
     if (worker.filter(BackgroundTask::isAlive).isPresent()) {
       RestoreTestRules.reasonToCancel(beganAsLeader, view).ifPresent(this::cancel);
     } else if ((!isTidy || !stored.equals(known().last()))
         && HostClock.now().compareTo(retryAt) >= 0) {
       enqueue(this::tidy);
     }
+  }
+
+  private static RestoreTestReport judged(
+      RestoreTestReport known, ClusterRecord record, NodeView view) {
+    var backup = view.settings().backup();
+    return known.withOutdated(
+        known.last().filter(it -> RestoreTestRules.isOutdated(it, record, backup)).isPresent());
+  }
+
+  /** Whether this member should now start a test in place of a canceled one. Called regularly. */
+  public boolean repeats(NodeView view, Duration now) {
+    if (known().canceled().isEmpty() || known().runs() || !TestRepetition.isOwn(view)) {
+      calmSince = Optional.empty();
+      return false;
+    }
+    calmSince = Optional.of(calmSince.orElse(now));
+    return now.minus(calmSince.get()).compareTo(TestRepetition.PAUSE) >= 0;
   }
 
   /** Starts a test, or joins the running one. The text of a successful answer is the job's ID. */
@@ -78,6 +106,7 @@ public final class RestoreTests {
       var id = System.currentTimeMillis();
       var reason = new CompletableFuture<String>();
       canceled = reason;
+      calmSince = Optional.empty();
       beganAsLeader = view.holdsLease();
       show(id, "reading the repository");
       enqueue(() -> run(id, view, reason));
@@ -100,6 +129,7 @@ public final class RestoreTests {
 
   private void run(long id, NodeView view, CompletableFuture<String> reason) {
     tidy();
+    remember("its agent was restarted");
     // Only the check is interrupted, and never the cleanup.
     var task = new FutureTask<>(() -> check(id, view));
     var thread = begin(task);
@@ -108,11 +138,26 @@ public final class RestoreTests {
       join(thread, PostgresHost.LOCAL_WORK);
     }
     var ended = outcome(id, task, reason);
+    if (ended.state() == State.CANCELED) {
+      remember(ended.text());
+    }
     show(id, "deleting the copy");
     tidy();
-    report.updateAndGet(
-        it -> it.after(ended, host.agent().name().value(), Instant.now().getEpochSecond()));
+    var subject = RestoreTestRules.subject(view.record().orElseThrow(), view.settings().backup());
+    report.updateAndGet(it -> it.after(ended, name(), Instant.now().getEpochSecond(), subject));
     tidy();
+  }
+
+  private void remember(String reason) {
+    try {
+      unfinished.write(known().cancellation(name(), Instant.now().getEpochSecond(), reason));
+    } catch (IOException e) {
+      LOG.warn("could not write {}: {}", unfinished.path(), StepFailure.reason(e));
+    }
+  }
+
+  private String name() {
+    return host.agent().name().value();
   }
 
   private String check(long id, NodeView view) throws IOException, InterruptedException {
@@ -149,12 +194,17 @@ public final class RestoreTests {
   private void tidy() {
     try {
       isTidy = false;
-      stored = readResult();
-      var last = report.updateAndGet(it -> it.merged(stored)).last();
+      stored = read(file);
+      var open = known().runs() ? Optional.<Canceled>empty() : read(unfinished);
+      var merged = report.updateAndGet(it -> it.merged(stored, open));
+      var last = merged.last();
       TestCopy.cleanUp(host);
       if (!last.equals(stored)) {
         file.write(last.orElseThrow());
         stored = last;
+      }
+      if (open.isPresent() && merged.canceled().isEmpty()) {
+        unfinished.delete();
       }
       isTidy = true;
     } catch (IOException | RuntimeException e) {
@@ -163,11 +213,11 @@ public final class RestoreTests {
     }
   }
 
-  private Optional<Result> readResult() throws IOException {
+  private static <T> Optional<T> read(StepFile<T> state) throws IOException {
     try {
-      return file.read();
+      return state.read();
     } catch (StepFailure _) {
-      return Optional.empty(); // the other members have the result too
+      return Optional.empty(); // the other members know it too
     }
   }
 

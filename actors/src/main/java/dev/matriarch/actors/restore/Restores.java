@@ -39,6 +39,7 @@ public final class Restores {
   private final OwnAgent cluster;
   private final UpgradeLinks links;
   private final StepFile<RestoreState> file;
+  private final CopyWatch copy;
   private final ReentrantLock changing = new ReentrantLock();
   private volatile Optional<RestoreJob> job = Optional.empty();
   private volatile boolean isLoaded;
@@ -49,6 +50,7 @@ public final class Restores {
     this.links = links;
     this.cluster = cluster;
     file = StepFile.of(host, "restore", RestoreState.class);
+    copy = new CopyWatch(host);
   }
 
   /** The first call continues the restore of an earlier agent. It does not block. */
@@ -61,6 +63,13 @@ public final class Restores {
           _ -> {},
           e -> LOG.warn("could not continue the restore: {}", StepFailure.reason(e)));
     }
+  }
+
+  /** Called every second. It does not block. */
+  public void look() {
+    host.resources()
+        .restoredCopy()
+        .set(job.map(RestoreJob::state).filter(it -> it.step() != Step.DONE).flatMap(copy::look));
   }
 
   public void close() {

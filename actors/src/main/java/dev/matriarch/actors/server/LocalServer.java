@@ -331,6 +331,7 @@ public final class LocalServer {
         "restore test",
         BackupText.failedTest(tests)
             .filter(_ -> node.holdsLease() && node.dynamic().backup().isPresent()));
+    problems.report("restored copy", host.resources().restoredCopy().get());
     configurationBackup.look(node, backup, now);
     foreignTimelines.look(node, now);
     archive.look(node, now);

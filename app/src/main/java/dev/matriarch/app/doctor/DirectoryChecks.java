@@ -6,6 +6,7 @@ import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.data.MoveAside;
+import dev.matriarch.postgres.process.RunningPostmaster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -127,15 +128,28 @@ record DirectoryChecks(AgentSettings settings, Account account) {
     }
   }
 
-  private static List<Finding> movedAside(Path dataDir) {
+  /** The agent keeps a state for the directory of a procedure, so its command must delete it. */
+  private static Finding beside(Path directory) {
+    var command = directory.toString().replaceFirst("(?s).*\\.", "");
+    if (Set.of("restore", "upgrade").contains(command)) {
+      return DIRECTORIES.note(
+          "%s was created by `matriarch %s`".formatted(directory, command),
+          "`matriarch %1$s` shows its state, and `matriarch %1$s --abort` deletes it. Delete it yourself only if no %1$s is in progress."
+              .formatted(command));
+    }
+    if (RunningPostmaster.find(directory).isPresent()) {
+      return DIRECTORIES.note(
+          "PostgreSQL is running in the old data directory " + directory,
+          "Stop it when you no longer need that data.");
+    }
+    return DIRECTORIES.note(
+        "%s is an old data directory that was moved aside".formatted(directory),
+        "Delete it when you no longer need it.");
+  }
+
+  static List<Finding> movedAside(Path dataDir) {
     try {
-      return new MoveAside(dataDir)
-          .earlier().stream()
-              .map(it ->
-                  DIRECTORIES.note(
-                      "%s is an old data directory that was moved aside".formatted(it),
-                      "Delete it when you no longer need it."))
-              .toList();
+      return new MoveAside(dataDir).earlier().stream().map(DirectoryChecks::beside).toList();
     } catch (IOException _) {
       return List.of(); // the check of the data directory reports it
     }

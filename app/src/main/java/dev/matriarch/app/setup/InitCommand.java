@@ -94,6 +94,8 @@ public final class InitCommand implements Callable<Integer> {
                 () -> new DataOrigin.Empty(project.map(ComposeProject::membersPerHost).orElse(1)));
     var cluster = new NewCluster(scope, members, admitted(members), options, origin);
     origin.checkRepository(cluster.settings());
+    PgBackRestSupport.of(cluster.settings())
+        .ifPresent(it -> check(it, project.isPresent() ? List.of() : members));
     options.etcd().requireUnusedName(scope).ifPresent(this::warn);
     var target = new ClusterDirectory(directory.orElse(Path.of(scope)));
     target.create(cluster, members, options);
@@ -110,6 +112,17 @@ public final class InitCommand implements Callable<Integer> {
     }
     spec.commandLine().getOut().flush();
     return CommandLine.ExitCode.OK;
+  }
+
+  /** Only this host's pgBackRest is known, and only if a member will use it. */
+  private void check(PgBackRestSupport support, List<Member> members) {
+    var refusal = support.refusalWithoutData(Optional.empty());
+    if (refusal.isPresent()
+        && members.stream()
+            .anyMatch(it -> !it.isWitness() && InstallCommand.isThisHost(it.host()))) {
+      throw new CliFailure(refusal.get());
+    }
+    support.requirement().ifPresent(this::warn);
   }
 
   private void warn(String text) {

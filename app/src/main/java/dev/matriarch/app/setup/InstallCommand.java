@@ -172,19 +172,29 @@ public final class InstallCommand implements Callable<Integer> {
                 .formatted(source.file(CONFIGURATION)));
       }
       var setup = new HostSetup(plan, settings);
+      var isNew = Files.notExists(target.file(CONFIGURATION));
       // Later, a missing directory means that a volume is not mounted.
-      if (Files.notExists(target.file(CONFIGURATION))) {
+      if (isNew) {
         setup.prepareDataDirectory();
       }
       var pgBouncer = HostPlan.textOf(source.file(NewPgBouncer.CONFIGURATION));
       setup
           .dynamic(source.file(CONFIGURATION), spec)
           .ifPresent(it -> {
+            PgBackRestSupport.refusal(settings, it).ifPresent(why -> refuse(why, isNew));
             setup.prepareServices(it, s3.isPresent(), pgBouncer);
             new BackupSetup(plan, settings).prepareKey(it.backup(), key.isPresent());
           });
     }
     warnings.addAll(plan.changes());
+  }
+
+  /** An installed member still gets its repairs. */
+  private void refuse(String reason, boolean isNew) {
+    if (isNew) {
+      throw new CliFailure(reason + " Nothing was changed.");
+    }
+    plan.leave(reason);
   }
 
   private void changeHost() {

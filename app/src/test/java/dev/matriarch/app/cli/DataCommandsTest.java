@@ -125,6 +125,20 @@ final class DataCommandsTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"restore --abort, 1", "restore, 0"})
+  void theRestoreOfAnUnreachableMemberIsNotDenied(String words, int status) throws IOException {
+    var silent = ", {\"name\": \"db2\", \"role\": \"replica\", \"state\": \"not heard\"}]}";
+    var cluster = CLUSTER.replaceFirst("]}$", silent);
+    try (var agent = RecordedAgent.start(Map.of("/cluster", cluster, "/restore", "{}"))) {
+      var invoked = run(agent, words);
+      assertThat(invoked.status()).isEqualTo(status);
+      assertThat(invoked.out() + invoked.err())
+          .contains("could not ask db2")
+          .doesNotContain("restore is in progress");
+    }
+  }
+
   @Test
   void yamlHasTheSameFields() throws IOException {
     try (var agent = agent(Map.of("/restore", READY))) {

@@ -55,6 +55,18 @@ final class ChecksTest {
   }
 
   @Test
+  void theCopyOfARestoreIsNotCalledOldData() throws IOException {
+    write("data.20270314T020000.restore/PG_VERSION", "17");
+    write("data.20270314T030000.replaced/PG_VERSION", "17");
+
+    assertThat(DirectoryChecks.movedAside(folder.resolve("data")))
+        .map(Finding::toString)
+        .satisfiesExactly(
+            it -> assertThat(it).contains("matriarch restore --abort").doesNotContain("old data"),
+            it -> assertThat(it).contains("old data directory"));
+  }
+
+  @Test
   void aUnitOfTheRpmsIsAnErrorIfItStartsAtBootOnTheSamePortOrData() throws IOException {
     var checks = new ServiceChecks(folder);
     write(

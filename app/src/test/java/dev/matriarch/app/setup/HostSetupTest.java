@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.actors.address.AddressTrial;
+import dev.matriarch.actors.backup.InstalledPgBackRest;
 import dev.matriarch.actors.pgbouncer.AuthQuery;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.backup.PgBackRestVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -46,7 +49,7 @@ class HostSetupTest {
     new PrivateFiles().put(root.resolve(file), text).write();
   }
 
-  private HostPlan install(String dynamic) {
+  private AgentSettings settings(String dynamic) {
     var file =
         """
         scope: main
@@ -66,7 +69,24 @@ class HostSetupTest {
             .formatted(root, dynamic);
     var result = SettingsLoader.parse(file);
     assertThat(result).isInstanceOf(SettingsResult.Loaded.class);
-    var settings = ((SettingsResult.Loaded) result).settings();
+    return ((SettingsResult.Loaded) result).settings();
+  }
+
+  @Test
+  void aPgBackRestThatCannotReadTheDataIsRefused() {
+    var version = InstalledPgBackRest.version(Optional.empty()).orElseThrow();
+    var settings = settings("backup: {stanza: main, repository: /backup}");
+    var dynamic = DynamicSettingsReader.read(settings.bootstrap().dcs()).settings();
+
+    write("volume/data/PG_VERSION", "13\n");
+    assertThat(PgBackRestSupport.refusal(settings, dynamic)).isEmpty();
+    write("volume/data/PG_VERSION", "19\n");
+    assertThat(PgBackRestSupport.refusal(settings, dynamic).isPresent())
+        .isEqualTo(version.isBefore(new PgBackRestVersion(59, 0)));
+  }
+
+  private HostPlan install(String dynamic) {
+    var settings = settings(dynamic);
     var setup = new HostSetup(new HostPlan(root), settings);
     setup.prepareDataDirectory();
     setup.prepareServices(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.actors.backup.BackupKey;
+import dev.matriarch.actors.backup.InstalledPgBackRest;
 import dev.matriarch.actors.pgbouncer.DatabasesFile;
 import dev.matriarch.app.Matriarch;
 import dev.matriarch.app.cli.client.CliFailure;
@@ -17,12 +18,15 @@ import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.backup.PgBackRestVersion;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.Security;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.Inet4Address;
+import java.net.NetworkInterface;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +38,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -583,6 +588,25 @@ class SetupCommandsTest {
     Files.createDirectories(repository.resolve("backup/main/20270314-010002F"));
 
     changesNothing("init --dir ./c main 192.0.2.1 --backup " + repository, "init --from-backup");
+  }
+
+  @Test
+  void aBucketWithADotIsRefusedWhereThePgBackRestIsKnownToRejectIt() throws IOException {
+    var version = InstalledPgBackRest.version(Optional.empty()).orElseThrow();
+    var command = "init --dir ./c main --backup s3://a.b.c/pg ";
+    var own =
+        NetworkInterface.networkInterfaces()
+            .flatMap(NetworkInterface::inetAddresses)
+            .filter(it ->
+                it instanceof Inet4Address && !it.isLoopbackAddress() && !it.isLinkLocalAddress())
+            .findFirst();
+    if (own.isPresent() && version.isBefore(PgBackRestVersion.DOTTED_BUCKETS)) {
+      changesNothing(
+          command + own.get().getHostAddress(),
+          "pgBackRest " + version + " rejects the bucket a.b.c");
+    }
+
+    assertThat(succeeds(command + "192.0.2.1")).contains("needs pgBackRest 2.58");
   }
 
   @Test

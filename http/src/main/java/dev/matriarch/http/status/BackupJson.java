@@ -25,7 +25,7 @@ final class BackupJson {
         report.job().map(BackupJson::job),
         report
             .tests()
-            .flatMap(RestoreTestReport::last)
+            .flatMap(RestoreTestReport::current)
             .map(it -> new BackupStatus.TestResult(it.member(), time(it.finishedAt()), it.error())),
         report.tests().flatMap(RestoreTestReport::job).map(BackupJson::testJob));
   }

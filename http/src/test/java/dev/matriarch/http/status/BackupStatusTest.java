@@ -54,26 +54,49 @@ class BackupStatusTest {
   void theLastRestoreTestCountsWhateverTheClocksSayUnlessItWasCanceled() {
     var passed =
         RestoreTestReport.NONE.after(
-            new RestoreTestReport.Job(1, RestoreTestReport.State.PASSED, ""), "db1", 300);
+            new RestoreTestReport.Job(1, RestoreTestReport.State.PASSED, ""), "db1", 300, "");
     var failed =
         passed
             .after(
-                new RestoreTestReport.Job(2, RestoreTestReport.State.FAILED, "damaged"), "db3", 240)
+                new RestoreTestReport.Job(2, RestoreTestReport.State.FAILED, "damaged"),
+                "db3",
+                240,
+                "")
             .after(
                 new RestoreTestReport.Job(3, RestoreTestReport.State.CANCELED, "promoted"),
                 "db3",
-                360);
-    assertThat(failed.merged(passed.last())).isEqualTo(failed);
+                360,
+                "");
+    assertThat(failed.merged(passed.last(), passed.canceled())).isEqualTo(failed);
     var report =
-        BackupReport.of(Optional.of(DAMAGED), passed.merged(failed.last()), Optional.empty())
+        BackupReport.of(
+                Optional.of(DAMAGED),
+                passed.merged(failed.last(), failed.canceled()),
+                Optional.empty())
             .orElseThrow();
 
     assertThat(Json.write(BackupJson.of(report, Instant.ofEpochSecond(420))))
-        .contains("; restore test failed 3 min ago", "\"error\": \"damaged\"");
+        .contains(
+            "; restore test failed 3 min ago",
+            "on db3 was canceled, because promoted",
+            "\"error\": \"damaged\"");
     assertThat(metrics(Views.replica().backup(report)))
         .containsPattern("matriarch_restore_test_failed.*} 1\n")
         .containsPattern("matriarch_restore_test_last_success_timestamp_seconds.*} 300\n");
     assertThat(metrics(Views.leader())).doesNotContain("matriarch_restore_test");
+  }
+
+  @Test
+  void theResultForReplacedDataIsNotShown() {
+    var job = new RestoreTestReport.Job(1, RestoreTestReport.State.PASSED, "");
+    var tests = RestoreTestReport.NONE.after(job, "db1", 300, "").withOutdated(true);
+    var report = BackupReport.of(Optional.of(DAMAGED), tests, Optional.empty()).orElseThrow();
+
+    assertThat(Json.write(BackupJson.of(report, Instant.ofEpochSecond(420))))
+        .contains("; no restore test since the data or the repository was replaced")
+        .doesNotContain("last_test");
+    assertThat(metrics(Views.replica().backup(report)))
+        .containsPattern("matriarch_restore_test_last_success_timestamp_seconds.*} 0\n");
   }
 
   private static String metrics(Views views) {

@@ -61,6 +61,7 @@ class BackupInspectionTest extends WithPgBackRest {
     await("the cleanup", () -> !server.isAlive() && copies(node).isEmpty());
     await("the result", () -> node.rest().metric(FAILED).orElse(0.0) == 1);
     assertThat(node.rest().metric(PASSED_AT).orElseThrow()).isPositive();
+    await("the report", () -> node.operate("list").contains("because its agent was restarted"));
   }
 
   @Test
@@ -83,10 +84,13 @@ class BackupInspectionTest extends WithPgBackRest {
     assertThat(next.log())
         .anyMatch(it -> it.contains("canceled: %s has become the leader".formatted(next.name())));
 
+    await("the report", () -> next.operate("list").contains("is repeated automatically"));
+
     Files.delete(shared.resolve("hold"));
     cluster.awaitHealthy();
     var segment = archive(next);
     assertThat(tester.operate("backup", "--test")).contains("Success");
+    await("the end of the report", () -> !next.operate("list").contains("canceled"));
     assertThat(tester.operate("backup", "--list", "-f", "json"))
         .contains(segment, "until")
         .doesNotContain("hole");

@@ -51,6 +51,11 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
     return ".%s.%s".formatted(now.format(STAMP), reason);
   }
 
+  /** The time in a {@link #suffix}. */
+  public static LocalDateTime timeOf(String suffix) {
+    return LocalDateTime.parse(suffix.substring(1, suffix.lastIndexOf('.')), STAMP);
+  }
+
   /**
    * The linked directories that have the same {@link #suffix} as the data directory. {@link #run}
    * records them by rewriting the links; any other may be in use.

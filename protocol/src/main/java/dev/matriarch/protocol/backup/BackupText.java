@@ -44,18 +44,28 @@ public final class BackupText {
 
   private static String tested(RestoreTestReport tests, Instant now) {
     return tests
-        .last()
-        .map(it ->
-            "; restore test %s %s ago"
-                .formatted(
-                    it.error().isEmpty() ? "passed" : "failed", text(age(it.finishedAt(), now))))
-        .orElse("; no restore test yet");
+            .current()
+            .map(it ->
+                "; restore test %s %s ago"
+                    .formatted(
+                        it.error().isEmpty() ? "passed" : "failed",
+                        text(age(it.finishedAt(), now))))
+            .orElse(
+                tests.last().isEmpty()
+                    ? "; no restore test yet"
+                    : "; no restore test since the data or the repository was replaced")
+        + tests
+            .canceled()
+            .map(it ->
+                "; a test on %s was canceled, because %s, and is repeated automatically"
+                    .formatted(it.member(), it.reason()))
+            .orElse("");
   }
 
   /** A sentence whose subject, the leader, is left out. */
   public static Optional<String> failedTest(RestoreTestReport tests) {
     return tests
-        .last()
+        .current()
         .flatMap(it ->
             it.error()
                 .map(why -> "reports a failed restore test on %s: %s".formatted(it.member(), why)));
@@ -156,7 +166,8 @@ public final class BackupText {
     return Duration.ofSeconds(Math.max(0, now.getEpochSecond() - epochSeconds));
   }
 
-  private static String text(Duration age) {
+  /** An age, such as {@code 3 h}. */
+  public static String text(Duration age) {
     if (age.toHours() < 2) {
       return age.toMinutes() + " min";
     }

@@ -80,6 +80,7 @@ public enum ConditionCode {
 
   // For information.
   PROCEDURE_RUNNING(Severity.NOTE),
+  RESTORED_COPY(Severity.NOTE),
   RESTART_PENDING(Severity.NOTE),
   STANDBY_NAME_IN_DATA(Severity.NOTE),
   RESTART_SCHEDULED(Severity.NOTE),

@@ -1,6 +1,13 @@
 package dev.matriarch.protocol.restore;
 
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.WalName;
+import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.Generation;
+import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
@@ -47,6 +54,38 @@ public final class RestoreTestRules {
   /** The first WAL segment that the leader has not archived, if known. */
   public static Optional<String> firstUnarchived(NodeView view) {
     return leader(view).flatMap(MemberStatus::archiveBacklog).map(ArchiveBacklog::firstSegment);
+  }
+
+  /**
+   * Whether a replay got into the last archived segment. PostgreSQL takes a missing or invalid
+   * segment for the end of the WAL, and reports no error.
+   */
+  public static boolean isComplete(Lsn lastRecord, String firstUnarchived, long segmentBytes) {
+    return lastRecord.bytes() >= WalName.start(firstUnarchived, segmentBytes) - segmentBytes;
+  }
+
+  /** Identifies the data and the repository that a test would be about. */
+  public static String subject(ClusterRecord record, Optional<BackupSettings> backup) {
+    var repository = backup.flatMap(BackupSettings::repository);
+    return String.join(
+        " ",
+        record.systemIdentifier().orElse(""),
+        Long.toString(record.generation().map(Generation::id).orElse(Generation.NONE)),
+        backup.map(BackupSettings::stanza).orElse(""),
+        repository.flatMap(BackupSettings.Repository::bucket).map(it -> it.name()).orElse("")
+            + repository.map(BackupSettings.Repository::path).orElse(""));
+  }
+
+  /** Whether a result says nothing about the present backups. Without a subject, its time tells. */
+  public static boolean isOutdated(
+      RestoreTestReport.Result result, ClusterRecord record, Optional<BackupSettings> backup) {
+    if (result.subject().isPresent()) {
+      return !result.subject().get().equals(subject(record, backup));
+    }
+    return record.wholeHistory().stream()
+        .filter(HistoryEntry::beginsGeneration)
+        .flatMap(it -> it.at().flatMap(ScheduledTime::instant).stream())
+        .anyMatch(it -> it.getEpochSecond() > result.finishedAt());
   }
 
   private static Optional<MemberStatus> leader(NodeView view) {

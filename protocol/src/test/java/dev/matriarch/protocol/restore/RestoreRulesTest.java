@@ -3,6 +3,7 @@ package dev.matriarch.protocol.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.explain.Members;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -13,6 +14,9 @@ import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.restore.RestoreRules.Timelines;
 import dev.matriarch.protocol.restore.RestoreState.Step;
+import dev.matriarch.protocol.settings.BackupSettings;
+import dev.matriarch.protocol.status.RestoreTestReport;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -134,6 +138,40 @@ class RestoreRulesTest {
     assertThat(RestoreRules.isReplaced(TWICE, "7001", 25)).isFalse();
     assertThat(RestoreRules.isReplaced(TWICE, "6001", 13)).isFalse();
     assertThat(RestoreRules.isReplaced(FIRST, "7001", Generation.NONE)).isFalse();
+  }
+
+  @Test
+  void theResultOfARestoreTestEndsWithItsDataOrItsRepository() {
+    var backup = Optional.of(new BackupSettings("main", Duration.ZERO));
+    var other = Optional.of(new BackupSettings("other", Duration.ZERO));
+    var result = tested(4, Optional.of(RestoreTestRules.subject(FIRST, backup)));
+
+    assertThat(RestoreTestRules.isOutdated(result, led(FIRST, 3, 5), backup)).isFalse();
+    assertThat(RestoreTestRules.isOutdated(result, TWICE, backup)).isTrue();
+    assertThat(RestoreTestRules.isOutdated(result, FIRST, other)).isTrue();
+    assertThat(RestoreTestRules.isOutdated(tested(4, Optional.empty()), TWICE, backup)).isTrue();
+    assertThat(RestoreTestRules.isOutdated(tested(6, Optional.empty()), TWICE, backup)).isFalse();
+  }
+
+  private static RestoreTestReport.Result tested(int hour, Optional<String> subject) {
+    var end = Instant.parse("2027-03-14T0%d:00:00Z".formatted(hour)).getEpochSecond();
+    return new RestoreTestReport.Result(1, "a", end, end, Optional.empty(), subject);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "COPYING,   PT30H, NOTE,    'is restoring a copy in /d.x (3.0 GB, 30 h old)'",
+    "READY,     PT5M,  NOTE,    'runs a restored copy in /d.x (3.0 GB, 5 min old)'",
+    "READY,     P3D,   WARNING, 'runs a restored copy in /d.x (3.0 GB, 3 days old)'",
+    "FAILED,    PT5M,  WARNING, 'has the files of a failed restore in /d.x (3.0 GB, 5 min old)'"
+  })
+  void aRestoredCopyIsACondition(Step step, Duration age, Severity severity, String text) {
+    var state = RestoreState.begun(PLAN, Optional.empty()).at(step);
+
+    var condition = new RestoredCopy(state, "/d.x", 3L << 30, age).condition().orElseThrow();
+
+    assertThat(condition.severity()).isEqualTo(severity);
+    assertThat(condition.text()).isEqualTo(text);
   }
 
   private static ClusterRecord restored(ClusterRecord record, int timeline, int hour) {

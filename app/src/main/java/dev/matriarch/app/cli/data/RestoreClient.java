@@ -38,6 +38,21 @@ record RestoreClient(StepClient steps, ResultOption result) {
     return done;
   }
 
+  /** Why it is unknown whether a restore exists, if some members cannot be asked. */
+  Optional<String> doubt(ClusterReport cluster) {
+    var silent =
+        StepClient.withData(cluster).stream()
+            .filter(it ->
+                it.isUnreachable() || steps.post(it, "status", Map.of()).status() != StepClient.OK)
+            .map(Member::name)
+            .toList();
+    return silent.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "could not ask %s for a restore, and no other member has one. A restore continues with its member's agent; run this command again when that responds."
+                .formatted(String.join(", ", silent)));
+  }
+
   RestoreReport status(Member member) {
     return steps
         .require(member, "status", Map.of(), "could not read the status of the restore")

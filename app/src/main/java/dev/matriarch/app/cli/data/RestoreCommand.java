@@ -122,13 +122,21 @@ public final class RestoreCommand extends ChangeCommand {
                 result);
       } else {
         var owner = named.or(() -> client.owner(cluster));
-        if (owner.isPresent() && client.status(owner.get()).exists()) {
-          proceed(client, cluster, owner.get());
+        var exists =
+            owner
+                .map(client::status)
+                .filter(it -> it.exists() && !(aborts && it.isDone()))
+                .isPresent();
+        var doubt = exists || named.isPresent() ? Optional.<String>empty() : client.doubt(cluster);
+        if (exists) {
+          proceed(client, cluster, owner.orElseThrow());
         } else if (replaces || aborts) {
-          throw new CliFailure("no restore is in progress. Begin one with --to.");
+          throw new CliFailure(doubt.orElse("no restore is in progress. Begin one with --to."));
         } else {
           result.print(Map.of());
-          result.messages().println("No restore is in progress.");
+          result
+              .messages()
+              .println(doubt.map("Warning: "::concat).orElse("No restore is in progress."));
         }
       }
     }

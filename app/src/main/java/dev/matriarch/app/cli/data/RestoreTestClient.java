@@ -98,7 +98,7 @@ record RestoreTestClient(AgentClient agents, ResultOption result) {
 
   private void follow(Member member, long id) throws InterruptedException {
     var seen = System.nanoTime();
-    var shown = "";
+    var lines = new ProgressLines(this::print);
     while (System.nanoTime() - seen < LOST_AFTER.toNanos()) {
       Thread.sleep(POLL_EVERY);
       var job =
@@ -123,15 +123,9 @@ record RestoreTestClient(AgentClient agents, ResultOption result) {
         case "failed" -> throw new CliFailure("the restore test failed: " + text);
         case "canceled" ->
             throw new CliFailure(
-                "the restore test was canceled, because %s. Run it again.".formatted(text));
-        default -> {
-          // One line for 256 segments.
-          var step = text.replaceFirst("(?<=\\p{XDigit}{22})\\p{XDigit}{2}$", "");
-          if (!step.equals(shown)) {
-            shown = step;
-            print(text);
-          }
-        }
+                "the restore test was canceled, because %s. It is repeated automatically, or you can run it again."
+                    .formatted(text));
+        default -> lines.show(text);
       }
     }
     throw new CliFailure(

@@ -9,15 +9,16 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
-import dev.matriarch.protocol.model.WalName;
-import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -25,7 +26,7 @@ import java.util.function.BooleanSupplier;
  * bare programs.
  */
 public final class BackupBench {
-  private static final long SEGMENT_BYTES = 16 << 20;
+  private static final String HISTORY = "00000002.history";
   private static final double MEGABYTE = 1 << 20;
 
   private static final String STANDBY_IS_CURRENT =
@@ -149,8 +150,17 @@ public final class BackupBench {
 
     settle();
     var mark = primary.logMark();
+    var begun = LocalTime.now(ZoneId.systemDefault());
     var own = figures.time("restore", () -> primary.operate("restore", "--to", target));
+    System.err.printf(
+        "    the command ran from %s to %s%n", begun, LocalTime.now(ZoneId.systemDefault()));
     printLog(primary, mark);
+    for (var directory : UncheckedFiles.list(primary.folder())) {
+      var log = directory.resolve("matriarch.restore.log");
+      if (Files.exists(log)) {
+        System.err.print(UncheckedFiles.read(log).indent(4));
+      }
+    }
     figures.addGoal("restore, times pgBackRest", own / plain, 1.2);
     primary.operate("restore", "--abort", "--force");
   }
@@ -223,28 +233,34 @@ public final class BackupBench {
     hosts.network().unplug(hosts.number(primary));
     OsProcess.signal("KILL", hosts.processes(primary));
     primary.crash();
-    var history = newcomer.dataDir().resolve("pg_wal").resolve(WalName.history(2));
+    var history = newcomer.dataDir().resolve("pg_wal").resolve(HISTORY);
     figures.add("failover: promotion", await("the promotion", () -> Files.exists(history)));
 
-    var fork = TimelineHistory.parse(UncheckedFiles.read(history)).ancestors().getLast().forkLsn();
+    var promoted = System.nanoTime();
+    await(
+        "a primary",
+        () -> newcomer.tryQuery("SELECT pg_is_in_recovery()").equals(Optional.of("f")));
+
+    var fork = UncheckedFiles.read(history).split("\t", -1)[1];
     // A recovery reads the segment with the fork from the new timeline.
-    var segment = WalName.segment(2, fork.bytes(), SEGMENT_BYTES);
+    var segment = newcomer.query("SELECT pg_walfile_name('%s')".formatted(fork)).getFirst();
     var archive =
         UncheckedFiles.list(repository.resolve("archive/main")).stream()
             .filter(Files::isDirectory)
             .findFirst()
             .orElseThrow();
     var directory = archive.resolve(segment.substring(0, 16));
-    var took =
-        await(
-            segment + " in the archive",
-            () ->
-                Files.exists(archive.resolve(WalName.history(2)))
-                    && Files.exists(directory)
-                    && UncheckedFiles.list(directory).stream()
-                        .anyMatch(it -> it.toString().matches(".*/" + segment + "-\\w+\\.gz")));
+    await(
+        segment + " in the archive",
+        () ->
+            Files.exists(archive.resolve(HISTORY))
+                && Files.exists(directory)
+                && UncheckedFiles.list(directory).stream()
+                    .anyMatch(it -> it.toString().matches(".*/" + segment + "-\\w+\\.gz")));
     figures.addGoal(
-        "failover: last commit archived after the promotion, s", took.toMillis() / 1000.0, 10);
+        "failover: last commit archived after the promotion, s",
+        (System.nanoTime() - promoted) / 1e9,
+        10);
   }
 
   private Launch bare(JvmNode host, String... command) {
@@ -307,7 +323,7 @@ public final class BackupBench {
   /** The times of its lines are the profile of the agent's part. */
   private static void printLog(JvmNode node, int mark) {
     node.logSince(mark).stream()
-        .filter(it -> it.matches("(?i).* INFO.*(restor|recover|replay|catching|clon).*"))
+        .filter(it -> it.matches("(?i).* INFO.*(restor|recover|replay|catching|clon|creati).*"))
         .forEach(it -> System.err.println("    " + it));
   }
 }

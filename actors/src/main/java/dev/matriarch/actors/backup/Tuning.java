@@ -1,5 +1,6 @@
 package dev.matriarch.actors.backup;
 
+import dev.matriarch.protocol.settings.BackupSettings;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -7,12 +8,26 @@ import java.util.regex.Pattern;
  * pgBackRest's parallelism and compression. It rejects an option that is twice in one section, so
  * the agent leaves out those that the operator sets anywhere, and uses the least common sections.
  */
-final class Tuning {
+public final class Tuning {
   private static final Pattern PROCESSES = Pattern.compile("(?m)^\\s*process-max\\s*=");
   private static final Pattern COMPRESSION =
       Pattern.compile("(?m)^\\s*compress(-type|-level)?\\s*=");
 
   private Tuning() {}
+
+  /**
+   * For a restore on a member whose server is stopped. A process waits for the disk after each
+   * file, so there are more of them than CPUs.
+   */
+  public static PgBackRest forStoppedMember(PgBackRest pgBackRest, BackupSettings settings) {
+    if (settings.repository().isEmpty()
+        || System.getenv(PgBackRest.variable("process-max")) != null
+        || PROCESSES.matcher(BackupKey.allIncluded()).find()) {
+      return pgBackRest;
+    }
+    var processes = Math.clamp(2L * Runtime.getRuntime().availableProcessors(), 4, 16);
+    return pgBackRest.with("process-max", Integer.toString(processes));
+  }
 
   /**
    * The sections to append to the agent's file. WAL keeps pgBackRest's default, gzip: members that

@@ -4,6 +4,7 @@ import dev.matriarch.actors.backup.BackupManifest;
 import dev.matriarch.actors.backup.BackupRestore;
 import dev.matriarch.actors.backup.ListedArchive;
 import dev.matriarch.actors.backup.PgBackRest;
+import dev.matriarch.actors.backup.Tuning;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Upstream;
@@ -139,14 +140,14 @@ final class RepositoryRestore {
     var backup = choose(lineage, wal.retained().from());
     var start = new Lsn(lineage.number(backup.firstSegment()) * size);
     var directories = destination.plan(backup, start.bytesBehind(leaderEnd()));
-
     requireTablespaces(backup, directories);
     listedBy = Optional.empty();
 
     hasBegun = true;
     var isEmpty = destination.prepare(tools, backup, directories);
     restoring = Optional.of(backup);
-    var restore = new BackupRestore(pgBackRest, backup, it -> percent = it);
+    var parallel = Tuning.forStoppedMember(pgBackRest, node.dynamic().backup().orElseThrow());
+    var restore = new BackupRestore(parallel, backup, it -> percent = it);
     if (isEmpty) {
       restore.into(host.dataDir(), directories.links());
     } else {

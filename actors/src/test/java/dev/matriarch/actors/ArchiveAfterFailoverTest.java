@@ -186,15 +186,18 @@ class ArchiveAfterFailoverTest {
   @Test
   void aSegmentThatTheSuccessorHasRemovedIsShownUntilTheOperatorConfirms() throws Exception {
     var removed = fillSegment();
-    TestHost.eventually(
-        "the standby has removed it",
-        () -> {
-          fillSegment();
-          hostA.execute("CHECKPOINT");
-          awaitReplay();
-          hostB.execute("CHECKPOINT");
-          return Files.notExists(hostB.dataDir().resolve("pg_wal").resolve(removed));
-        });
+    fillSegment();
+    hostA.execute("CHECKPOINT");
+    awaitReplay();
+    hostB.execute("CHECKPOINT");
+    // As on a standby that is newer than the backlog.
+    try (var files = Files.newDirectoryStream(hostB.dataDir().resolve("pg_wal"), "0*")) {
+      for (var file : files) {
+        if (String.valueOf(file.getFileName()).compareTo(removed) <= 0) {
+          Files.delete(file);
+        }
+      }
+    }
     awaitBacklog(removed);
 
     failOver(2);

@@ -72,7 +72,7 @@ final class RetentionKeeper {
     retention = next;
     var wal = host.dataDir().resolve("pg_wal");
     var isRemoved = next.exposed().filter(it -> Files.notExists(wal.resolve(it))).isPresent();
-    problems.report("unarchived WAL", next.condition(isRemoved));
+    problems.report("retained WAL", next.condition(isRemoved));
     if (!next.steps().isEmpty()) {
       try (var connection = connect()) {
         if (MemberSlots.apply(connection, next.steps()) instanceof Outcome.Failed(var reason)) {

@@ -30,6 +30,7 @@ import java.util.function.Supplier;
  * @param feed present while the standby needs the backup repository
  * @param reloadRequested an operator has requested a reload that PostgreSQL has not received yet
  * @param restoredCopy the condition for the copy of a restore
+ * @param bootstrapActivity how far the recovery of a new cluster from a backup is
  * @param restoreTests what the member publishes about them
  */
 public record HostResources(
@@ -44,6 +45,7 @@ public record HostResources(
     Latest<Optional<RepositoryFeed>> feed,
     AtomicBoolean reloadRequested,
     Latest<Optional<Condition>> restoredCopy,
+    Latest<Optional<String>> bootstrapActivity,
     AtomicReference<RestoreTestReport> restoreTests) {
   /**
    * Creates the resources of an agent.
@@ -66,6 +68,7 @@ public record HostResources(
         generation,
         new Latest<>(Optional.empty()),
         new AtomicBoolean(),
+        new Latest<>(Optional.empty()),
         new Latest<>(Optional.empty()),
         new AtomicReference<>(RestoreTestReport.NONE));
   }

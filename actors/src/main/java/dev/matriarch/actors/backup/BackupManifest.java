@@ -3,8 +3,10 @@ package dev.matriarch.actors.backup;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.protocol.backup.BackupFormat;
+import dev.matriarch.protocol.backup.RecoveryRules;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.status.BackupReport;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -123,6 +125,24 @@ public final class BackupManifest {
   /** The files that have invalid page checksums, relative to the data directory. */
   public SortedSet<String> damagedFiles() {
     return Collections.unmodifiableSortedSet(damagedFiles);
+  }
+
+  /** Present if pages have invalid checksums. */
+  public Optional<BackupReport.Damage> damage() {
+    return damagedFiles.isEmpty()
+        ? Optional.empty()
+        : Optional.of(BackupReport.Damage.of(label, damagedFiles));
+  }
+
+  /** The text of a refusal, with the files of the damaged backup that it names. Blocks. */
+  public static String explain(
+      PgBackRest pgBackRest, RecoveryRules.Refused refusal, String remedy) {
+    return refusal.text(remedy)
+        + refusal
+            .damaged()
+            .flatMap(it -> read(pgBackRest, it).damage())
+            .map(it -> " The damage is in %s.".formatted(it.files()))
+            .orElse("");
   }
 
   /** Includes the format of the files that it takes from earlier backups. */

@@ -5,6 +5,7 @@ import dev.matriarch.protocol.status.Pace;
 import dev.matriarch.protocol.status.ProgressText;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
@@ -13,6 +14,15 @@ import java.util.function.IntConsumer;
  */
 public final class Meter implements IntConsumer {
   private Optional<Pace> pace = Optional.empty();
+
+  /** Passes the {@link #text} on after each report. */
+  public static IntConsumer showing(Consumer<String> output) {
+    var meter = new Meter();
+    return percent -> {
+      meter.accept(percent);
+      output.accept(meter.text());
+    };
+  }
 
   @Override
   public synchronized void accept(int percent) {

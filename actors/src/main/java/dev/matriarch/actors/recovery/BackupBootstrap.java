@@ -1,6 +1,7 @@
 package dev.matriarch.actors.recovery;
 
 import dev.matriarch.actors.backup.BackupRestore;
+import dev.matriarch.actors.backup.Meter;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
@@ -15,6 +16,7 @@ import dev.matriarch.postgres.data.SingleUser;
 import dev.matriarch.postgres.data.SuperuserReset;
 import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.postgres.file.NewDataDir;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.backup.RecoveryRequest;
@@ -24,17 +26,20 @@ import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.IntConsumer;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Creates the data of a new cluster from a repository, to which it writes nothing. It blocks. */
 public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup source) {
   private static final Logger LOG = LoggerFactory.getLogger(BackupBootstrap.class);
+
+  private static final Duration LOG_EVERY = Duration.ofSeconds(30);
 
   private static final String REMEDY =
       "To accept the loss, set bootstrap.from_backup.stop_at_hole to true.";
@@ -60,8 +65,12 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
                 throw new StepFailure(
                     "the backup is of PostgreSQL %d: %s".formatted(plan.major(), reason));
           };
-      return new ClusterBootstrap(host)
-          .restore("from_backup", () -> attempt(() -> restore(plan, tools, dynamic)));
+      try {
+        return new ClusterBootstrap(host)
+            .restore("from_backup", () -> attempt(() -> restore(plan, tools, dynamic)));
+      } finally {
+        host.resources().bootstrapActivity().set(Optional.empty());
+      }
     });
   }
 
@@ -111,11 +120,13 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
         source.stanza(),
         plan.route().timeline());
     var processes = Math.clamp(Runtime.getRuntime().availableProcessors(), 2, 16);
+    var copying = progress();
     var restore =
         new BackupRestore(
             pgBackRest().with("process-max", Integer.toString(processes)),
             plan.route().backup(),
-            progress("restored {}% of backup " + plan.label()));
+            Meter.showing(
+                it -> copying.accept("copying backup %s: %s".formatted(plan.label(), it))));
     restore.into(data, Map.of());
     var route = plan.route();
     var reached = replay(plan, route.target(), dynamic);
@@ -143,7 +154,8 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
     }
     var note =
         "Recovered from backup %s of stanza %s: %s"
-            .formatted(plan.label(), source.stanza(), describe(reached, route));
+                .formatted(plan.label(), source.stanza(), describe(reached, route))
+            + plan.damage().map("; "::concat).orElse("");
     RecoveryNote.write(data, note);
     LOG.info("{}", note);
     return new Outcome.Done(note);
@@ -162,13 +174,9 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
     var replay =
         new Replay(
             server, pgBackRest(), route.timeline(), target, Optional.of(route.wal()), REMEDY);
-    var progress = progress("replayed {}% of the WAL");
+    var progress = progress();
     try {
-      var reached =
-          replay.run(
-              settings,
-              it -> it.fraction().ifPresent(done -> progress.accept((int) (done * 100))),
-              () -> {});
+      var reached = replay.run(settings, it -> progress.accept(it.text()), () -> {});
       server.release();
       return reached;
     } catch (InterruptedException _) {
@@ -208,11 +216,15 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
         + lost.map("; the WAL from the missing %s on is lost"::formatted).orElse("");
   }
 
-  private static IntConsumer progress(String message) {
-    var logged = new AtomicInteger();
-    return percent -> {
-      if (logged.getAndSet(percent / 10) != percent / 10) {
-        LOG.info(message, percent);
+  /** Publishes what it gets, and logs it now and then. */
+  private Consumer<String> progress() {
+    var logAt = new AtomicLong(HostClock.now().toMillis());
+    return text -> {
+      host.resources().bootstrapActivity().set(Optional.of(text));
+      var now = HostClock.now().toMillis();
+      if (now >= logAt.get()) {
+        logAt.set(now + LOG_EVERY.toMillis());
+        LOG.info("{}", text);
       }
     };
   }

@@ -7,6 +7,7 @@ import dev.matriarch.actors.backup.StoredConfiguration;
 import dev.matriarch.protocol.backup.RecoveryRequest;
 import dev.matriarch.protocol.backup.RecoveryRules;
 import dev.matriarch.protocol.backup.Stanza;
+import dev.matriarch.protocol.status.BackupReport;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -41,7 +42,8 @@ public record RecoveryPlan(
         it -> listed.computeIfAbsent(it, _ -> archive(pgBackRest, stanza, it));
 
     return switch (RecoveryRules.choose(stanza, archives::apply, request)) {
-      case RecoveryRules.Refused it -> throw new PgBackRest.Failure(it.text(remedy));
+      case RecoveryRules.Refused it ->
+          throw new PgBackRest.Failure(BackupManifest.explain(pgBackRest, it, remedy));
       case RecoveryRules.Route route -> {
         var database = route.backup().database();
         var current = stanza.databases().getLast();
@@ -65,6 +67,11 @@ public record RecoveryPlan(
             .findFirst()
             .orElse(DEFAULT_SEGMENT_BYTES);
     return new ListedArchive(pgBackRest, List.of(database), segmentBytes);
+  }
+
+  /** Present if the operator has accepted a damaged backup. */
+  public Optional<String> damage() {
+    return manifest.damage().map(BackupReport.Damage::text);
   }
 
   public int major() {

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.replay;
 
+import dev.matriarch.actors.backup.Meter;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
@@ -104,11 +105,14 @@ public record Replay(
             .filter(it -> it.newest().timeline() == timeline)
             .isPresent();
     all.put("recovery_target_timeline", staysOnTimeline ? "current" : Integer.toString(timeline));
+    var meter = new Meter();
     return server.tryStart(
         all,
         pgBackRest.overrides(),
-        segment ->
-            progress.accept(new ReplayProgress(segment, wal.map(it -> it.fraction(segment)))));
+        segment -> {
+          wal.ifPresent(it -> meter.accept((int) (it.fraction(segment) * 100)));
+          progress.accept(new ReplayProgress(segment, wal.map(_ -> meter.text())));
+        });
   }
 
   /** For a replay that has found no record after its target. */

@@ -6,10 +6,10 @@ import java.util.Optional;
  * How far a replay is.
  *
  * @param segment the one that is being replayed
- * @param fraction from 0 to 1; empty if the end is not known
+ * @param estimate the percentage and the remaining time; empty if the end is not known
  */
-public record ReplayProgress(String segment, Optional<Double> fraction) {
+public record ReplayProgress(String segment, Optional<String> estimate) {
   public String text() {
-    return "replaying WAL segment " + segment;
+    return "replaying WAL segment " + segment + estimate.map(": "::concat).orElse("");
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.restore;
 
+import dev.matriarch.actors.backup.Meter;
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
@@ -79,7 +80,7 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
     return switch (work) {
       case Work.Copy(var next) -> {
         var activity = RestoreSteps.of(state()).activity();
-        directory.copy(it -> progress.show("%s: %d%%".formatted(activity, it / 5 * 5)));
+        directory.copy(Meter.showing(it -> progress.show(activity + ": " + it)));
         yield next;
       }
       case Work.Recover(var next, var again) -> {

@@ -12,6 +12,7 @@ import dev.matriarch.protocol.backup.StanzaMismatch;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.restore.RestorePlan;
 import dev.matriarch.protocol.restore.RestoreRules;
+import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
 import java.time.Instant;
@@ -55,10 +56,13 @@ public record RestorePlanner(PostgresHost host, NodeView view) {
         switch (choice) {
           case RecoveryRules.Route it -> it;
           case RecoveryRules.Refused it ->
-              throw new StepFailure(it.text(remedy(purpose.equals(RestorePlan.TEST))));
+              throw new StepFailure(
+                  BackupManifest.explain(
+                      archive.pgBackRest(), it, remedy(purpose.equals(RestorePlan.TEST))));
         };
 
     var backup = route.backup();
+    var manifest = BackupManifest.read(archive.pgBackRest(), backup);
     var plan =
         new RestorePlan(
             target.text(),
@@ -69,10 +73,11 @@ public record RestorePlanner(PostgresHost host, NodeView view) {
             RestoreRules.newTimeline(record),
             Integer.parseInt(backup.database().major()),
             MoveAside.suffix(purpose, LocalDateTime.now(ZoneId.systemDefault())),
-            BackupManifest.read(archive.pgBackRest(), backup).tablespaces(),
+            manifest.tablespaces(),
             route.target() instanceof RestoreTarget.Position(var lsn)
                 ? Optional.of(lsn)
-                : Optional.empty());
+                : Optional.empty(),
+            manifest.damage().map(BackupReport.Damage::text));
     StepFailure.ifAny(problems(plan, backup.bytes(), timelines.orElseThrow()));
     return new Planned(plan, route.wal());
   }

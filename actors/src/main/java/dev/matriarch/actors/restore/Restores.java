@@ -204,6 +204,7 @@ public final class Restores {
         state.isRunning() ? Optional.of(current.runner().activity()) : Optional.empty(),
         state.lastCommit(),
         state.error(),
-        isRestored ? Optional.of(Subscriptions.of(host, current.path())) : Optional.empty());
+        isRestored ? Optional.of(Subscriptions.of(host, current.path())) : Optional.empty(),
+        state.plan().damage());
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.restore;
 
+import dev.matriarch.actors.backup.Meter;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
 import dev.matriarch.actors.replay.CopyServer;
@@ -77,7 +78,7 @@ record TestCopy(PostgresHost host, RestorePlan plan) {
         CopySettings.disposableBuffers(HostMemory.OWN); // fails before a copy that may take hours
     file(host).write(plan);
     directory.copy(
-        it -> progress.accept("copying backup %s: %d%%".formatted(plan.backup(), it / 5 * 5)));
+        Meter.showing(it -> progress.accept("copying backup %s: %s".formatted(plan.backup(), it))));
     directory.forbidNewTablespaces();
     var server = directory.server();
     var hasChecksums = server.control().dataChecksums();

@@ -332,6 +332,10 @@ public final class LocalServer {
         BackupText.failedTest(tests)
             .filter(_ -> node.holdsLease() && node.dynamic().backup().isPresent()));
     problems.report("restored copy", host.resources().restoredCopy().get());
+    problems.report(
+        ConditionCode.PROCEDURE_RUNNING,
+        "bootstrap",
+        host.resources().bootstrapActivity().get().map("is "::concat));
     configurationBackup.look(node, backup, now);
     foreignTimelines.look(node, now);
     archive.look(node, now);

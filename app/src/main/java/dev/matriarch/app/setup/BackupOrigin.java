@@ -143,6 +143,7 @@ record BackupOrigin(
           "the stanza was upgraded after this backup, and will refuse the cluster's WAL. Set"
               + " another backup.stanza once it runs.");
     }
+    plan.damage().ifPresent(it -> notes.add(it + "."));
     notes.addAll(carried.notes());
     hba.includes()
         .forEach(it ->

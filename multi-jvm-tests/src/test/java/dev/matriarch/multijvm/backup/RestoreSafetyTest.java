@@ -113,11 +113,17 @@ class RestoreSafetyTest extends WithPgBackRest {
     node.execute("INSERT INTO t VALUES (2)");
 
     var refusal = node.terminal("restore", "--to=latest").run();
-    assertThat(refusal).contains("nothing was changed", "invalid checksums", "--allow-damaged");
-    var listing = refusal.substring(refusal.indexOf('`') + 1, refusal.lastIndexOf('`'));
-    assertThat(asOwner("sh", "-c", listing + " --config=" + configuration(node)).require())
-        .contains(file);
-    node.operate("restore", "--to=latest", "--allow-damaged", "--replace-data", "--force");
+    assertThat(refusal).contains("nothing was changed", "--allow-damaged", "damage is in " + file);
+    await("the damage", () -> node.operate("list").contains("invalid checksums in " + file));
+
+    assertThat(node.operate("restore", "--to=latest", "--allow-damaged"))
+        .contains("invalid checksums in " + file);
+    await(
+        "the condition",
+        () -> node.operate("list").matches("(?s).*runs a restored copy in \\S+ \\(\\d+ MB, .*"));
+    assertThat(node.operate("restore", "--replace-data", "--force"))
+        .contains("invalid checksums in " + file);
+    await("its end", () -> !node.operate("list").contains("restored copy"));
 
     assertThat(node.query(ROWS)).containsExactly("1,2");
   }

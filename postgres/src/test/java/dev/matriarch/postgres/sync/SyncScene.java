@@ -100,6 +100,7 @@ public final class SyncScene implements AutoCloseable {
             site.feed(),
             site.reloadRequested(),
             site.restoredCopy(),
+            site.bootstrapActivity(),
             site.restoreTests()));
   }
 

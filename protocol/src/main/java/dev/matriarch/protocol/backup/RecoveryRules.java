@@ -29,9 +29,15 @@ public final class RecoveryRules {
    * Why a target is not reached.
    *
    * @param isHole the operator can accept that. Otherwise the reason says what to do
+   * @param damaged the backup that only its invalid page checksums exclude
    */
-  public record Refused(String reason, boolean isHole) implements Choice {
+  public record Refused(String reason, boolean isHole, Optional<Stanza.Backup> damaged)
+      implements Choice {
     public static final String STOP_AT_HOLE = "To accept the loss, add --stop-at-hole.";
+
+    public Refused(String reason, boolean isHole) {
+      this(reason, isHole, Optional.empty());
+    }
 
     public Refused(String reason) {
       this(reason, false);
@@ -146,12 +152,13 @@ public final class RecoveryRules {
     var damaged =
         backups.stream()
             .filter(it -> it.hasErrors() && it.isCompleteAt(target))
-            .map(it -> it.summary().label())
-            .max(Comparator.naturalOrder());
+            .max(Comparator.comparing(it -> it.summary().label()));
     if (damaged.isPresent()) {
       return new Refused(
-          "%s Backup %s has pages with invalid checksums; `pgbackrest --stanza=%s --set=%2$s info` lists the files. To restore it with that damage, add --allow-damaged."
-              .formatted(refusal, damaged.get(), stanza.name()));
+          "%s Backup %s has pages with invalid checksums. To restore it with that damage, add --allow-damaged."
+              .formatted(refusal, damaged.get().summary().label()),
+          false,
+          damaged);
     }
     var former =
         stanza.backups().stream()

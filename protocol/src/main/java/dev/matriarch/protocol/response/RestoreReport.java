@@ -16,7 +16,8 @@ public record RestoreReport(
     Optional<String> activity,
     Optional<String> lastCommit,
     Optional<String> error,
-    Optional<List<String>> subscriptions) {
+    Optional<List<String>> subscriptions,
+    Optional<String> damage) {
   public boolean exists() {
     return !step.isEmpty();
   }

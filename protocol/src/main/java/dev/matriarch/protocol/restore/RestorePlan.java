@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param tablespaces the directories of the backup's tablespaces, by OID
  * @param stopBefore replaces the target: the position of a restore point, or of a later DROP that a
  *     recovery to the target has replayed
+ * @param damage names the damaged files, if the operator has accepted such a backup
  */
 public record RestorePlan(
     String target,
@@ -29,7 +30,8 @@ public record RestorePlan(
     int major,
     String suffix,
     Map<String, String> tablespaces,
-    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Lsn> stopBefore) {
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Lsn> stopBefore,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> damage) {
   /** Ends the suffix of a copy that can replace the cluster's data. */
   public static final String RESTORE = "restore";
 
@@ -38,6 +40,32 @@ public record RestorePlan(
 
   public RestorePlan {
     tablespaces = Map.copyOf(tablespaces);
+  }
+
+  /** For an undamaged backup. */
+  public RestorePlan(
+      String target,
+      String stanza,
+      int repository,
+      String backup,
+      int timeline,
+      int newTimeline,
+      int major,
+      String suffix,
+      Map<String, String> tablespaces,
+      Optional<Lsn> stopBefore) {
+    this(
+        target,
+        stanza,
+        repository,
+        backup,
+        timeline,
+        newTimeline,
+        major,
+        suffix,
+        tablespaces,
+        stopBefore,
+        Optional.empty());
   }
 
   public RestorePlan stoppingBefore(Lsn drop) {
@@ -51,7 +79,8 @@ public record RestorePlan(
         major,
         suffix,
         tablespaces,
-        Optional.of(drop));
+        Optional.of(drop),
+        damage);
   }
 
   /** Where the replay stops. */

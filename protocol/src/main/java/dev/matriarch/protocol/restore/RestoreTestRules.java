@@ -1,7 +1,5 @@
 package dev.matriarch.protocol.restore;
 
-import dev.matriarch.protocol.model.Lsn;
-import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -54,14 +52,6 @@ public final class RestoreTestRules {
   /** The first WAL segment that the leader has not archived, if known. */
   public static Optional<String> firstUnarchived(NodeView view) {
     return leader(view).flatMap(MemberStatus::archiveBacklog).map(ArchiveBacklog::firstSegment);
-  }
-
-  /**
-   * Whether a replay got into the last archived segment. PostgreSQL takes a missing or invalid
-   * segment for the end of the WAL, and reports no error.
-   */
-  public static boolean isComplete(Lsn lastRecord, String firstUnarchived, long segmentBytes) {
-    return lastRecord.bytes() >= WalName.start(firstUnarchived, segmentBytes) - segmentBytes;
   }
 
   /** Identifies the data and the repository that a test would be about. */

@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.data;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ProgressLines;
 import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.app.setup.BackupKeyFile;
 import dev.matriarch.protocol.operator.request.BackupRequest;

@@ -105,6 +105,7 @@ record RestoreClient(StepClient steps, ResultOption result) {
                     .lastCommit()
                     .map(it -> "The last commit in it was at %s.".formatted(it))
                     .orElse("It has no commit after backup %s.".formatted(status.backup())))
+        + status.damage().map("\nWarning: %s."::formatted).orElse("")
         + subscriptions(status);
   }
 

@@ -2,6 +2,7 @@ package dev.matriarch.app.cli.data;
 
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ProgressLines;
 import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.BackupStatus;

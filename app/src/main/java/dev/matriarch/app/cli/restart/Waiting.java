@@ -1,6 +1,7 @@
 package dev.matriarch.app.cli.restart;
 
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ProgressLines;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Objects;
@@ -26,12 +27,9 @@ public record Waiting(PrintWriter out, Optional<Duration> limit) {
    */
   public void until(Supplier<Optional<String>> obstacle) {
     var begun = System.nanoTime();
-    var told = Optional.<String>empty();
+    var lines = new ProgressLines(it -> out.println("  " + it));
     for (var now = obstacle.get(); now.isPresent(); now = obstacle.get()) {
-      if (!now.equals(told)) {
-        out.println("  " + now.get());
-        told = now;
-      }
+      lines.show(now.get());
       var waited = Duration.ofNanos(System.nanoTime() - begun);
       if (limit.filter(it -> waited.compareTo(it) >= 0).isPresent()) {
         throw new CliFailure("%s (timed out after %d s)".formatted(now.get(), waited.toSeconds()));

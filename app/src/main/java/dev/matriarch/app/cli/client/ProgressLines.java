@@ -1,4 +1,4 @@
-package dev.matriarch.app.cli.data;
+package dev.matriarch.app.cli.client;
 
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /** Prints each step of a job at once, and the changing figures within a step now and then. */
-final class ProgressLines {
+public final class ProgressLines {
   private static final Pattern FIGURES =
       Pattern.compile(", about [\\w ]+ left|\\d+ ?%|\\p{XDigit}{24}");
 
@@ -19,7 +19,7 @@ final class ProgressLines {
   private Duration stepSince = Duration.ZERO;
   private Duration shownAt = Duration.ZERO;
 
-  ProgressLines(Consumer<String> output) {
+  public ProgressLines(Consumer<String> output) {
     this(output, () -> Duration.ofNanos(System.nanoTime()));
   }
 
@@ -28,7 +28,7 @@ final class ProgressLines {
     this.clock = clock;
   }
 
-  void show(String text) {
+  public void show(String text) {
     var now = clock.get();
     if (!step(text).equals(step(shown))) {
       stepSince = now;

@@ -128,7 +128,7 @@ public record CopySettings(CopyServer server, DynamicSettings dynamic) {
             + " --archive-async --spool-path=\"$PWD/%1$s\" --lock-path=\"$PWD/%1$s\" %2$s"
                 .formatted(CopyServer.SPOOL, Spool.GET_TIMEOUT);
     // Only status 1 of a direct read means that the file is missing, and may end the recovery.
-    return "echo %s %%f >&2; %s%s || %s --no-archive-async || exit $(($? == 1 ? 1 : 126))"
+    return "echo %s %%f >&2; %scase %%f in *.history) false ;; *) %s ;; esac || %s --no-archive-async || exit $(($? == 1 ? 1 : 126))"
         .formatted(ReplayLog.REQUEST, guard, prefetching, get);
   }
 

@@ -311,7 +311,8 @@ class TrialRestoreTest {
         throws Exception {
       var last = host.query("SELECT pg_walfile_name(pg_current_wal_insert_lsn() - (16 << 20))");
       var wal =
-          new ExpectedWal(backup.firstSegment(), last, last, 16 << 20, 0, Optional.empty(), false);
+          new ExpectedWal(
+              backup.firstSegment(), last, last, 16 << 20, 0, Optional.empty(), false, false);
       try {
         return new TestCopy(host.postgres, testPlan(backup)).check(host.dynamic(), wal, progress);
       } finally {

@@ -52,7 +52,7 @@ class BackupInspectionTest extends WithPgBackRest {
         .containsPattern("Restorable: \\S+Z to ");
     assertThat(node.operate("backup", "--list", "-f", "json")).contains("\"hole\":\"" + lost);
     assertThatThrownBy(() -> node.operate("backup", "--test", "-f", "json"))
-        .hasMessageContainingAll("status 1", "\"state\":\"failed\"", "the replay ended early");
+        .hasMessageContainingAll("status 1", "\"state\":\"failed\"", lost + " is missing");
     assertThat(node.operate("list")).contains("reports a failed restore test on node1");
 
     var server = suspendedTest(node);

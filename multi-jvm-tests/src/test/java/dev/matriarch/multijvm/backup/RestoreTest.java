@@ -154,16 +154,16 @@ class RestoreTest extends WithPgBackRest {
     backUp(leader);
     leader.execute("INSERT INTO t VALUES (2)");
     assertThat(step(leader, "archive").isObject()).isTrue();
+    var time = Instant.now().plusSeconds(2);
     cluster.nodes().forEach(JvmNode::crash);
     cluster.nodes().forEach(it -> UncheckedFiles.delete(it.dataDir()));
     cluster.startAll();
     var owner = cluster.others(leader).getFirst();
     await("the agents", () -> cluster.isJoined(cluster.nodes()));
 
-    var time = Instant.now().toString();
-    assertThatThrownBy(() -> owner.operate("restore", "--to", time, "--on", owner.name()))
-        .hasMessageContainingAll("the WAL archive ends", "Its last commit was at", "latest");
-    owner.operate("restore", "--abort");
+    await("a time after the archive's end", () -> Instant.now().isAfter(time));
+    assertThatThrownBy(() -> owner.operate("restore", "--to=" + time, "--on", owner.name()))
+        .hasMessageContainingAll("nothing was changed", "the WAL archive ends", "latest");
     assertThat(
             owner.operate(
                 "restore", "--to", "latest", "--on", owner.name(), "--replace-data", "--force"))

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import java.io.IOException;
+import java.time.Instant;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -22,6 +23,7 @@ class UpgradeBackupTest extends WithPgBackRest {
     createStanza(leader, leader.dataDir());
     leader.execute("CREATE TABLE t AS SELECT 1 AS n");
     leader.operate("backup");
+    var early = Instant.now().plusSeconds(1);
 
     assertThat(leader.operate("upgrade", "--to", "15", "--keep", "none", "--force"))
         .contains("Success")
@@ -33,6 +35,11 @@ class UpgradeBackupTest extends WithPgBackRest {
         () ->
             upgraded.log().stream().filter(it -> it.matches(".*backup \\S+F is complete")).count()
                 == 2);
+    assertThat(upgraded.terminal("restore", "--to=" + early).run())
+        .contains("nothing was changed", "PostgreSQL 13", "init --from-backup --to");
+    assertThat(upgraded.operate("backup", "--list"))
+        .containsPattern("full .*\\dZ .*other data")
+        .contains("init --from-backup --to");
     upgraded.execute("INSERT INTO t VALUES (2)");
     assertThat(upgraded.operate("restore", "--to", "latest", "--replace-data", "--force"))
         .contains("Success");

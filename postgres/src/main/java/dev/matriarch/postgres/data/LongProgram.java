@@ -4,7 +4,6 @@ import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.PgCommand;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,11 +21,10 @@ record LongProgram(String name, boolean verbose) {
   /** Receives the program's output, on the reader threads. */
   private static final class Output implements PgCommand.Listener {
     private final LongProgram program;
-    private final Consumer<String> reader;
+
     private volatile Optional<String> last = Optional.empty();
 
-    Output(LongProgram program, Consumer<String> reader) {
-      this.reader = reader;
+    Output(LongProgram program) {
       this.program = program;
     }
 
@@ -39,7 +37,7 @@ record LongProgram(String name, boolean verbose) {
     @Override
     public void printed(String line) {
       last = Optional.of(line);
-      reader.accept(line);
+
       if (program.verbose) {
         LOG.info("{}: {}", program.name, line);
       }
@@ -47,11 +45,8 @@ record LongProgram(String name, boolean verbose) {
   }
 
   PgCommand.Result run(PgCommand command) {
-    return run(command, _ -> {});
-  }
 
-  PgCommand.Result run(PgCommand command, Consumer<String> reader) {
-    var output = new Output(this, reader);
+    var output = new Output(this);
     var began = System.nanoTime();
     var reporter =
         BackgroundTask.start(

@@ -1,7 +1,6 @@
 package dev.matriarch.protocol.backup;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -97,14 +96,9 @@ public record ArchiveCoverage(
         .filter(this::isArchived);
   }
 
-  /** Oldest first, by WAL position, because the clocks of the members can differ. */
+  /** Oldest first. */
   List<Stanza.Backup> goodBackups() {
-    return stanza.backups().stream()
-        .filter(it -> BackupRules.isGood(it, data))
-        .sorted(
-            Comparator.comparing(Stanza.Backup::lastSegment)
-                .thenComparingLong(it -> it.summary().finishedAt()))
-        .toList();
+    return BackupRules.good(stanza, data);
   }
 
   /** For an operator who accepts damaged pages. */

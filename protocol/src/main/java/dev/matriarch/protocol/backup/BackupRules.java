@@ -18,12 +18,17 @@ public final class BackupRules {
    * backup that ended after its timeline was abandoned contains changes that the primary never had.
    */
   public static Optional<Stanza.Backup> lastGood(Stanza stanza, Lineage primary) {
+    return good(stanza, primary).reversed().stream().findFirst();
+  }
+
+  /** Oldest first, by WAL position, because the clocks of the members can differ. */
+  static List<Stanza.Backup> good(Stanza stanza, Lineage primary) {
     return stanza.backups().stream()
         .filter(it -> isGood(it, primary))
-        // By WAL position, because the clocks of the members can differ.
-        .max(
+        .sorted(
             Comparator.comparing(Stanza.Backup::lastSegment)
-                .thenComparingLong(it -> it.summary().finishedAt()));
+                .thenComparingLong(it -> it.summary().finishedAt()))
+        .toList();
   }
 
   /** The newest backup on the primary's history if it is damaged: then nothing expires. */

@@ -16,6 +16,7 @@ import java.util.function.Predicate;
  * @param targetSegment the one in which the replay will probably end
  * @param archivedSecond when the last segment was archived, since the epoch
  * @param hole the segment after the last, if later WAL exists
+ * @param hasPrimary one is writing this WAL, so the archive can lack commits that still exist
  * @param stopsAtHole the operator accepts the loss of all WAL after a missing or invalid segment
  */
 public record ExpectedWal(
@@ -25,6 +26,7 @@ public record ExpectedWal(
     long segmentBytes,
     long archivedSecond,
     Optional<String> hole,
+    boolean hasPrimary,
     boolean stopsAtHole) {
 
   static ExpectedWal of(
@@ -48,6 +50,7 @@ public record ExpectedWal(
         data.segmentBytes(),
         archivedAt.apply(last).getEpochSecond(),
         span.hole(),
+        coverage.firstUnarchived().isPresent(),
         stopsAtHole);
   }
 
@@ -90,6 +93,13 @@ public record ExpectedWal(
       return lost(
           "the WAL archive has a hole: %s is missing, so commits after about %s cannot be recovered."
               .formatted(hole.get(), archivedAt()));
+    }
+    // A restore has the primary commit first, so that commit has not been archived.
+    if (target instanceof RestoreTarget.At && hasPrimary) {
+      return Optional.of(
+          new Refused(
+              "the WAL archive ends before %s, because the leader has not archived its later WAL. See `matriarch list`, or choose an earlier target, or latest."
+                  .formatted(target.text())));
     }
     if (target instanceof RestoreTarget.Latest || mayContain(target)) {
       return Optional.empty();

@@ -195,7 +195,7 @@ public final class RecoveryRules {
     var route = new Route(span.backup(), coverage.data().timeline(), target, wal);
     var mayBeSkewed =
         target instanceof RestoreTarget.At
-            && coverage.firstUnarchived().isPresent()
+            && wal.hasPrimary()
             && span.hole().isEmpty()
             && !target.isAfter(wal.archivedAt().plus(SKEW));
     var refusal =

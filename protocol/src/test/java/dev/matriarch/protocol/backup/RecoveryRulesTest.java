@@ -179,6 +179,15 @@ class RecoveryRulesTest {
   }
 
   @Test
+  void theEndOfTheArchiveIsNoTargetWhileAPrimaryHasLaterWal() {
+    var route =
+        (RecoveryRules.Route) withHistory(minute(8).toString(), 1, Optional.of(segment(1, 10)));
+
+    assertThat(route.wal().shortfall(route.target(), segment(1, 10)).orElseThrow().reason())
+        .contains("has not archived");
+  }
+
+  @Test
   void aStandbyNeedsTheArchiveOnlyUpToTheLeadersWal() {
     archive.files.remove(segment(1, 8));
 

@@ -34,7 +34,7 @@ class FullDiskArchivingTest {
       fill(repository.path());
       var refused = run(server, version, command);
       assertThat(refused.code()).as(refused.toString()).isEqualTo(104);
-      assertThat(refused.toString()).containsOnlyOnce("ERROR: ");
+      assertThat(refused.stdout()).containsOnlyOnce("ERROR: ");
 
       fill(wal.path());
       assertThat(run(server, version, command).code()).isEqualTo(104);

@@ -12,13 +12,10 @@ import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.TestPrograms;
-import dev.matriarch.postgres.file.ArchiveQueue;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.io.IOException;
@@ -26,6 +23,7 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -149,26 +147,18 @@ class ArchiveAfterFailoverTest {
   }
 
   @Test
-  void theSuccessorLeavesTheBacklogAloneWhileThePreviousPrimaryIsStopping() throws Exception {
-    var duplicate = fillSegment();
-    var missing = fillSegment();
-    awaitBacklog(duplicate);
+  void theSuccessorWaitsForAPreviousPrimaryThatIsStoppingButNotForEver() throws Exception {
+    var inherited = fillSegment();
+    awaitBacklog(inherited);
     kit.stop(a.supervisor);
     publishStateOfA(PgState.STOPPING);
+    var began = Instant.now();
 
     failOver(2);
 
-    b.isReady();
-    hostB.execute("INSERT INTO t VALUES (3)");
-    awaitArchived(hostB.query("SELECT pg_walfile_name(pg_switch_wal())"));
-    assertThat(archive.resolve(duplicate)).doesNotExist();
-    var end = new Position(2, Lsn.parse(hostB.query("SELECT pg_current_wal_lsn()")));
-    assertThat(new ArchiveQueue(hostB.dataDir()).backlog(end, 16 << 20).firstSegment())
-        .isEqualTo(duplicate);
-
-    Files.copy(hostA.dataDir().resolve("pg_wal").resolve(duplicate), archive.resolve(duplicate));
-    publishStateOfA(PgState.STOPPED);
-    awaitArchived(missing);
+    awaitArchived(inherited);
+    assertThat(Files.getLastModifiedTime(archive.resolve(inherited)).toInstant())
+        .isAfter(began.plusSeconds(5));
   }
 
   private void publishStateOfA(PgState state) throws Exception {

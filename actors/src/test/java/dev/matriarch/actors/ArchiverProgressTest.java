@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.process.ArchiveCommands;
+import dev.matriarch.protocol.node.state.NodeTask;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
@@ -115,6 +116,50 @@ class ArchiverProgressTest {
       for (var file : List.of("00000004.history", "00000002.history", "00000003.history")) {
         pair.awaitArchived(file);
       }
+    }
+  }
+
+  /** As after a crash between the command and the change of the status. */
+  @Test
+  void aSegmentThatARestartedPrimaryHadAlreadyArchivedDoesNotBlockIt() throws Exception {
+    try (var pair = new ArchivingPair(SHELL)) {
+      var host = pair.old.host;
+      var duplicate = fillSegment(host);
+      var later = fillSegment(host);
+      pair.archiveCopy(duplicate, duplicate, false);
+      var postmaster = host.postmaster();
+      pair.old.supervisor.tell(new Supervisor.Task(NodeTask.RESTART));
+      TestHost.eventually("the restart", () -> host.hasRestartedSince(postmaster));
+
+      pair.repairArchive();
+
+      awaitArchiver(host, later);
+      awaitArchiver(host, duplicate);
+      assertThat(pair.gap(host).orElseThrow()).contains("archive_command refused " + duplicate);
+    }
+  }
+
+  /** Otherwise the shutdown would become immediate after 15 s. */
+  @Test
+  @Tag("timing")
+  void aPrimaryThatIsStillStoppingLeavesItsBacklogToItsSuccessor() throws Exception {
+    try (var pair = new ArchivingPair(SHELL)) {
+      var host = pair.old.host;
+      host.execute("ALTER SYSTEM SET archive_command = 'sleep 1'");
+      host.execute("SELECT pg_reload_conf()");
+      pair.promote(2);
+      host.execute(
+          "SELECT pg_logical_emit_message(false, 'x', 'x'), pg_switch_wal()"
+              + " FROM generate_series(1, 60)");
+      var postmaster = host.postmaster();
+
+      pair.old.supervisor.tell(new Supervisor.Task(NodeTask.RESTART));
+
+      TestHost.eventually("the restart", () -> host.hasRestartedSince(postmaster));
+      assertThat(host.postgres.agentDir().resolve("control/postgresql.log"))
+          .content()
+          .contains("received fast shutdown request")
+          .doesNotContain("received immediate shutdown request");
     }
   }
 

@@ -67,7 +67,7 @@ class DoctorAndTlsTest {
               standby.name() + "\ttakeover\t");
     } finally {
       standby.edit("password: mistyped", password);
-      archiveWith(leader, "/bin/true", "last_archived_wal >= last_failed_wal");
+      archiveWith(leader, "/bin/true", "last_archived_time > last_failed_time");
     }
   }
 

@@ -34,12 +34,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the WAL archive complete across failovers. A primary publishes its {@link ArchiveBacklog}
  * and archives what it has inherited; a standby remembers the leader's backlog for its promotion.
  */
 public final class ArchiveWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(ArchiveWatch.class);
   private static final Duration EVERY = Duration.ofSeconds(2);
 
   /** Otherwise leaders in quick succession pass a backlog on until its WAL has been removed. */
@@ -156,6 +159,7 @@ public final class ArchiveWatch {
       yieldsAt = Optional.of(now.plus(ArchiverSuccession.YIELD_AFTER));
     } else if (now.compareTo(yieldsAt.get()) >= 0) {
       yieldsAt = Optional.empty();
+      LOG.info("stopping the archiver, because the new primary archives the remaining WAL");
       BackgroundTask.start(
           "stop-archiver",
           () -> {
@@ -213,19 +217,19 @@ public final class ArchiveWatch {
       }
     }
     var settings = settings(primary).orElseThrow();
+    var queue = new ArchiveQueue(host.dataDir());
     if (settings.isOn()) {
-      var queue = new ArchiveQueue(host.dataDir());
       own.set(Optional.of(queue.backlog(primary.flushed(), settings.segmentBytes())));
       var changed = queue.removeOrphans();
-      changed |= queue.queueHistoryFiles(primary.flushed().timeline(), foreign.numbers());
       if (duties.queuesSegments()) {
         changed |= queueSome(queue, queue.unqueued(primary.flushed(), settings.segmentBytes()));
       }
+      changed |= queue.queueHistoryFiles(primary.flushed().timeline(), foreign.numbers());
       if (changed) {
         ArchiveCommands.wakeArchiver(host.dataDir());
       }
-      hasQueue = queue.next().isPresent();
     }
+    hasQueue = settings.isOn() && queue.next().isPresent();
     if (duties.switchesSegment()) {
       leaveFirstSegment(primary, settings.segmentBytes());
     }

@@ -35,10 +35,19 @@ final class RefusalWatch {
 
   private static final Duration READ_EVERY = Duration.ofSeconds(30);
 
-  /** A file that the archiver has not got past. */
-  private record Obstacle(String file, Optional<Duration> failingSince, Optional<Finding> found) {
-    Obstacle(String file) {
-      this(file, Optional.empty(), Optional.empty());
+  /**
+   * A file that the archiver has not got past.
+   *
+   * @param dueAt of its next examination
+   */
+  private record Obstacle(
+      String file, Duration since, Duration dueAt, boolean isFailing, Optional<Finding> found) {
+    Obstacle(String file, Duration now) {
+      this(file, now, now, false, Optional.empty());
+    }
+
+    Obstacle until(Duration next, boolean fails, Optional<Finding> finding) {
+      return new Obstacle(file, since, next, fails, finding);
     }
   }
 
@@ -47,8 +56,7 @@ final class RefusalWatch {
    *
    * @param file the one that the archive refuses
    */
-  private record Finding(
-      Duration at, String file, boolean usesPgBackRest, Copy copy, boolean isFirstAttempt) {}
+  private record Finding(String file, boolean usesPgBackRest, Copy copy, boolean isFirstAttempt) {}
 
   private final PostgresHost host;
   private final ArchiveQueue queue;
@@ -92,7 +100,7 @@ final class RefusalWatch {
     overtaken.removeIf(it -> !queue.isUnarchived(it));
     var ready = queue.ready();
     if (ready.isEmpty() || !obstacle.map(Obstacle::file).equals(Optional.of(ready.getFirst()))) {
-      obstacle = ready.stream().findFirst().map(Obstacle::new);
+      obstacle = ready.stream().findFirst().map(it -> new Obstacle(it, now));
       return;
     }
     var examined = examine(obstacle.orElseThrow(), ready, stanza, now);
@@ -105,12 +113,7 @@ final class RefusalWatch {
   private Obstacle examine(
       Obstacle known, List<String> ready, Optional<String> stanza, Duration now)
       throws IOException, SQLException {
-    var dueAt =
-        known
-            .found()
-            .map(it -> it.at().plus(READ_EVERY))
-            .or(() -> known.failingSince().map(REPEATED_AFTER::plus));
-    if (dueAt.isPresent() && now.compareTo(dueAt.get()) < 0) {
+    if (now.compareTo(known.dueAt()) < 0) {
       return known;
     }
     Optional<Archiver.Failure> failure;
@@ -118,25 +121,30 @@ final class RefusalWatch {
         host.local().open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
       failure = Archiver.failureOn(connection, known.file());
     }
-    if (failure.isEmpty() || known.failingSince().isEmpty()) {
-      return new Obstacle(known.file(), failure.map(_ -> now), Optional.empty());
+    if (failure.isEmpty()) {
+      // A command that hangs, or is empty, must not cause a new connection in each round.
+      var pause = Collections.min(List.of(now.minus(known.since()).dividedBy(4), READ_EVERY));
+      return known.until(now.plus(pause), false, Optional.empty());
+    }
+    if (!known.isFailing()) {
+      return known.until(now.plus(REPEATED_AFTER), true, Optional.empty());
     }
     if (SegmentPadding.tryToClear(host.dataDir(), known.file())) {
       ArchiveCommands.wakeArchiver(host.dataDir());
-      return new Obstacle(known.file());
+      return new Obstacle(known.file(), now);
     }
     var pgBackRest =
         PgBackRestCall.restoreCommand(failure.get().command(), stanza)
             .map(it -> new ArchiveReader(host.dataDir(), it));
     var file = pgBackRest.isPresent() ? blockingPgBackRest(ready) : known.file();
     var reader = pgBackRest.or(foreign::archive);
+    var archived = pgBackRest.isPresent() ? Optional.<String>empty() : failure.get().lastArchived();
     var copy =
         reader.isPresent() && RefusalRules.dependsOnCopy(file)
-            ? reader.get().compare(file, failure.get().lastArchived())
+            ? reader.get().compare(file, archived)
             : Copy.UNKNOWN;
-    var found =
-        new Finding(now, file, pgBackRest.isPresent(), copy, failure.get().isFirstAttempt());
-    return new Obstacle(known.file(), known.failingSince(), Optional.of(found));
+    var found = new Finding(file, pgBackRest.isPresent(), copy, failure.get().isFirstAttempt());
+    return known.until(now.plus(READ_EVERY), true, Optional.of(found));
   }
 
   /** It archives in the order of the names, whatever it is asked for, and stops at an error. */

@@ -84,10 +84,8 @@ public record ArchiveQueue(Path dataDir) {
     }
     var done = Set.copyOf(names(status(), ANY, DONE));
     for (var name : segments) {
-      if (inheritance.of(name) == Inheritance.Verdict.DUE) {
-        changed |= done.contains(name) && Files.deleteIfExists(status(name, DONE));
-      } else if (!done.contains(name)) {
-        var _ = create(name, DONE);
+      if (done.contains(name) && inheritance.of(name) == Inheritance.Verdict.DUE) {
+        changed |= Files.deleteIfExists(status(name, DONE));
       }
     }
     for (var name : done) {
@@ -97,6 +95,12 @@ public record ArchiveQueue(Path dataDir) {
     }
     if (changed) {
       DurableFiles.syncDirectory(status());
+    }
+    // Last, because a full disk can refuse a new file.
+    for (var name : segments) {
+      if (!done.contains(name) && inheritance.of(name) != Inheritance.Verdict.DUE) {
+        var _ = create(name, DONE);
+      }
     }
     return backlog
         .map(ArchiveBacklog::firstSegment)
@@ -138,15 +142,19 @@ public record ArchiveQueue(Path dataDir) {
     var added = false;
     for (var name : names(wal(), WalName::isHistory, "")) {
       if (name.equals(current) || (isArchived && name.compareTo(current) < 0)) {
-        var file = wal().resolve(name);
-        if (!has(name, DONE) && Files.size(file) == 0) {
-          var text = SKIPPED_TIMELINE.getBytes(StandardCharsets.US_ASCII);
-          var _ = OwnedFile.replace(file, text, dataDir);
-        }
-        added |= !has(name, DEFERRED) && add(name);
+        added |= hasNoStatus(name) && !has(name, DEFERRED) && fill(name) && add(name);
       }
     }
     return added;
+  }
+
+  /** Returns whether the history file has content. On a full disk, the segments go first. */
+  private boolean fill(String history) throws IOException {
+    var file = wal().resolve(history);
+    if (Files.size(file) == 0 && Files.getFileStore(file).getUsableSpace() > 0) {
+      var _ = OwnedFile.replace(file, SKIPPED_TIMELINE.getBytes(StandardCharsets.UTF_8), dataDir);
+    }
+    return Files.size(file) > 0;
   }
 
   /** Queues a file, and returns false if it already has a status. */

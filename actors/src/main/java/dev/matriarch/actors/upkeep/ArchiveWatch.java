@@ -229,7 +229,7 @@ public final class ArchiveWatch {
         ArchiveCommands.wakeArchiver(host.dataDir());
       }
     }
-    hasQueue = settings.isOn() && queue.next().isPresent();
+    hasQueue = queue.next().isPresent();
     if (duties.switchesSegment()) {
       leaveFirstSegment(primary, settings.segmentBytes());
     }

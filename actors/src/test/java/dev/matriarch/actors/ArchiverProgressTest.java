@@ -119,6 +119,27 @@ class ArchiverProgressTest {
     }
   }
 
+  /** As with an archive that has room only for a segment that compresses well. */
+  @Test
+  void aSegmentThatIsWronglyTakenForADuplicateStillReachesTheArchive() throws Exception {
+    try (var pair = new ArchivingPair(SHELL)) {
+      var refused = fillSegment(pair.old.host);
+      var _ = pair.killPrimary(Optional.of(refused));
+      var refusal = pair.refuse(refused);
+      pair.promote(2);
+      var host = pair.next.host;
+      awaitArchiver(host, refused);
+      assertThat(pair.gap(host).orElseThrow()).contains("archive_command refused " + refused);
+      // The archiver makes its three attempts whatever the status is.
+      awaitArchiver(host, fillSegment(host));
+
+      Files.delete(refusal);
+
+      pair.awaitArchived(refused);
+      TestHost.eventually("the gap has ended", () -> pair.gap(host).isEmpty());
+    }
+  }
+
   /** As after a crash between the command and the change of the status. */
   @Test
   void aSegmentThatARestartedPrimaryHadAlreadyArchivedDoesNotBlockIt() throws Exception {

@@ -53,7 +53,7 @@ final class ArchivingPair implements AutoCloseable {
                 "test ! -f %1$s/%%f && cp %%p %1$s/new && mv %1$s/new %1$s/%%f"
                     .formatted(disk.path()));
     var parameters =
-        ", archive_mode: 'on', archive_command: 'test ! -e %s/down && %s'"
+        ", archive_mode: 'on', archive_command: 'test ! -e %1$s/down -a ! -e %1$s/%%f.no && %2$s'"
                 .formatted(shared, command)
             + (kind.equals(READABLE_SHELL)
                 ? ", restore_command: 'cp %s/%%f %%p'".formatted(disk.path())
@@ -139,6 +139,11 @@ final class ArchivingPair implements AutoCloseable {
             .replace(Spool.PUSH.options(), "")
             .replace("%p", copy.toString())
             .replace("%f", name));
+  }
+
+  /** The archive refuses this file until the returned one is deleted. */
+  Path refuse(String file) throws IOException {
+    return Files.createFile(shared.resolve(file + ".no"));
   }
 
   /** Leaves room for a history file, but not for a segment. */

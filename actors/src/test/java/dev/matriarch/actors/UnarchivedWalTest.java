@@ -120,6 +120,29 @@ class UnarchivedWalTest {
   }
 
   @Test
+  void aStandbyArchivesWhatTheSuccessorOfADeadPrimaryLacks() throws Exception {
+    var c = standby("c");
+    var backlog = breakArchiveAndWrite(c);
+    var b = standby("b");
+    var _ = write(1, a, b, c);
+    TestHost.eventually("b lacks the backlog", () -> condition(b).isPresent());
+
+    kill(a);
+    Files.delete(archive.resolve("down"));
+    var record = b.record(2, B, 2, identifier);
+    b.leads(record);
+    c.hears(new LeaseView.Theirs(B, record));
+
+    for (var segment : backlog) {
+      TestHost.eventually(segment + " is archived", () -> Files.exists(archive.resolve(segment)));
+      assertThat(archive.resolve(segment)).hasSameBinaryContentAs(wal(a, segment));
+    }
+    TestHost.eventually("the gap is filled", () -> b.host.postgres.archiveGap().gaps().isEmpty());
+    TestHost.eventually(
+        "c keeps no copies", () -> c.host.postgres.unarchivedWal().directories().isEmpty());
+  }
+
+  @Test
   void aStandbyLeavesHalfOfItsDiskFreeAndRetainsAgainWhenTheArchiveWorks() throws Exception {
     var root = TestPlace.directory("matriarch-actors");
     resources.add(() -> TestPlace.delete(root));

@@ -5,22 +5,30 @@ import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.sql.MemberSlots;
+import dev.matriarch.postgres.wal.UnarchivedWal;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.slot.ArchiveRetention;
+import dev.matriarch.protocol.slot.GapRescue;
+import dev.matriarch.protocol.slot.SlotView;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Carries out {@link ArchiveRetention}. It is separate from the members' slots, for which a new
- * primary's standbys wait. Used only by the supervisor.
+ * Carries out {@link ArchiveRetention} and {@link GapRescue}. It is separate from the members'
+ * slots, for which a new primary's standbys wait. Used only by the supervisor.
  */
 final class RetentionKeeper {
+  private static final Logger LOG = LoggerFactory.getLogger(RetentionKeeper.class);
   private static final Duration EVERY = Duration.ofSeconds(1);
   private static final String TASK = "retain unarchived WAL";
 
@@ -32,9 +40,10 @@ final class RetentionKeeper {
   private final RepeatedCheck checks;
   private Duration dueAt = Duration.ZERO;
 
-  // These two are used only by the check, whose runs do not overlap.
+  // These are used only by the check, whose runs do not overlap.
   private volatile Optional<Server> server = Optional.empty();
   private volatile ArchiveRetention retention = ArchiveRetention.NONE;
+  private volatile GapRescue rescue = GapRescue.NONE;
 
   RetentionKeeper(PostgresHost host, Problems problems) {
     this.host = host;
@@ -59,20 +68,39 @@ final class RetentionKeeper {
       var startedAt = status.get().startedAt();
       checks.run(
           now,
-          () ->
-              check(
-                  new ArchiveRetention.View(view, promotable, timeline, slotsMax(startedAt)), now));
+          () -> {
+            var isHeld = setAside(view, now);
+            var slotsMax = slotsMax(startedAt);
+            check(new ArchiveRetention.View(view, promotable, timeline, slotsMax, isHeld), now);
+          });
     } else {
       checks.suspend(now);
     }
   }
 
-  private void check(ArchiveRetention.View view, Duration now) throws SQLException {
+  /** Returns whether the slot has to wait. A failure must not keep the disk limit from applying. */
+  private boolean setAside(SlotView view, Duration now) {
+    rescue = rescue.after(view, now);
+    var due = List.<String>of();
+    try {
+      if (rescue.mayBeDue(view)) {
+        due = rescue.due(view, UnarchivedWal.names(host.dataDir().resolve("pg_wal")));
+      }
+      for (var segment : due) {
+        host.unarchivedWal().adopt(segment);
+        rescue = rescue.withSetAside(segment);
+        LOG.info("set aside {}, which is missing on the leader and may not be archived", segment);
+      }
+      return rescue.holdsSlot(due, now);
+    } catch (IOException e) {
+      problems.retrying("set aside WAL that is missing on the leader", e.toString());
+      return true;
+    }
+  }
+
+  private void check(ArchiveRetention.View view, Duration now) throws SQLException, IOException {
     var next = retention.next(view, now);
     retention = next;
-    var wal = host.dataDir().resolve("pg_wal");
-    var isRemoved = next.exposed().filter(it -> Files.notExists(wal.resolve(it))).isPresent();
-    problems.report("retained WAL", next.condition(isRemoved));
     if (!next.steps().isEmpty()) {
       try (var connection = connect()) {
         if (MemberSlots.apply(connection, next.steps()) instanceof Outcome.Failed(var reason)) {
@@ -80,6 +108,15 @@ final class RetentionKeeper {
         }
       }
     }
+    var isRemoved = next.exposed().isPresent() && !has(next.exposed().get());
+    problems.report("retained WAL", next.condition(isRemoved));
+  }
+
+  /** A former primary has its backlog outside {@code pg_wal}. */
+  private boolean has(String segment) throws IOException {
+    return Files.exists(host.dataDir().resolve("pg_wal").resolve(segment))
+        || host.unarchivedWal().directories().stream()
+            .anyMatch(it -> Files.exists(it.path().resolve(segment)));
   }
 
   private int slotsMax(Instant startedAt) throws SQLException {

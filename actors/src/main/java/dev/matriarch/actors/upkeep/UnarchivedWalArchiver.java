@@ -189,7 +189,7 @@ final class UnarchivedWalArchiver {
 
   private Condition condition(Directory directory, List<KeptFile> files, View view) {
     var keeps =
-        "keeps %s of WAL that it has not archived as the primary in %s"
+        "keeps %s of WAL that it has not archived in %s"
             .formatted(
                 ProgressText.size(files.stream().mapToLong(KeptFile::bytes).sum()),
                 directory.path());

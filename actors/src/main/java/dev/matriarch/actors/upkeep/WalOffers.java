@@ -162,7 +162,7 @@ final class WalOffers {
     }
     return switch (command.get().run(directory.path(), name)) {
       case PgCommand.Result.Exited(var code, _, _) when code == 0 -> {
-        LOG.info("archived {}, which this member had not archived as the primary", name);
+        LOG.info("archived {}, which this member had set aside", name);
         hasSucceeded = true;
         noteArchived(directory, name, cluster);
         yield true;

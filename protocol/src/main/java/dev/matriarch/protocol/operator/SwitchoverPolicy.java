@@ -83,7 +83,7 @@ public final class SwitchoverPolicy {
 
   /** What it means to promote a member that reports {@code unarchived_wal_missing}. */
   public static String archiveWarning(String successor, String leader) {
-    return "%1$s does not have all WAL that %2$s has not archived, so the WAL archive has a gap unless %2$s archives that WAL as a standby"
+    return "%1$s does not have all WAL that %2$s has not archived, so the WAL archive has a gap until %2$s or another standby has archived that WAL"
         .formatted(successor, leader);
   }
 

@@ -4,10 +4,8 @@ import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.model.Lsn;
-import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
-import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.slot.SlotPlan.Step;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -56,8 +54,10 @@ public record ArchiveRetention(
    * @param promotable by the member's own tags. Maintenance mode ends, and so does not count
    * @param timeline that a standby is on
    * @param slotsMax {@code max_replication_slots}
+   * @param isHeld see {@link GapRescue#holdsSlot}; the disk limit still applies
    */
-  public record View(SlotView slots, boolean promotable, int timeline, int slotsMax) {}
+  public record View(
+      SlotView slots, boolean promotable, int timeline, int slotsMax, boolean isHeld) {}
 
   /** Without the slot. It has no consumer, so what is reported about slots does not apply to it. */
   public static List<ReplicationSlot> otherSlots(List<ReplicationSlot> slots) {
@@ -105,31 +105,24 @@ public record ArchiveRetention(
       return new ArchiveRetention(
           List.of(new Step.Drop(SLOT), create), first, Optional.of(Cause.INVALIDATED), since);
     }
-    return advance(
-        slot.get(),
-        first,
-        new Position(input.timeline(), view.end().get()),
-        view.space().get(),
-        since);
+    return advance(input, slot.get(), since);
   }
 
   /**
    * The slot retains no more than is free, which is half of the space that the WAL could take. So a
    * broken archive fills only the primary's disk, and leaves its successor room to work.
    */
-  private ArchiveRetention advance(
-      ReplicationSlot slot,
-      Optional<String> first,
-      Position end,
-      WalSpace space,
-      Optional<Duration> since) {
+  private ArchiveRetention advance(View input, ReplicationSlot slot, Optional<Duration> since) {
+    var first = firstUnarchived(input.slots());
+    var space = input.slots().space().orElseThrow();
     var size = space.segmentBytes();
-    var replayed = end.lsn().bytes();
+    var replayed = input.slots().end().orElseThrow().bytes();
     var at = slot.restartLsn().orElseThrow().bytes() / size * size;
     var needed = first.map(it -> WalName.start(it, size)).orElse(at);
     var affordable = (replayed - space.retainableBytes()) / size * size;
     // The archive of another timeline can have passed WAL that this standby has in its place.
-    var archived = first.map(WalName::timeline).equals(Optional.of(end.timeline())) ? needed : at;
+    var isOwnTimeline = first.map(WalName::timeline).equals(Optional.of(input.timeline()));
+    var archived = isOwnTimeline && !input.isHeld() ? needed : at;
     var to = Math.min(Math.max(archived, affordable), replayed / size * size);
     var moves =
         to > at ? List.<Step>of(new Step.Advance(SLOT, new Lsn(to), true)) : List.<Step>of();

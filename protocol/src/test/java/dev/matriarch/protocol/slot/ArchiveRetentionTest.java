@@ -30,6 +30,7 @@ class ArchiveRetentionTest {
   private Duration now = Duration.ZERO;
   private boolean promotable = true;
   private int timeline = 1;
+  private boolean isHeld;
   private int slotsMax = 10;
 
   @BeforeEach
@@ -56,6 +57,15 @@ class ArchiveRetentionTest {
     hasFree(35);
     assertThat(steps()).containsExactly(advance(15));
     assertThat(retention.cause()).isEmpty();
+  }
+
+  @Test
+  void aHeldSlotMovesOnlyForTheDiskLimit() {
+    isHeld = true;
+    isArchivedBefore(30);
+    assertThat(steps()).isEmpty();
+    hasFree(35);
+    assertThat(steps()).containsExactly(advance(15));
   }
 
   @Test
@@ -171,7 +181,7 @@ class ArchiveRetentionTest {
   private List<Step> steps() {
     retention =
         retention.next(
-            new ArchiveRetention.View(scene.view(), promotable, timeline, slotsMax), now);
+            new ArchiveRetention.View(scene.view(), promotable, timeline, slotsMax, isHeld), now);
     return retention.steps();
   }
 

@@ -76,7 +76,7 @@ final class RetainedWal {
     var timeline = node.postgres().standby().map(it -> it.timeline()).orElse(0);
     retention =
         retention.next(
-            new ArchiveRetention.View(view(node, space), promotable, timeline, SLOTS_MAX),
+            new ArchiveRetention.View(view(node, space), promotable, timeline, SLOTS_MAX, false),
             host.now());
     var isStandby = host.postgres.phase == Postgres.Phase.STANDBY;
     retention.steps().forEach(it -> take(it, isStandby, end));

@@ -4,6 +4,7 @@ import dev.matriarch.actors.replacement.DataAcceptance;
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.restore.BackupListing;
+import dev.matriarch.actors.restore.Dumps;
 import dev.matriarch.actors.restore.RestoreTests;
 import dev.matriarch.actors.restore.Restores;
 import dev.matriarch.actors.upgrade.PeerCall;
@@ -16,6 +17,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupInspection;
+import dev.matriarch.protocol.operator.request.DumpRequest;
 import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.status.NodeView;
@@ -43,6 +45,7 @@ public final class DataRequests {
   /** These are absent on a witness. */
   private final Optional<Restores> restores;
 
+  private final Optional<Dumps> dumps;
   private final Optional<Upgrades> upgrades;
   private final Optional<RestoreTests> tests;
   private final Optional<PostgresHost> host;
@@ -59,6 +62,7 @@ public final class DataRequests {
     var links = new UpgradeLinks(agent, (member, call) -> send(sender, member, call));
     acceptance = new DataAcceptance(host, agent);
     restores = host.map(it -> new Restores(it, agent, links));
+    dumps = host.map(it -> new Dumps(it, agent::view, DumpRequest.COPY_KEPT_FOR));
     upgrades = host.map(it -> new Upgrades(it, links));
   }
 
@@ -79,6 +83,7 @@ public final class DataRequests {
   /** Continues the work of an earlier agent, once the record is known. */
   public void resume() {
     restores.ifPresent(Restores::resume);
+    dumps.ifPresent(Dumps::resume);
     upgrades.ifPresent(Upgrades::resume);
   }
 
@@ -94,6 +99,7 @@ public final class DataRequests {
   public void close() {
     tests.ifPresent(RestoreTests::close);
     restores.ifPresent(Restores::close);
+    dumps.ifPresent(Dumps::close);
     upgrades.ifPresent(Upgrades::close);
   }
 
@@ -107,6 +113,10 @@ public final class DataRequests {
   }
 
   public void take(BackupInspection request, Consumer<OperatorAnswer> reply) {
+    if (request == BackupInspection.TEST && dumps.filter(Dumps::hasCopy).isPresent()) {
+      reply.accept(OperatorAnswer.notPossible("`matriarch restore --dump` is in progress"));
+      return;
+    }
     switch (request) {
       case TEST ->
           whenReady(
@@ -141,6 +151,13 @@ public final class DataRequests {
       tests.ifPresent(it -> it.cancel("a restore was requested"));
     }
     whenReady(restores, reply, it -> it.take(request, reply));
+  }
+
+  public void take(DumpRequest request, Consumer<OperatorAnswer> reply) {
+    if (request instanceof DumpRequest.Begin) {
+      tests.ifPresent(it -> it.cancel("a dump was requested"));
+    }
+    whenReady(dumps, reply, it -> it.take(request, reply));
   }
 
   public void take(UpgradeRequest request, Consumer<OperatorAnswer> reply) {

@@ -205,6 +205,9 @@ public final class Restores {
         state.lastCommit(),
         state.error(),
         isRestored ? Optional.of(Subscriptions.of(host, current.path())) : Optional.empty(),
-        state.plan().damage());
+        state.plan().damage(),
+        isRestored && state.step() == Step.READY
+            ? Optional.of(PsqlCommands.of(host, current.path()))
+            : Optional.empty());
   }
 }

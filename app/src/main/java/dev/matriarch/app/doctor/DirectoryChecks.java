@@ -6,6 +6,7 @@ import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.data.MoveAside;
+import dev.matriarch.postgres.dump.DumpFiles;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -58,6 +59,7 @@ record DirectoryChecks(AgentSettings settings, Account account) {
         .ifPresent(it -> {
           findings.add(data(it.dataDir()));
           findings.addAll(movedAside(it.dataDir()));
+          findings.addAll(dumps(it.dataDir()));
           durable("postgresql.data_dir", it.dataDir()).ifPresent(findings::add);
           if (!it.pgpass().startsWith(settings.cluster().dataDir())) {
             findings.add(writable("the directory of postgresql.pgpass", parent(it.pgpass())));
@@ -152,6 +154,20 @@ record DirectoryChecks(AgentSettings settings, Account account) {
       return new MoveAside(dataDir).earlier().stream().map(DirectoryChecks::beside).toList();
     } catch (IOException _) {
       return List.of(); // the check of the data directory reports it
+    }
+  }
+
+  private static List<Finding> dumps(Path dataDir) {
+    try (var files = Files.list(DumpFiles.directoryFor(dataDir))) {
+      return files
+          .sorted()
+          .map(it ->
+              DIRECTORIES.note(
+                  "%s was written by `matriarch restore --dump`".formatted(it),
+                  "Delete it when you no longer need it."))
+          .toList();
+    } catch (IOException _) {
+      return List.of(); // there has been no dump, or this user may not see it
     }
   }
 

@@ -9,6 +9,7 @@ import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PlainHbaLines;
 import dev.matriarch.postgres.connection.ServedCertificates;
 import dev.matriarch.postgres.connection.TlsOptions;
+import dev.matriarch.protocol.model.ShellWords;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
@@ -121,8 +122,7 @@ public record ServerTlsChecks(PostgresHost host, NodeView view) {
   }
 
   private static String word(Path file) {
-    var text = file.toAbsolutePath().toString();
-    return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    return ShellWords.quoted(file.toAbsolutePath().toString());
   }
 
   private Optional<Finding> plainLines() {

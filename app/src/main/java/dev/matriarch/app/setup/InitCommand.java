@@ -5,6 +5,7 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.config.yaml.ListenAddress;
+import dev.matriarch.protocol.model.ShellWords;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -265,7 +266,6 @@ public final class InitCommand implements Callable<Integer> {
 
   /** Quotes a path for the shell if necessary. */
   static String word(Path path) {
-    var text = path.toString();
-    return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    return ShellWords.quoted(path.toString());
   }
 }

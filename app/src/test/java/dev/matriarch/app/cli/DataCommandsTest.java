@@ -27,6 +27,14 @@ final class DataCommandsTest {
          "backup": {"job": {"id": 7, "state": "done", "percent": 100, "label": "1F"}}}]}\
       """;
 
+  private static final String WITH_STANDBYS =
+      """
+      {"scope": "main", "members": [
+        {"name": "db1", "role": "leader", "state": "running", "host": "h", "api_url": "http://AGENT"},
+        {"name": "db2", "role": "sync_standby", "state": "streaming", "host": "h", "api_url": "DB2"},
+        {"name": "db3", "role": "replica", "state": "streaming", "host": "h", "api_url": "DB3"}]}\
+      """;
+
   private static final String READY =
       """
       {"step": "ready", "to": "latest", "backup": "1F", "directory": "/d", "port": 5432}\
@@ -87,6 +95,10 @@ final class DataCommandsTest {
     "accept-data main --force, 1, specify at least one member",
     "restore --replace-data --abort, 2, can be combined",
     "restore --to latest --confirm, 2, can be combined",
+    "restore --to latest --dump, 2, --dump requires --database",
+    "restore --to latest --database a --force, 2, require --to and --dump",
+    "restore --dump --table t, 2, require --to and --dump",
+    "restore --to latest --dump --database a --replace-data, 2, --dump replaces no data",
     "restore --to latest -f tsv, 2, --format"
   })
   void aMistakeSendsNoRequest(String words, int status, String error) throws IOException {
@@ -136,6 +148,43 @@ final class DataCommandsTest {
       assertThat(invoked.out() + invoked.err())
           .contains("could not ask db2")
           .doesNotContain("restore is in progress");
+    }
+  }
+
+  @Test
+  void anOldAgentIsNotAskedToRestoreInPlaceOfADump() throws IOException {
+    try (var agent = agent(Map.of("/restore", "{}", "/dump", "501 unknown"))) {
+      var invoked = run(agent, "restore --to latest --dump --database app --force");
+      assertThat(invoked.err()).contains("db1: the agent is too old").doesNotContain("deprecated");
+      assertThat(agent.posted())
+          .filteredOn(it -> it.startsWith("/restore"))
+          .containsExactly("/restore {\"step\":\"archive\"}");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, db2", "false, db1"})
+  void aDumpGoesToTheLeaderOnlyIfNoStandbyHasRoom(boolean hasRoom, String member)
+      throws IOException {
+    var done =
+        """
+        {"step": "done", "result": {"file": "/f", "load": ["pg_restore /f"], "notes": ["a\\nrm"]}}\
+        """;
+    try (var full = agent(Map.of("/dump", "412 no room"));
+        var standby = agent(Map.of("/dump", hasRoom ? done : "412 no room"));
+        var leader =
+            RecordedAgent.start(
+                Map.of(
+                    "/dump",
+                    done,
+                    "/cluster",
+                    WITH_STANDBYS.replace("DB2", standby.url()).replace("DB3", full.url())))) {
+      var invoked = run(leader, "restore --to latest --dump --database app");
+      assertThat(invoked.out())
+          .as(invoked.err())
+          .contains(
+              "Skipping db3", "Note: a rm", "root on %s:\n  pg_restore /f\n".formatted(member));
+      assertThat(steps(leader, "begin")).hasSize(hasRoom ? 0 : 1);
     }
   }
 

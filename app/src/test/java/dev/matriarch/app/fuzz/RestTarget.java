@@ -34,6 +34,7 @@ final class RestTarget implements Target {
           "/members",
           "/accept-data",
           "/restore",
+          "/dump",
           "/upgrade",
           "/leave-store",
           "/config");

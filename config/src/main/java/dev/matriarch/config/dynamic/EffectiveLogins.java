@@ -16,6 +16,12 @@ public record EffectiveLogins(Credentials replication, Credentials rewind) {
     return dynamic.security().verifyServers() ? verifying(own) : configured(own);
   }
 
+  /** As {@link #of}, for the superuser. */
+  public static Credentials superuser(AgentSettings own, DynamicSettings dynamic) {
+    var role = own.postgresql().orElseThrow().superuser();
+    return dynamic.security().verifyServers() ? verifying(role, own) : role;
+  }
+
   /** For the source of a standby cluster, whose certificates are from another CA. */
   public static EffectiveLogins configured(AgentSettings own) {
     var postgres = own.postgresql().orElseThrow();

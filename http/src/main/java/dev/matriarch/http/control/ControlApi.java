@@ -49,6 +49,7 @@ public record ControlApi(AgentAccess sources) {
   private static final String TEST_BACKUP = "/test-backup";
   private static final String ACCEPT_DATA = "/accept-data";
   private static final String RESTORE = "/restore";
+  private static final String DUMP = "/dump";
   private static final String UPGRADE = "/upgrade";
   private static final String REMOVE = "/remove";
   private static final String ROTATE_PASSWORD = "/rotate-password";
@@ -63,7 +64,7 @@ public record ControlApi(AgentAccess sources) {
   /** Whether this class handles the request. All other requests are read-only. */
   public boolean handles(String method, String path) {
     return switch (path) {
-      case ACCEPT_DATA, RESTORE, UPGRADE -> method.equals("POST");
+      case ACCEPT_DATA, RESTORE, DUMP, UPGRADE -> method.equals("POST");
       case SWITCHOVER, RESTART -> method.equals("POST") || method.equals("DELETE");
       case FAILOVER, REINITIALIZE, RELOAD, REMOVE, RESTART_AGENT, LEAVE_ETCD ->
           method.equals("POST");
@@ -90,7 +91,7 @@ public record ControlApi(AgentAccess sources) {
       return RequestJson.read(body) instanceof RequestJson.Read(var json)
           && json.path("action").asText().equals("list");
     }
-    return (path.equals(RESTORE) || path.equals(UPGRADE))
+    return Set.of(RESTORE, DUMP, UPGRADE).contains(path)
         && RequestJson.read(body) instanceof RequestJson.Read(var json)
         && json.path("step").asText().equals("status");
   }
@@ -191,6 +192,11 @@ public record ControlApi(AgentAccess sources) {
           switch (RestoreBody.read(json)) {
             case RestoreBody.Wrong(var why) -> now(Answer.text(400, why));
             case RestoreBody.Read(var request) -> ask(request, ControlApi::json);
+          };
+      case DUMP ->
+          switch (DumpBody.read(json)) {
+            case DumpBody.Wrong(var why) -> now(Answer.text(400, why));
+            case DumpBody.Read(var request) -> ask(request, ControlApi::json);
           };
       case UPGRADE ->
           switch (UpgradeBody.read(json)) {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.io.IOException;
@@ -133,8 +134,7 @@ class RestoreTest extends WithPgBackRest {
     leader.execute("DROP DATABASE shop");
 
     var ready = leader.operate("restore", "--to", afterBackup);
-    assertThat(look(ready.replaceFirst("(?m)^ *psql .*", "$0 --dbname=mail"), "SELECT 7"))
-        .isEqualTo("7");
+    assertThat(look(ready, "SELECT current_database()")).isEqualTo("mail");
     assertThat(look(ready)).isEqualTo("1");
     leader.operate("restore", "--abort");
 
@@ -290,13 +290,15 @@ class RestoreTest extends WithPgBackRest {
 
   /** Runs the psql command that {@code output} suggests. */
   private String look(String output) {
-    return look(output, ROWS);
+    return look(output.replaceFirst("(?m)^ *runuser .*", "$0 --dbname=postgres"), ROWS);
   }
 
   private String look(String output, String query) {
-    var line = output.lines().map(String::strip).filter(it -> it.startsWith("psql ")).findFirst();
+    var line =
+        output.lines().map(String::strip).filter(it -> it.startsWith("runuser ")).findFirst();
     assertThat(line).as(output).isPresent();
-    return asOwner("sh", "-c", "%s -XAtc \"%s\"".formatted(line.get(), query)).require().strip();
+    var command = "%s -XAtc \"%s\"".formatted(line.get(), query);
+    return new Launch(List.of("sh", "-c", command)).from(shared).require().strip();
   }
 
   private static String now(JvmNode primary) {

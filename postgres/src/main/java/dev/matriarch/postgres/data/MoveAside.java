@@ -113,8 +113,8 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
   }
 
   /**
-   * The directories that were moved aside from here, oldest first; never the copy of a restore
-   * test.
+   * The directories that were moved aside from here, oldest first; never the copy of a restore test
+   * or a dump.
    */
   public List<Path> earlier() throws IOException {
     var real = Files.exists(dataDir) ? dataDir.toRealPath() : dataDir;
@@ -123,6 +123,7 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
       return siblings
           .filter(it -> name.matcher(it.toString()).matches())
           .filter(it -> !it.toString().endsWith("." + RestorePlan.TEST))
+          .filter(it -> !it.toString().endsWith("." + RestorePlan.DUMP))
           .sorted()
           .toList();
     }

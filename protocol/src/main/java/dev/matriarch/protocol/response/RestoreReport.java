@@ -3,7 +3,11 @@ package dev.matriarch.protocol.response;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code POST /restore}. A member without a restore responds with an empty object. */
+/**
+ * {@code POST /restore}. A member without a restore responds with an empty object.
+ *
+ * @param psql shell commands with which root opens the restored databases, while they wait
+ */
 public record RestoreReport(
     String step,
     boolean running,
@@ -17,7 +21,8 @@ public record RestoreReport(
     Optional<String> lastCommit,
     Optional<String> error,
     Optional<List<String>> subscriptions,
-    Optional<String> damage) {
+    Optional<String> damage,
+    Optional<List<String>> psql) {
   public boolean exists() {
     return !step.isEmpty();
   }

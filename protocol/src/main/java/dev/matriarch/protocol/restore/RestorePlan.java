@@ -38,6 +38,9 @@ public record RestorePlan(
   /** Ends the suffix of a copy that is only checked and deleted. */
   public static final String TEST = "restore-test";
 
+  /** Ends the suffix of a copy that is only dumped and deleted. */
+  public static final String DUMP = "restore-dump";
+
   public RestorePlan {
     tablespaces = Map.copyOf(tablespaces);
   }

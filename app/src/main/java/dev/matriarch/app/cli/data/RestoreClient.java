@@ -1,23 +1,18 @@
 package dev.matriarch.app.cli.data;
 
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.restart.Waiting;
 import dev.matriarch.app.cli.table.ResultOption;
+import dev.matriarch.protocol.model.ShellWords;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.RestoreReport;
 import java.io.PrintWriter;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** Calls {@code POST /restore}, and describes the status of a restore. */
 record RestoreClient(StepClient steps, ResultOption result) {
-  /** An agent that restarts continues the restore. */
-  private static final Duration LOST_AFTER = Duration.ofMinutes(1);
-
   private PrintWriter out() {
     return result.messages();
   }
@@ -60,7 +55,11 @@ record RestoreClient(StepClient steps, ResultOption result) {
   }
 
   /** An earlier target can be reached without it, so a failure is only a warning. */
-  void archive(Member leader) {
+  void archive(ClusterReport cluster) {
+    cluster.leader().filter(Member::isRunning).ifPresent(this::archive);
+  }
+
+  private void archive(Member leader) {
     out().printf("Waiting for %s to archive its WAL.%n", leader.name());
     out().flush();
     var reply = steps.post(leader, "archive", Map.of());
@@ -74,39 +73,28 @@ record RestoreClient(StepClient steps, ResultOption result) {
 
   /** Prints the progress, and returns the status once the restore needs the operator. */
   RestoreReport follow(Member owner) {
-
-    var heard = new AtomicLong(System.nanoTime());
-    out().flush();
-    new Waiting(out(), Optional.empty())
-        .until(() -> {
-          try {
-            var status = status(owner);
-            heard.set(System.nanoTime());
-            return status.activity();
-          } catch (CliFailure e) {
-            if (System.nanoTime() - heard.get() > LOST_AFTER.toNanos()) {
-              throw new CliFailure(
-                  "%s\nThe restore continues with the agent of %s. Follow it with `matriarch restore`."
-                      .formatted(e.getMessage(), owner.name()),
-                  e);
-            }
-            return Optional.of("waiting for the agent of " + owner.name());
-          }
-        });
+    StepClient.follow(
+        owner,
+        out(),
+        () -> status(owner).activity(),
+        "The restore continues with the agent of %s. Follow it with `matriarch restore`.");
     return status(owner);
   }
 
   static String describe(Member owner, RestoreReport status) {
-    return "%s has restored the data to %s. %s"
-            .formatted(
-                owner.name(),
-                status.to(),
-                status
-                    .lastCommit()
-                    .map(it -> "The last commit in it was at %s.".formatted(it))
-                    .orElse("It has no commit after backup %s.".formatted(status.backup())))
+    return reached(owner, status.to(), status.lastCommit(), status.backup())
         + status.damage().map("\nWarning: %s."::formatted).orElse("")
         + subscriptions(status);
+  }
+
+  static String reached(Member owner, String target, Optional<String> lastCommit, String backup) {
+    return "%s has restored the data to %s. %s"
+        .formatted(
+            owner.name(),
+            target,
+            lastCommit
+                .map(it -> "The last commit in it was at %s.".formatted(it))
+                .orElse("It has no commit after backup %s.".formatted(backup)));
   }
 
   private static String subscriptions(RestoreReport status) {
@@ -115,6 +103,22 @@ record RestoreClient(StepClient steps, ResultOption result) {
         ? ""
         : "\nWarning: the publishers do not send the changes since then again, so these subscriptions skip them: %s. Copy their tables again."
             .formatted(String.join(", ", names));
+  }
+
+  /** For an agent up to 0.5, which names neither the databases nor PostgreSQL's user. */
+  private static List<String> psql(RestoreReport status) {
+    var command =
+        List.of(
+            "psql",
+            "-h",
+            status.directory(),
+            "-p",
+            "" + status.port(),
+            "-U",
+            status.user(),
+            "-d",
+            "postgres");
+    return List.of(ShellWords.asUser("postgres", command));
   }
 
   /** Says what the operator can do next, and fails if the restore has. */
@@ -148,11 +152,11 @@ record RestoreClient(StepClient steps, ResultOption result) {
         out()
             .printf(
                 """
-                The cluster is unchanged. To query the restored data, run on %s, as the owner of the data:
-                  psql -h %s -p %s -U %s -d postgres
+                The cluster is unchanged. To query the restored data, run as root on %s:
+                  %s
                 Then run `matriarch restore --replace-data` or `matriarch restore --abort`.
                 """,
-                owner.name(), status.directory(), status.port(), status.user());
+                owner.name(), String.join("\n  ", status.psql().orElseGet(() -> psql(status))));
       }
       case "stopping", "replacing" ->
           throw new CliFailure(

@@ -6,6 +6,7 @@ import dev.matriarch.app.cli.client.ClusterName;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.table.ResultOption;
+import dev.matriarch.protocol.operator.request.DumpRequest;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
@@ -23,27 +24,30 @@ import picocli.CommandLine.ParameterException;
 @Command(
     name = "restore",
     description = {
-      "Restore the cluster to a point in time with pgBackRest.",
-      "One member recovers a backup beside the running cluster. You can query the result. The"
-          + " cluster's data is replaced only with --replace-data, or with --to and --force"
-          + " together, which is deprecated. Without options, the command follows the current"
-          + " restore."
+      "Restore the cluster, a database or a table to a point in time.",
+      "One member recovers a backup beside the running cluster. You can query the result, or get"
+          + " tables or a database from it with --dump. The cluster's data is replaced only with"
+          + " --replace-data, or with --to and --force together, which is deprecated. Without"
+          + " options, the command follows the current restore."
     })
 public final class RestoreCommand extends ChangeCommand {
   @Option(
       names = "--to",
       paramLabel = "TARGET",
       description =
-          "Begin a restore to a time such as '2027-03-14 02:00:00+01', to just before an LSN such"
-              + " as 0/3000148, or to the restore point point:NAME; latest replays the whole WAL"
-              + " archive.")
+          "Begin a restore to this target: a time such as '2027-03-14 02:00:00+01', an LSN such as"
+              + " 0/3000148, point:NAME for a restore point, or latest for the whole WAL archive.")
   private Optional<String> to = Optional.empty();
 
   @Option(
       names = "--on",
       paramLabel = "MEMBER",
-      description = "The member that restores (default: the leader).")
+      description =
+          "The member that restores. The default is the leader, because the member becomes the"
+              + " leader if its copy replaces the data. With --dump it is a standby with room.")
   private Optional<String> on = Optional.empty();
+
+  @Mixin private final DumpOptions dump = new DumpOptions();
 
   @Option(
       names = "--replace-data",
@@ -66,7 +70,7 @@ public final class RestoreCommand extends ChangeCommand {
       description = "With --to: also use a backup that has pages with invalid checksums.")
   private boolean allowsDamage;
 
-  @Option(names = "--abort", description = "End the restore, and delete the restored data.")
+  @Option(names = "--abort", description = "End the restore or dump, and delete the restored data.")
   private boolean aborts;
 
   @Option(names = "--finish", description = "Delete the data that restores have replaced.")
@@ -97,7 +101,17 @@ public final class RestoreCommand extends ChangeCommand {
     if (allowsDamage && target.isEmpty()) {
       throw new ParameterException(spec.commandLine(), "--allow-damaged requires --to");
     }
-    var isImplied = target.isPresent() && consent.isForced() && !replaces;
+    if (dump.isGiven() && (replaces || confirms || finishes || ignoresUnreachable)) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--dump replaces no data, so it cannot be combined with --replace-data, --finish or"
+              + " --ignore-unreachable");
+    }
+    var mistake = dump.mistake(target.isPresent());
+    if (mistake.isPresent()) {
+      throw new ParameterException(spec.commandLine(), mistake.get());
+    }
+    var isImplied = target.isPresent() && consent.isForced() && !replaces && !dump.isGiven();
     if (isImplied) {
       err()
           .println(
@@ -109,7 +123,13 @@ public final class RestoreCommand extends ChangeCommand {
       var client = new RestoreClient(new StepClient(agents, "/restore"), result);
       var cluster = TargetCluster.cluster(agents, clusterName.scopes());
       var named = on.map(it -> AcceptDataCommand.member(cluster, it));
-      if (target.isPresent()) {
+      var dumps = new DumpClient(new StepClient(agents, "/dump"), result, cluster);
+      if (target.isPresent() && dump.isGiven()) {
+        var request =
+            new DumpRequest.Begin(
+                target.get(), stopsAtHole, allowsDamage, dump.database(), dump.tables());
+        dumps.run(request, named, () -> client.archive(cluster));
+      } else if (target.isPresent()) {
         begin(client, cluster, named, target.get());
       } else if (finishes) {
         var members = named.map(List::of).orElseGet(() -> StepClient.withData(cluster));
@@ -121,26 +141,47 @@ public final class RestoreCommand extends ChangeCommand {
                 consent,
                 result);
       } else {
-        var owner = named.or(() -> client.owner(cluster));
-        var exists =
-            owner
-                .map(client::status)
-                .filter(it -> it.exists() && !(aborts && it.isDone()))
-                .isPresent();
-        var doubt = exists || named.isPresent() ? Optional.<String>empty() : client.doubt(cluster);
-        if (exists) {
-          proceed(client, cluster, owner.orElseThrow());
-        } else if (replaces || aborts) {
-          throw new CliFailure(doubt.orElse("no restore is in progress. Begin one with --to."));
-        } else {
-          result.print(Map.of());
-          result
-              .messages()
-              .println(doubt.map("Warning: "::concat).orElse("No restore is in progress."));
-        }
+        resume(client, dumps, cluster, named);
       }
     }
     return 0;
+  }
+
+  /** Without --dump, an unfinished restore comes before an unfinished dump. */
+  private void resume(
+      RestoreClient client, DumpClient dumps, ClusterReport cluster, Optional<Member> named) {
+    var owner =
+        dump.isGiven()
+            ? Optional.<Member>empty()
+            : named
+                .or(() -> client.owner(cluster))
+                .filter(it -> {
+                  var status = client.status(it);
+                  return status.exists() && !(aborts && status.isDone());
+                });
+    var last =
+        replaces || owner.filter(it -> !client.status(it).isDone()).isPresent()
+            ? Optional.<DumpClient.Dump>empty()
+            : dumps.last(named).filter(it -> dump.isGiven() || it.status().hasCopy());
+    var subject = dump.isGiven() ? "dump" : "restore";
+    if (last.isPresent() && aborts) {
+      dumps.abort(last.get());
+    } else if (last.isPresent()) {
+      dumps.follow(last.get().owner());
+    } else if (owner.isPresent()) {
+      proceed(client, cluster, owner.get());
+    } else {
+      var doubt = named.isPresent() ? Optional.<String>empty() : client.doubt(cluster);
+      if (replaces || aborts) {
+        throw new CliFailure(
+            doubt.orElse("no %s is in progress. Begin one with --to.".formatted(subject)));
+      }
+      result.print(Map.of());
+      result
+          .messages()
+          .println(
+              doubt.map("Warning: "::concat).orElse("No %s is in progress.".formatted(subject)));
+    }
   }
 
   private RestoreTarget target(String text) {
@@ -169,7 +210,7 @@ public final class RestoreCommand extends ChangeCommand {
             .or(cluster::leader)
             .orElseThrow(
                 () -> new CliFailure("the cluster has no leader. Choose a member with --on."));
-    cluster.leader().filter(it -> it.state().equals("running")).ifPresent(client::archive);
+    client.archive(cluster);
     var isConfirmed = replaces && consent.isForced();
     var body =
         Map.of(

@@ -5,16 +5,22 @@ import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.restart.Waiting;
 import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.ReplacedDirectories;
+import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /** Calls the steps of {@code POST /restore} or {@code POST /upgrade}. */
 record StepClient(AgentClient agents, String path) {
@@ -22,6 +28,8 @@ record StepClient(AgentClient agents, String path) {
 
   /** Reading a large repository, or deleting a large directory, takes minutes. */
   private static final Duration PATIENCE = Duration.ofMinutes(10);
+
+  private static final Duration LOST_AFTER = Duration.ofMinutes(1);
 
   static List<Member> withData(ClusterReport cluster) {
     return cluster.members().stream().filter(it -> !it.isWitness()).toList();
@@ -85,9 +93,36 @@ record StepClient(AgentClient agents, String path) {
   }
 
   static String refusal(Member member, AgentClient.Reply reply) {
-    return switch (reply.status()) {
-      case 404, 405, 501 -> "the agent of %s is too old. Upgrade it".formatted(member.name());
-      default -> "%s: %s".formatted(member.name(), reply.text());
-    };
+    return isTooOld(reply)
+        ? "the agent of %s is too old. Upgrade it".formatted(member.name())
+        : "%s: %s".formatted(member.name(), reply.text());
+  }
+
+  static boolean isTooOld(AgentClient.Reply reply) {
+    return Set.of(404, 405, 501).contains(reply.status());
+  }
+
+  /**
+   * Prints the activity until there is none, and waits for an agent that restarts.
+   *
+   * @param ifLost the advice if the agent does not return, with {@code %s} for the member
+   */
+  static void follow(
+      Member owner, PrintWriter out, Supplier<Optional<String>> activity, String ifLost) {
+    var heard = new AtomicLong(System.nanoTime());
+    out.flush();
+    new Waiting(out, Optional.empty())
+        .until(() -> {
+          try {
+            var current = activity.get();
+            heard.set(System.nanoTime());
+            return current;
+          } catch (CliFailure e) {
+            if (System.nanoTime() - heard.get() > LOST_AFTER.toNanos()) {
+              throw new CliFailure(e.getMessage() + "\n" + ifLost.formatted(owner.name()), e);
+            }
+            return Optional.of("waiting for the agent of " + owner.name());
+          }
+        });
   }
 }

@@ -15,6 +15,7 @@ public sealed interface OperatorRequest
         RebuildRequest,
         AcceptDataRequest,
         RestoreRequest,
+        DumpRequest,
         UpgradeRequest,
         RemovalRequest,
         MemberRequest,

@@ -35,13 +35,7 @@ class FormerPrimaryTest {
 
       assertThat(former.host.dataDir().resolve("pg_wal").resolve(former.lacking.getFirst()))
           .doesNotExist();
-      TestHost.eventually(
-          "the failure is shown",
-          () ->
-              condition(agent, ConditionCode.UNARCHIVED_WAL)
-                  .filter(it -> it.severity() == Severity.WARNING)
-                  .filter(it -> it.text().contains("archive_command exited with status 1"))
-                  .isPresent());
+      awaitFailure(agent, "archive_command exited with status 1");
       former.repairArchive();
       assertComplete(former, agent);
       assertThat(former.isArchived(abandoned)).isFalse();
@@ -143,6 +137,60 @@ class FormerPrimaryTest {
         former.stopAgent();
       }
     }
+  }
+
+  @Test
+  @Tag("restore")
+  void refusedDuplicatesAreKeptUntilTheGapIsSettledAndTheArchiveIsSeenToWork() throws Exception {
+    try (var former = new FormerPrimary(SHELL, "")) {
+      former.failOver();
+      var agent = former.rejoin();
+      var kept = former.host.postgres.unarchivedWal().directories().getFirst().path();
+      awaitFailure(agent, "archive_command exited with status 1");
+      former.host.execute("ALTER SYSTEM SET archive_command = ''");
+      awaitFailure(agent, "can archive only with an archive_command");
+      former.archiveByHand(kept);
+      former.repairArchive();
+      former.host.execute("ALTER SYSTEM RESET archive_command");
+      var later = FormerPrimary.write(former.successor.host);
+      TestHost.eventually("the archive works", () -> former.isArchived(later));
+      awaitFailure(agent, "archive_command exited with status 1");
+      assertThat(kept.resolve(former.lacking.getFirst())).exists();
+
+      Files.delete(former.successor.host.postgres.agentDir().resolve("control/archive-gap"));
+
+      assertComplete(former, agent);
+    }
+  }
+
+  @Test
+  @Tag("restore")
+  void aSegmentThatWasOverwrittenIsReportedAndNotArchived() throws Exception {
+    try (var former = new FormerPrimary(SHELL, "")) {
+      former.failOver();
+      var agent = former.rejoin();
+      var kept = former.host.postgres.unarchivedWal().directories().getFirst().path();
+      var recycled = former.lacking.getFirst();
+      Files.write(
+          kept.resolve(recycled), Files.readAllBytes(kept.resolve(former.lacking.getLast())));
+
+      former.repairArchive();
+
+      TestHost.eventually("the others are archived", () -> Files.notExists(kept));
+      assertThat(former.lacking).filteredOn(it -> !former.isArchived(it)).containsExactly(recycled);
+      TestHost.eventually(
+          "the loss is shown", () -> condition(agent, ConditionCode.ARCHIVE_GAP).isPresent());
+      assertThat(condition(former.successor, ConditionCode.ARCHIVE_GAP)).isPresent();
+    }
+  }
+
+  private static void awaitFailure(TestAgent agent, String text) throws Exception {
+    TestHost.eventually(
+        "it shows: " + text,
+        () ->
+            condition(agent, ConditionCode.UNARCHIVED_WAL)
+                .filter(it -> it.severity() == Severity.WARNING && it.text().contains(text))
+                .isPresent());
   }
 
   /** Returns the link. */

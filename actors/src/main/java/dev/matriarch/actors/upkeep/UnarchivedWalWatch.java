@@ -81,6 +81,8 @@ public final class UnarchivedWalWatch {
           round.unlock();
         }
         setAside.run(rebuilds);
+        // The start that follows writes the configuration.
+        hadLinks = host.unarchivedWal().mayHaveLinks();
       } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
       } catch (IOException | UncheckedIOException e) {

@@ -22,7 +22,9 @@ import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -68,16 +70,20 @@ final class UnarchivedWalArchiver {
   void run(View view) throws IOException {
     var store = host.unarchivedWal();
     var gaps = host.archiveGap().gaps();
-    var directories = store.directories();
+    var directories = new LinkedHashMap<Directory, List<KeptFile>>();
+    for (var directory : store.directories()) {
+      directories.put(directory, giveUpExcess(directory, view.peers().withGaps(gaps)));
+    }
     var isNeeded = !directories.isEmpty() || !gaps.isEmpty() || !view.peers().gaps().isEmpty();
     var origin = isNeeded ? WalOrigin.of(host.dataDir()) : Optional.<WalOrigin>empty();
     var cluster = origin.flatMap(it -> lineage(view, it));
     // Before a command runs, because it may hang.
     publish(view, origin, cluster, directories);
-    for (var directory : directories) {
-      // The status of this member may not show its newest gap yet.
-      var peers = view.peers().withGaps(report.gaps());
-      var files = giveUpExcess(directory, peers);
+    // The status of this member may not show its newest gap yet.
+    var peers = view.peers().withGaps(report.gaps());
+    for (var entry : directories.entrySet()) {
+      var directory = entry.getKey();
+      var files = entry.getValue();
       if (cluster.isPresent() && origin.equals(Optional.of(directory.origin()))) {
         offers.offer(directory, due(directory, files, cluster.get(), view), peers, cluster.get());
       }
@@ -155,7 +161,10 @@ final class UnarchivedWalArchiver {
   }
 
   private void publish(
-      View view, Optional<WalOrigin> origin, Optional<Lineage> cluster, List<Directory> directories)
+      View view,
+      Optional<WalOrigin> origin,
+      Optional<Lineage> cluster,
+      Map<Directory, List<KeptFile>> directories)
       throws IOException {
     var own = List.<SegmentRange>of();
     if (origin.isPresent() && isOfCluster(origin.get(), view)) {
@@ -167,8 +176,9 @@ final class UnarchivedWalArchiver {
     }
     var pending = new ArrayList<KeptFile>();
     var conditions = new ArrayList<Condition>();
-    for (var directory : directories) {
-      var files = directory.files();
+    for (var entry : directories.entrySet()) {
+      var directory = entry.getKey();
+      var files = entry.getValue();
       if (!files.isEmpty()) {
         conditions.add(condition(directory, files, view));
       }

@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  * before an operation can remove them, and archived in the background. No method blocks.
  */
 public final class UnarchivedWalWatch {
-  private static final Duration EVERY = Duration.ofSeconds(1);
+  private static final Duration EVERY = Duration.ofSeconds(2);
 
   /** A leader that takes a backlog over has published it by then. */
   private static final Duration BACKLOG_KNOWN_AFTER = Duration.ofSeconds(15);

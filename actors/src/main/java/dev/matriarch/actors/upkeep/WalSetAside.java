@@ -40,6 +40,7 @@ record WalSetAside(PostgresHost host, Optional<ClusterRecord> known) {
             origin.systemIdentifier(),
             origin.generation(),
             control.newest().timeline(),
+            wasPrimary(control),
             host.promotionFile().read(),
             known);
     if (lastLed == 0) {
@@ -74,12 +75,14 @@ record WalSetAside(PostgresHost host, Optional<ClusterRecord> known) {
     }
   }
 
+  private static boolean wasPrimary(ControlData control) {
+    return control.state() == ControlData.State.SHUT_DOWN || control.state().isUncleanPrimary();
+  }
+
   private UnarchivedWalRules.WalFiles files(ControlData control) throws IOException {
     var queue = new ArchiveQueue(host.dataDir());
     var queued = queue.pending();
     var done = queue.archived();
-    var wasPrimary =
-        control.state() == ControlData.State.SHUT_DOWN || control.state().isUncleanPrimary();
     // Without archiving, no file that a primary writes gets a status.
     var timeline = control.newest().timeline();
     var hasArchived =
@@ -89,7 +92,7 @@ record WalSetAside(PostgresHost host, Optional<ClusterRecord> known) {
         new TreeSet<>(UnarchivedWal.names(host.dataDir().resolve("pg_wal"))),
         queued,
         done,
-        wasPrimary && hasArchived
+        wasPrimary(control) && hasArchived
             ? Optional.of(
                 WalName.segment(
                     timeline, control.newest().lsn().bytes(), control.walSegmentBytes()))

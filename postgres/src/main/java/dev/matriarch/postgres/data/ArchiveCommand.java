@@ -26,6 +26,8 @@ public record ArchiveCommand(String text, Path dataDir, OsUser user, Duration ti
   /** Backups and rewinds skip this prefix. */
   private static final String LINK = "pg_wal/" + AtomicWriter.UNFINISHED + "unarchived";
 
+  private static final Duration ORPHAN_GRACE = Duration.ofSeconds(10);
+
   /** Archives a file of {@code pg_wal}. */
   PgCommand.Result run(String name) throws IOException {
     return run(text, "pg_wal", name, Map.of());
@@ -82,7 +84,10 @@ public record ArchiveCommand(String text, Path dataDir, OsUser user, Duration ti
     var masked = "umask %s; %s".formatted(isShared ? "027" : "077", line);
     var environment = new HashMap<>(user.environment());
     environment.putAll(variables);
-    var argv = List.of("env", "--chdir=" + dataDir, "sh", "-c", masked);
+    // For a command that outlives a killed agent.
+    var limit = Long.toString(timeout.plus(ORPHAN_GRACE).toSeconds());
+    var argv =
+        List.of("timeout", "--signal=KILL", limit, "env", "--chdir=" + dataDir, "sh", "-c", masked);
     return new PgCommand(user.switchTo(), argv, environment).run(timeout);
   }
 }

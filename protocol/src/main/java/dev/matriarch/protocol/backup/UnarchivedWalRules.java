@@ -119,6 +119,7 @@ public final class UnarchivedWalRules {
    * manual promotion, or has come with its status from the source of a rewind.
    *
    * @param timeline the newest one in the control file
+   * @param wasPrimary whether the data was last run as a primary
    * @param promotedTo see {@link TimelineOwnership#isAssigned}
    */
   public static int lastLed(
@@ -126,10 +127,14 @@ public final class UnarchivedWalRules {
       String identifier,
       long generation,
       int timeline,
+      boolean wasPrimary,
       Optional<Integer> promotedTo,
       Optional<ClusterRecord> known) {
     if (known.filter(it -> !isOfCluster(it, identifier, generation)).isPresent()) {
       return 0;
+    }
+    if (!wasPrimary && known.filter(ClusterRecord::followsSource).isPresent()) {
+      return promotedTo.orElse(0); // a standby leader has led timelines that the source has written
     }
     var led = timeline;
     while (led > 0 && !TimelineOwnership.isAssigned(self, identifier, led, promotedTo, known)) {

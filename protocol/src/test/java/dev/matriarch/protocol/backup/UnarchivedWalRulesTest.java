@@ -99,10 +99,17 @@ class UnarchivedWalRulesTest {
                 Optional.of("7"),
                 Map.of()));
 
-    assertThat(UnarchivedWalRules.lastLed(B, "7", 0, 2, Optional.of(2), record)).isEqualTo(2);
-    assertThat(UnarchivedWalRules.lastLed(A, "7", 0, 2, Optional.of(0), record)).isEqualTo(1);
-    assertThat(UnarchivedWalRules.lastLed(C, "7", 0, 2, Optional.of(0), record)).isZero();
-    assertThat(UnarchivedWalRules.lastLed(B, "8", 0, 2, Optional.of(2), record)).isZero();
+    assertThat(UnarchivedWalRules.lastLed(B, "7", 0, 2, true, Optional.of(2), record)).isEqualTo(2);
+    assertThat(UnarchivedWalRules.lastLed(A, "7", 0, 2, true, Optional.of(0), record)).isEqualTo(1);
+    assertThat(UnarchivedWalRules.lastLed(C, "7", 0, 2, true, Optional.of(0), record)).isZero();
+    assertThat(UnarchivedWalRules.lastLed(B, "8", 0, 2, true, Optional.of(2), record)).isZero();
+
+    var standbyCluster =
+        record.map(it -> it.withConfig(Map.of("standby_cluster", Map.of("host", "source")), 5_000));
+    assertThat(UnarchivedWalRules.lastLed(B, "7", 0, 2, false, Optional.of(0), standbyCluster))
+        .isZero();
+    assertThat(UnarchivedWalRules.lastLed(B, "7", 0, 2, true, Optional.of(0), standbyCluster))
+        .isEqualTo(2);
   }
 
   private static HistoryEntry entry(int timeline, NodeId leader) {

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Brings about the circumstances of a case that endanger the WAL archive. */
 final class ArchiveStaging {
@@ -168,6 +169,23 @@ final class ArchiveStaging {
     if (swept.isRepositoryBroken()) {
       log.note("the repository works again");
       swept.repairRepository();
+    }
+  }
+
+  /** Once the old primary has closed the gap, nothing of that may remain. */
+  void awaitCleanup(JvmNode primary) {
+    if (plan.has(Condition.STANDBYS_LACK_BACKLOG)) {
+      cluster.await(
+          "the end of the conditions archive_gap and unarchived_wal, and of wal_recycle = off",
+          TestCluster.TIMEOUT,
+          () -> {
+            var status = primary.rest().get("/cluster");
+            return status.ok()
+                && Stream.of("\"archive_gap\"", "\"unarchived_wal\"")
+                    .noneMatch(status.body()::contains)
+                && cluster.nodes().stream()
+                    .allMatch(it -> it.tryQuery("SHOW wal_recycle").equals(Optional.of("on")));
+          });
     }
   }
 }

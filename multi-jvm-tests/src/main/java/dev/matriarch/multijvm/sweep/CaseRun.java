@@ -141,6 +141,7 @@ final class CaseRun {
       }
       checkReturn(clients);
       checkArchive(clients);
+      archive.awaitCleanup(primary());
       log.panic()
           .ifPresent(it -> {
             throw new AssertionError(

@@ -139,7 +139,9 @@ final class SweptCluster implements AutoCloseable {
         plan.procedure() == Procedure.ADOPTION
             || (plan.has(Condition.RAN_AS_PRIMARY) && cluster.timeline() > 1)
             // The next backup may not have finished.
-            || (plan.procedure() == Procedure.DELTA && performed.contains(Procedure.CUTOVER));
+            || (plan.procedure() == Procedure.DELTA && performed.contains(Procedure.CUTOVER))
+            // Unarchived WAL of the replaced data stays, and so does its condition.
+            || (plan.has(Condition.REPOSITORY) && performed.contains(Procedure.CUTOVER));
     // A replaced member's file has another layout, in which the tags cannot be edited.
     return kind.equals(plan.clusterKind())
         && !needsNewCluster

@@ -177,6 +177,7 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
     var progress = progress();
     try {
       var reached = replay.run(settings, it -> progress.accept(it.text()), () -> {});
+      LOG.info("the replay has ended at WAL position {}", reached.position());
       server.release();
       return reached;
     } catch (InterruptedException _) {

@@ -81,7 +81,7 @@ record TestCopy(PostgresHost host, RestorePlan plan) {
         Meter.showing(it -> progress.accept("copying backup %s: %s".formatted(plan.backup(), it))));
     directory.forbidNewTablespaces();
     var server = directory.server();
-    var hasChecksums = server.control().dataChecksums();
+
     try {
       directory.guard(() -> {
         var _ =
@@ -90,8 +90,10 @@ record TestCopy(PostgresHost host, RestorePlan plan) {
                 .run(
                     new CopySettings(server, dynamic).recovery(plan.stanza()),
                     it -> progress.accept(it.text()),
-                    () -> checkDatabases(directory.path(), !hasChecksums, progress));
-        if (hasChecksums) {
+                    () ->
+                        checkDatabases(
+                            directory.path(), !server.control().dataChecksums(), progress));
+        if (server.control().dataChecksums()) {
           directory.unlinkDroppedTablespaces();
           checkPages(server.tools(), directory.path(), progress);
         }

@@ -43,6 +43,13 @@ class RepositoryCloneTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"2.33", "newest"})
+  void aBackupFromBeforeAFailoverAndANewPasswordIsRestored(String version) throws IOException {
+    assertThat(RepositoryScenario.run(Scenario.class, folder, version, "outdated"))
+        .doesNotContain(FAILED, CLONED);
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "hole, " + CLONED + "the archive lacks",
     "'damaged backup', '" + FAILED + "pgbackrest restore exited'",
@@ -67,11 +74,45 @@ class RepositoryCloneTest {
 
     @Override
     void play(String name, TestAgent a) throws Exception {
-      if (name.equals("restored")) {
-        restored(a);
-      } else {
-        cloned(name, a);
+      switch (name) {
+        case "restored" -> restored(a);
+        case "outdated" -> outdated(a);
+        default -> cloned(name, a);
       }
+    }
+
+    private void outdated(TestAgent a) throws Exception {
+      try (var session = a.host.connect();
+          var statement = session.createStatement()) {
+        statement.execute("ALTER ROLE postgres PASSWORD 'former'");
+        backUp("former");
+        statement.execute("INSERT INTO t VALUES (random()); SELECT pg_switch_wal()");
+        statement.execute("ALTER ROLE postgres PASSWORD '%s'".formatted(password(a)));
+      }
+      var b = follower(host("b"), a, 1);
+      awaitRows(b, a);
+      write(a);
+      awaitRows(b, a);
+      stop(a);
+      configureFor(b.host);
+      b.leads(record(b, 2));
+      b.isReady();
+      outrun(b);
+
+      var c = follower(host("c"), b, 2);
+
+      awaitRows(c, b);
+      assertThat(label(c)).contains("pgBackRest");
+    }
+
+    private static String password(TestAgent member) {
+      return member.host.settings().superuser().password().orElseThrow();
+    }
+
+    private static void backUp(String password) {
+      var argv =
+          "env PGPASSWORD=%s pgbackrest --stanza=main --type=full backup".formatted(password);
+      TestInstance.run(Optional.of("postgres"), argv.split(" ", -1));
     }
 
     private void restored(TestAgent a) throws Exception {
@@ -86,15 +127,7 @@ class RepositoryCloneTest {
       assertThat(label(b)).contains("pg_basebackup");
       stop(b);
 
-      var password = a.host.settings().superuser().password().orElseThrow();
-      TestInstance.run(
-          Optional.of("postgres"),
-          "env",
-          "PGPASSWORD=" + password,
-          "pgbackrest",
-          "--stanza=main",
-          "--type=full",
-          "backup");
+      backUp(password(a));
       Files.delete(leaders.resolve("conf.d/old.conf"));
       a.host.execute("COPY (SELECT '# new') TO '%s/conf.d/new.conf'".formatted(leaders));
       a.host.execute("COPY (SELECT 'renewed') TO '%s/server.key'".formatted(leaders));

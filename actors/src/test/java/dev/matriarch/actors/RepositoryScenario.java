@@ -48,8 +48,15 @@ abstract class RepositoryScenario {
       Class<? extends RepositoryScenario> scenario, Path folder, String version, String name)
       throws IOException {
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
+    // The oldest pgBackRest knows no later PostgreSQL.
+    var postgres =
+        version.equals("2.33")
+            ? TestPrograms.unpacked("postgresql", "13")
+            : TestPrograms.BINARIES.directory();
     var environment =
         Map.of(
+            "JAVA_TOOL_OPTIONS",
+            "-Dtests.postgresql=" + postgres,
             "PATH",
             TestPrograms.unpacked("pgbackrest", version).getParent() + ":" + System.getenv("PATH"),
             "PGHOST",

@@ -5,8 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
- * Indexed tables with numbers, times, UUIDs and text. They compress to about a third; those of
- * pgbench compress to a twentieth, which would favor a backup.
+ * Indexed tables with numbers, times, UUIDs and text. They compress to about 40%; those of pgbench
+ * are mostly blanks, which would favor a backup.
  */
 record Orders(int megabytes) {
   private static final int TABLES = 2;
@@ -34,7 +34,7 @@ record Orders(int megabytes) {
     primary.executeSlow("DROP TABLE templates", "CHECKPOINT");
   }
 
-  /** Writes WAL of about 2% of the data's size. */
+  /** Writes WAL of 2 to 3% of the data's size. */
   void update(JvmNode primary) {
     primary.executeSlow(
         "UPDATE orders0 SET amount = amount + 1 WHERE id = ANY (ARRAY(SELECT (random() * %d)::bigint FROM generate_series(1, %d)))"

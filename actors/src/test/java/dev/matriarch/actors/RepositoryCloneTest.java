@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -47,6 +48,12 @@ class RepositoryCloneTest {
   void aBackupFromBeforeAFailoverAndANewPasswordIsRestored(String version) throws IOException {
     assertThat(RepositoryScenario.run(Scenario.class, folder, version, "outdated"))
         .doesNotContain(FAILED, CLONED);
+  }
+
+  @Test
+  void aMemberIsClonedIfItsReplayFails() throws IOException {
+    assertThat(RepositoryScenario.run(Scenario.class, folder, "2.45", "failing replay"))
+        .containsOnlyOnce(FAILED + "PostgreSQL exited");
   }
 
   @ParameterizedTest
@@ -195,6 +202,14 @@ class RepositoryCloneTest {
         case "hanging listing" -> block(folder.resolve("repo/backup/main/backup.info"));
         case "hanging restore" -> block(bundle());
         case "hanging replay" -> block(segment);
+        case "failing replay" -> {
+          var space = folder.resolve("space");
+          a.host.execute("COPY (SELECT) TO PROGRAM 'mkdir %s'".formatted(space));
+          a.host.execute("CREATE TABLESPACE s LOCATION '%s'".formatted(space));
+          a.host.execute("DROP TABLESPACE s");
+          Files.delete(space);
+          write(a);
+        }
         default -> throw new IllegalArgumentException(fault);
       }
       var c = follower(host("c"), a, 1);

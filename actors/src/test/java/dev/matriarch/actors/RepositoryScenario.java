@@ -8,6 +8,7 @@ import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.TestPrograms;
+import dev.matriarch.postgres.file.ArchiveQueue;
 import dev.matriarch.postgres.process.WalTransfers;
 import dev.matriarch.protocol.backup.DeltaRules;
 import dev.matriarch.protocol.election.state.LeaseView;
@@ -148,12 +149,9 @@ abstract class RepositoryScenario {
   static String write(TestAgent leader) throws Exception {
     leader.host.execute("INSERT INTO t VALUES (random())");
     var segment = leader.host.query("SELECT pg_walfile_name(pg_switch_wal())");
-    TestHost.eventually(
-        "the archive has " + segment,
-        () ->
-            leader.host.answers(
-                "SELECT last_archived_wal >= '%s' IS TRUE FROM pg_stat_archiver".formatted(segment),
-                "t"));
+    // Not last_archived_wal: a new primary may archive an older file just after this one.
+    var queue = new ArchiveQueue(leader.host.dataDir());
+    TestHost.eventually("the archive has " + segment, () -> !queue.isUnarchived(segment));
     return segment;
   }
 

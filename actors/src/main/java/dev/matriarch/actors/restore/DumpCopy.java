@@ -1,5 +1,6 @@
 package dev.matriarch.actors.restore;
 
+import dev.matriarch.actors.backup.Meter;
 import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.postgres.PostgresHost;
@@ -41,7 +42,7 @@ record DumpCopy(PostgresHost host, RestorePlan plan) {
             + plan.stopBefore().map(" again, to stop before the DROP at %s"::formatted).orElse("");
     progress.accept(activity);
     new RestoreDirectory(host, plan)
-        .copy(it -> progress.accept("%s: %d%%".formatted(activity, it / 5 * 5)));
+        .copy(Meter.showing(it -> progress.accept(activity + ": " + it)));
     progress.accept("starting PostgreSQL on the restored data");
     var server = new PrivateServer(host, plan);
     var drop = server.recover(dynamic, Optional.of(wal), it -> progress.accept(it.text()));
@@ -66,6 +67,7 @@ record DumpCopy(PostgresHost host, RestorePlan plan) {
           new CopyDump(host.local(), tools, path(), files, PostgresHost.LOCAL_WORK)
               .run(database, tables, primary.catalog());
       var notes = new ArrayList<>(dumped.notes());
+      plan.damage().map("The dump may have damaged rows: %s."::formatted).ifPresent(notes::add);
       primary.warning().ifPresent(notes::add);
       return new DumpReport.Result(
           files.data().toString(),

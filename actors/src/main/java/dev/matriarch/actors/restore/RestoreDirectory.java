@@ -18,6 +18,7 @@ import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.postgres.file.TimelineNumbers;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.process.PgStop;
+import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.restore.RestorePlan;
 import java.io.IOException;
@@ -171,6 +172,7 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
 
   /** PostgreSQL must not be running in it. */
   void delete() throws IOException {
+    endOrphans();
     if (Files.isDirectory(path().resolve("pg_tblspc"), LinkOption.NOFOLLOW_LINKS)) {
       Files.setPosixFilePermissions(path().resolve("pg_tblspc"), mode());
     }
@@ -184,6 +186,17 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
       }
       MoveAside.delete(path());
     }
+  }
+
+  /** A pgBackRest that has outlived a killed agent would keep writing into the directory. */
+  private void endOrphans() throws IOException {
+    var option = "--pg1-path=" + path();
+    var orphans =
+        ServerProcesses.all().stream()
+            .filter(it -> it.commandLine().orElse("").contains(option))
+            .toList();
+    orphans.forEach(ServerProcesses::killAll);
+    var _ = ServerProcesses.awaitEnd(orphans, PostgresHost.LOCAL_WORK);
   }
 
   private List<Path> all() throws IOException {

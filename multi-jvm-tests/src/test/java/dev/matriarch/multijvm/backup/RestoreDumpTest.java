@@ -87,6 +87,9 @@ class RestoreDumpTest {
   @Test
   void noCopyOutlivesItsDumpOrReplacesTheData() {
     cluster = TestCluster.onLoopback("restore-dump-ends", 1, TestCluster.quorumMode());
+    cluster
+        .node(1)
+        .edit("- local all all peer", "- local all all peer\n    - host app all all reject");
     var node = start();
     sql(node, "app", "CREATE TABLE orders AS SELECT 1 AS n");
     var time = now(node);
@@ -108,6 +111,11 @@ class RestoreDumpTest {
     assertThat(node.rest().post("/dump", "{\"step\": \"abort\"}", TestCluster.TIMEOUT).body())
         .contains("it was aborted");
     assertThat(copies()).isEmpty();
+
+    var output = dump(node, time, "--table=orders");
+    assertThat(output).contains("The superuser could not log in", "local socket");
+    run(node, output);
+    assertThat(sql(node, "app", "TABLE %s.orders".formatted(name(output)))).isEqualTo("1");
 
     var psql = commands(node.operate("restore", "--to", time)).getFirst();
     assertThat(

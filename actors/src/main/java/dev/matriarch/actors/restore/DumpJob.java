@@ -61,6 +61,10 @@ final class DumpJob {
   }
 
   void start(ExpectedWal wal) throws IOException {
+    // The name has the local time, which can repeat, and a failure deletes the files.
+    if (Files.exists(files.data())) {
+      throw new StepFailure("%s exists. Try again.".formatted(files.data()));
+    }
     file.write(state);
     thread = Optional.of(BackgroundTask.start("dump", () -> run(wal)));
   }

@@ -134,10 +134,6 @@ public final class Dumps {
     var state =
         DumpState.begun(
             planned.plan(), System.currentTimeMillis(), request.database(), request.tables());
-    // A failure deletes the files of this name.
-    if (job.filter(it -> it.state().name().equals(state.name())).isPresent()) {
-      throw new StepFailure("the last dump began in this second. Try again.");
-    }
     var next = new DumpJob(host, views, file, keepFor, state);
     next.start(planned.wal());
     job = Optional.of(next);

@@ -12,6 +12,9 @@ import java.util.stream.IntStream;
 /** Finds the database and the tables that the operator has named. It changes nothing. */
 record NameLookup(Connection connection) {
   private static final int LISTED_MAX = 10;
+  private static final String IF_DROPPED =
+      "If it had already been dropped, choose an earlier target; `matriarch restore --list-drops`"
+          + " shows the drops.";
   private static final String INVALID_NAME = "22023";
 
   /** A database that an interrupted DROP has left has the limit -2. */
@@ -33,8 +36,8 @@ record NameLookup(Connection connection) {
     var all = new Statements(connection).texts(DATABASES);
     if (!all.contains(name)) {
       throw new DumpRefusal(
-          "database \"%s\" does not exist at the target. Databases: %s."
-              .formatted(name, listed(all, name)));
+          "database \"%s\" does not exist at the target. Databases: %s. %s"
+              .formatted(name, listed(all, name), IF_DROPPED));
     }
   }
 
@@ -53,12 +56,13 @@ record NameLookup(Connection connection) {
         chosen.add(found.getFirst());
       } else if (found.isEmpty()) {
         throw new DumpRefusal(
-            "table %s does not exist at the target. %s"
+            "table %s does not exist at the target. %s %s"
                 .formatted(
                     name,
                     all.isEmpty()
                         ? "The database has no tables."
-                        : "Tables: %s.".formatted(listed(qualified(all), name))));
+                        : "Tables: %s.".formatted(listed(qualified(all), name)),
+                    IF_DROPPED));
       } else {
         throw new DumpRefusal(
             "several schemas have a table %s. Choose one of: %s."

@@ -289,6 +289,20 @@ class CopyDumpTest {
         .containsExactly(files.name());
   }
 
+  @Test
+  void theMaintenanceDatabaseCanBeDumpedToo() throws Exception {
+    database = PgConnection.MAINTENANCE_DATABASE;
+    execute(copy, "CREATE TABLE t AS SELECT 1");
+
+    var dumped = dump();
+    database = "template1";
+    execute(copy, "ALTER DATABASE %s RENAME TO postgres".formatted(files.name()));
+    load(dumped);
+
+    database = files.name();
+    assertThat(query("TABLE t")).containsExactly("1");
+  }
+
   private void create(String sql) throws SQLException {
     for (var node : List.of(copy, live)) {
       node.execute("CREATE DATABASE \"%s\"".formatted(database.replace("\"", "\"\"")));

@@ -168,10 +168,9 @@ record DumpClient(StepClient steps, ResultOption result, ClusterReport cluster) 
     if (status.isWaiting()) {
       return """
       %s
-      If it was already dropped at %s, choose an earlier target; `matriarch restore --list-drops` shows the drops.
-      If a name was wrong, correct it and run the command again: %s keeps the restored copy for %d minutes. `matriarch restore --abort` deletes it now.\
+      %s keeps the restored copy for %d minutes, for a command with the same target and other names. `matriarch restore --abort` deletes it now.\
       """
-          .formatted(error, status.to(), owner.name(), DumpRequest.COPY_KEPT_FOR.toMinutes());
+          .formatted(error, owner.name(), DumpRequest.COPY_KEPT_FOR.toMinutes());
     }
     return "the dump on %s has failed: %s\nThe cluster is unchanged."
         .formatted(owner.name(), error);

@@ -200,7 +200,8 @@ final class DumpJob {
             now.step() == Step.RUNNING ? Optional.of(activity + written()) : Optional.empty(),
             now.lastCommit(),
             now.error(),
-            now.result()));
+            now.result(),
+            now.plan().damage()));
   }
 
   /** The final size is not known, so this changes whenever the file has doubled. */

@@ -11,6 +11,7 @@ import java.util.Optional;
  *     kept for a request with other names
  * @param startedAt in epoch milliseconds
  * @param directory of the copy
+ * @param damage names the damaged files, if the operator has accepted such a backup
  */
 public record DumpReport(
     String step,
@@ -23,7 +24,8 @@ public record DumpReport(
     Optional<String> activity,
     Optional<String> lastCommit,
     Optional<String> error,
-    Optional<Result> result) {
+    Optional<Result> result,
+    Optional<String> damage) {
 
   /**
    * The files, and how to load them.

@@ -149,6 +149,7 @@ record DumpClient(StepClient steps, ResultOption result, ClusterReport cluster) 
       throw new CliFailure(failure(owner, status));
     }
     out().println(RestoreClient.reached(owner, status.to(), status.lastCommit(), status.backup()));
+    status.damage().ifPresent(it -> out().printf("Warning: %s.%n", it));
     describe(owner, status.result().get());
     if (status.error().isPresent()) {
       throw new CliFailure(

@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +32,10 @@ final class RecordReader implements AutoCloseable {
   private static final int CHUNK = WalFormat.PAGE_BYTES_MAX;
   private static final long NONE = -1;
 
-  private final Lineage lineage;
+  /** Holds the 33 blocks that a record can have, and the start of its main data. */
+  private static final int BODY_MAX = 4 << 20;
+
+  private final LongFunction<Path> files;
   private final WalFormat format;
   private final byte[] chunkBytes = new byte[CHUNK];
   private final byte[] headerBytes = new byte[HEADER];
@@ -49,9 +55,16 @@ final class RecordReader implements AutoCloseable {
   private boolean lacksPage;
   private int missing;
 
-  /** Begins at the start of a record, or at the end of the one before it. */
-  RecordReader(Lineage lineage, WalFormat format, long from) {
-    this.lineage = lineage;
+  /** The record after its header, if it is to be decoded. */
+  private @Nullable ByteBuffer body;
+
+  /**
+   * Begins at the start of a record, or at the end of the one before it.
+   *
+   * @param files the file of the segment that begins at an LSN
+   */
+  RecordReader(LongFunction<Path> files, WalFormat format, long from) {
+    this.files = files;
     this.format = format;
     end = from;
   }
@@ -82,6 +95,20 @@ final class RecordReader implements AutoCloseable {
         : Optional.empty();
   }
 
+  /** As {@link #next()}, and passes the record on. */
+  boolean next(Consumer<WalRecord> reader) throws IOException {
+    var bytes = body == null ? WalFormat.view(new byte[BODY_MAX]) : body;
+    body = bytes;
+    if (!next()) {
+      return false;
+    }
+    var manager = Byte.toUnsignedInt(header.get(MANAGER_AT));
+    var info = Byte.toUnsignedInt(header.get(INFO_AT));
+    var length = header.getInt(0) - HEADER;
+    reader.accept(WalRecord.decode(new Lsn(last), manager, info, bytes.flip(), length, format));
+    return true;
+  }
+
   /** Reads one record; false if it is incomplete or invalid. */
   boolean next() throws IOException {
     var start = NONE;
@@ -109,6 +136,9 @@ final class RecordReader implements AutoCloseable {
         start = at;
         length = chunk.getInt(offset(at));
         checksum.reset();
+        if (body != null) {
+          body.clear();
+        }
         if (length < HEADER) {
           return false;
         }
@@ -122,6 +152,9 @@ final class RecordReader implements AutoCloseable {
         }
       }
       checksum.update(chunkBytes, offset(at) + ofHeader, bytes - ofHeader);
+      if (body != null) {
+        body.put(chunkBytes, offset(at) + ofHeader, Math.min(bytes - ofHeader, body.remaining()));
+      }
       read += bytes;
       stop = at + bytes;
     }
@@ -178,7 +211,7 @@ final class RecordReader implements AutoCloseable {
 
   private boolean open(long segment) throws IOException {
     close();
-    var path = lineage.fileOf(segment);
+    var path = files.apply(segment);
     if (Files.notExists(path)) {
       return false;
     }

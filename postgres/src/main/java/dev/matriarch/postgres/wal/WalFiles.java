@@ -168,7 +168,7 @@ public record WalFiles(Path dataDir) {
     var end = start;
     var arrived = start;
     var awaited = Optional.<Lsn>empty();
-    try (var reader = new RecordReader(lineage, format, start)) {
+    try (var reader = new RecordReader(lineage::fileOf, format, start)) {
       var more = reader.next();
       // A page that was received in part still has the valid records of the recycled file.
       if (!more || from.isEmpty() || endOfRecord(lineage, format, reader.previous()) == start) {
@@ -193,7 +193,7 @@ public record WalFiles(Path dataDir) {
   /** Returns {@code start} if no valid record is there. */
   private static long endOfRecord(Lineage lineage, WalFormat format, long start)
       throws IOException {
-    try (var reader = new RecordReader(lineage, format, start)) {
+    try (var reader = new RecordReader(lineage::fileOf, format, start)) {
       return reader.next() ? reader.end() : start;
     }
   }

@@ -1,0 +1,50 @@
+package dev.matriarch.postgres.wal;
+
+import dev.matriarch.postgres.process.ControlData;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+
+/** Reads the records that begin in one segment file, wherever that is and on whichever timeline. */
+public final class SegmentRecords {
+  private SegmentRecords() {}
+
+  /**
+   * Passes on each record, whose buffers are valid only during that call.
+   *
+   * @param next the following segment; if it does not exist, a record that ends there is left out
+   */
+  public static void read(Path segment, Path next, ControlData control, Consumer<WalRecord> reader)
+      throws IOException {
+    var format =
+        WalFormat.of(segment, control)
+            .orElseThrow(
+                () -> new IOException(segment.getFileName() + " is not WAL of this cluster"));
+    var bytes = new byte[WalFormat.SEGMENT_HEADER];
+    try (var file = Files.newInputStream(segment)) {
+      file.readNBytes(bytes, 0, bytes.length);
+    }
+    var header = WalFormat.view(bytes);
+    var start = header.getLong(WalFormat.ADDRESS_AT);
+    var end = start + format.segmentBytes();
+    try (var records =
+        new RecordReader(it -> it == start ? segment : next, format, firstRecord(header, format))) {
+      while (records.end() < end && records.next(reader)) {}
+    }
+  }
+
+  /** Skips the rest of a record that began in an earlier segment. */
+  private static long firstRecord(ByteBuffer header, WalFormat format) {
+    var at = header.getLong(WalFormat.ADDRESS_AT);
+    var continues = (header.getShort(WalFormat.FLAGS_AT) & WalFormat.CONTINUES) != 0;
+    var rest = continues ? header.getInt(WalFormat.REMAINING_AT) : 0;
+    while (rest > 0) {
+      var bytes = Math.min(rest, format.pageBytes() - format.headerBytes(at));
+      at += format.headerBytes(at) + bytes;
+      rest -= bytes;
+    }
+    return (at + RecordReader.ALIGNMENT - 1) & -RecordReader.ALIGNMENT;
+  }
+}

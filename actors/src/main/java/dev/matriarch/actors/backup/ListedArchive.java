@@ -158,7 +158,7 @@ public final class ListedArchive implements WalArchive {
       return file.reader().getDecompressed(file.path(), parser);
     }
     try (var file = SecretFile.of(pgBackRest.scratch(), "", pgBackRest.user())) {
-      pgBackRest.fetch(segment, file.path());
+      pgBackRest.fetch(segment, pgBackRest.host().dataDir(), file.path());
       return parser.parse(file.path());
     } catch (IOException e) {
       throw new PgBackRest.Failure("could not read WAL segment %s: %s".formatted(segment, e));

@@ -107,16 +107,12 @@ public record PgBackRest(
 
   /**
    * Copies a segment from any repository into a file, which PostgreSQL's user must be able to
-   * write. The member must have data.
+   * write. pgBackRest finds the archive by the control file in {@code dataDir}.
    */
-  public void fetch(String segment, Path file) {
+  void fetch(String segment, Path dataDir, Path file) {
     var _ =
         read(
-            "archive-get",
-            "--no-archive-async",
-            "--pg1-path=" + host().dataDir(),
-            segment,
-            file.toString());
+            "archive-get", "--no-archive-async", "--pg1-path=" + dataDir, segment, file.toString());
   }
 
   /** Fails soon unless the first repository can be listed. */

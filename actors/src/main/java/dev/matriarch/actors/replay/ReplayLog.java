@@ -118,7 +118,7 @@ public final class ReplayLog {
         .getValue();
   }
 
-  static Optional<String> first(Pattern pattern, String text) {
+  private static Optional<String> first(Pattern pattern, String text) {
     var matcher = pattern.matcher(text);
     return matcher.find() ? Optional.of(matcher.group(1)) : Optional.empty();
   }

@@ -1,20 +1,17 @@
 package dev.matriarch.actors.replay;
 
+import dev.matriarch.actors.backup.ArchivedRecords;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.postgres.data.SingleUser;
-import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
+import dev.matriarch.postgres.wal.WalRecord;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.Outcome;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Finds a DROP DATABASE or DROP TABLESPACE that a recovery has replayed without its commit.
@@ -34,29 +31,6 @@ record ReplayedDrop(CopyServer server, PgBackRest pgBackRest, ReplayLog log) {
       """;
 
   /**
-   * Prints the last commit in a range of WAL, and the first record after it that drops something or
-   * marks a database as invalid. pg_waldump reads only one timeline, so all files get the same.
-   */
-  private static final String SCAN =
-      """
-      waldump=$1 stanza=$2 data=$3 start=$4 end=$5
-      shift 5
-      directory=$(mktemp -d) || exit
-      trap 'rm -r "$directory"' EXIT
-      for it; do
-        pgbackrest --stanza="$stanza" --pg1-path="$data" --log-level-console=off --log-level-stderr=error --no-archive-async archive-get "$it" "$directory/00000001${it#????????}" || exit
-      done
-      { LC_ALL=C "$waldump" --path="$directory" --start="$start" --end="$end" || echo failed; } | awk '
-        /^rmgr: Transaction .* desc: COMMIT/ { commit = "commit"; drop = "" }
-        !drop && /^rmgr: (Database|Tablespace) .* desc: DROP|^rmgr: Heap .* desc: INPLACE .* rel 1664\\// { drop = $0 }
-        /^failed$/ { status = 1 }
-        END { print commit; print drop; exit status }'
-      """;
-
-  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(3);
-  private static final Pattern RECORD = Pattern.compile("lsn: (\\p{XDigit}+/\\p{XDigit}+)");
-
-  /**
    * Reads the archive backwards, from the end of the recovery to its last commit. The server must
    * be stopped. It blocks.
    *
@@ -71,30 +45,57 @@ record ReplayedDrop(CopyServer server, PgBackRest pgBackRest, ReplayLog log) {
         || !isSuspected()) {
       return Optional.empty();
     }
-    var tools = server.tools();
-    var data = server.directory();
     var first = consistent.get().bytes();
     var last = end.get().bytes();
-    long size = ControlFile.read(data).map(ControlData::walSegmentBytes).orElseThrow();
-    var environment = new HashMap<>(tools.user().environment());
-    environment.putAll(pgBackRest.overrides());
-    var waldump = tools.binaries().program("pg_waldump");
-
+    long size =
+        ControlFile.read(server.directory()).map(ControlData::walSegmentBytes).orElseThrow();
     var drop = Optional.<Lsn>empty();
     // Each range has two segments and overlaps the next, because a record can span segments.
     for (var segment = (last & -size) - size; ; segment -= size) {
-      var from = new Lsn(Math.max(segment, first));
-      var to = new Lsn(Math.min(segment + 2 * size, last));
-      var argv = new ArrayList<>(List.of("sh", "-c", SCAN, "sh", waldump, pgBackRest.stanza()));
-      argv.addAll(List.of(data.toString(), from.format(), to.format()));
-      for (var at = from.bytes() & -size; at < to.bytes(); at += size) {
-        argv.add(WalName.segment(log.timelineOf(WalName.segment(0, at, size)), at, size));
+      var names = new ArrayList<String>();
+      for (var at = Math.max(segment, first) & -size;
+          at < Math.min(segment + 2 * size, last);
+          at += size) {
+        names.add(WalName.segment(log.timelineOf(WalName.segment(0, at, size)), at, size));
       }
-      var found = run(new PgCommand(tools.user().switchTo(), argv, environment));
-      var record = ReplayLog.first(RECORD, found).map(Lsn::parse);
-      drop = record.isPresent() ? record : drop;
-      if (found.startsWith("commit") || segment <= first) {
+      var tail = new Tail(first, last, server.tools().binaries().version().major());
+      try {
+        new ArchivedRecords(pgBackRest, server.directory()).read(names, tail::read);
+      } catch (PgBackRest.Failure e) {
+        throw new StepFailure(
+            "the restored data lacks a database or tablespace, and the search for its DROP in the WAL archive failed: %s. Try again, or choose a time before the last commit"
+                .formatted(e.getMessage()));
+      }
+      drop = tail.drop.isPresent() ? tail.drop : drop;
+      if (tail.hasCommit || segment <= first) {
         return drop;
+      }
+    }
+  }
+
+  /** The first drop after the last commit, among the records that begin in a range. */
+  private static final class Tail {
+    private final long from;
+    private final long until;
+    private final int major;
+    private boolean hasCommit;
+    private Optional<Lsn> drop = Optional.empty();
+
+    Tail(long from, long until, int major) {
+      this.from = from;
+      this.until = until;
+      this.major = major;
+    }
+
+    void read(WalRecord record) {
+      if (record.start().bytes() < from || record.start().bytes() >= until) {
+        return;
+      }
+      if (record.committedAt().isPresent()) {
+        hasCommit = true;
+        drop = Optional.empty();
+      } else if (drop.isEmpty() && record.dropsBeforeCommit(major)) {
+        drop = Optional.of(record.start());
       }
     }
   }
@@ -109,16 +110,6 @@ record ReplayedDrop(CopyServer server, PgBackRest pgBackRest, ReplayLog log) {
       case Outcome.Done(var output) -> output.contains("suspected = \"true\"");
       case Outcome.Failed(var reason) ->
           throw new StepFailure("could not check the recovered databases: " + reason);
-    };
-  }
-
-  private static String run(PgCommand command) {
-    return switch (command.outcome(command.runWhileActive(IDLE_TIMEOUT, PgCommand.Listener.NONE))) {
-      case Outcome.Done(var output) -> output;
-      case Outcome.Failed(var reason) ->
-          throw new StepFailure(
-              "the restored data lacks a database or tablespace, and the search for its DROP in the WAL archive failed: %s. Try again, or choose a time before the last commit"
-                  .formatted(reason));
     };
   }
 }

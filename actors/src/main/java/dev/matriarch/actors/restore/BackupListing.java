@@ -1,19 +1,18 @@
 package dev.matriarch.actors.restore;
 
+import dev.matriarch.actors.backup.ArchivedRecords;
+import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.os.PgCommand;
-import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.backup.ArchiveCoverage;
 import dev.matriarch.protocol.backup.ArchiveCoverage.Status;
 import dev.matriarch.protocol.model.WalName;
-import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.response.BackupCatalog;
 import dev.matriarch.protocol.restore.RestoreRules;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -22,7 +21,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,19 +32,6 @@ public record BackupListing(PostgresHost host, NodeView view) {
 
   /** How many segments are fetched in search of the last commit. */
   private static final int SEARCHED_MAX = 8;
-
-  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
-  private static final Pattern COMMIT =
-      Pattern.compile("desc: COMMIT.*? (\\d{4}-\\d\\d-\\d\\d) (\\d\\d:\\d\\d:\\d\\d)");
-
-  /** Prints the last commit record of a segment. Arguments: stanza, segment and pg_waldump. */
-  private static final String LAST_COMMIT =
-      """
-      directory=$(mktemp -d) || exit
-      trap 'rm -r "$directory"' EXIT
-      pgbackrest --stanza="$1" --log-level-console=off --log-level-stderr=error --no-archive-async archive-get "$2" "$directory/$2" || exit
-      TZ=UTC "$3" --rmgr=Transaction "$directory/$2" | grep 'desc: COMMIT' | tail -n 1
-      """;
 
   /** Blocks while it reads the repository. */
   public String json() throws IOException {
@@ -62,7 +48,7 @@ public record BackupListing(PostgresHost host, NodeView view) {
               var from =
                   Instant.ofEpochSecond(Math.max(since, span.backup().summary().finishedAt() + 2));
               var last = coverage.segments(span).findFirst().orElseThrow();
-              var until = lastCommit(stanza.name(), coverage.segments(span));
+              var until = lastCommit(archive, coverage.segments(span));
               if (until.filter(it -> it.getEpochSecond() + 1 < since).isPresent()
                   && span.hole().isPresent()) {
                 return; // it ends in the data that this generation has replaced
@@ -105,35 +91,22 @@ public record BackupListing(PostgresHost host, NodeView view) {
   }
 
   /** The time of a file would overstate it, because an archiver can lag by hours. */
-  private Optional<Instant> lastCommit(String stanza, Stream<String> segments) {
-    return host.resources()
-        .tools()
-        .found()
-        .flatMap(tools ->
-            segments
-                .limit(SEARCHED_MAX)
-                .flatMap(it -> lastCommitIn(tools, stanza, it).stream())
-                .findFirst());
+  private Optional<Instant> lastCommit(ClusterArchive archive, Stream<String> segments) {
+    var records = new ArchivedRecords(archive.pgBackRest(), host.dataDir());
+    return segments
+        .limit(SEARCHED_MAX)
+        .flatMap(it -> lastCommitIn(records, it).stream())
+        .findFirst();
   }
 
-  static Optional<Instant> lastCommitIn(
-      PostgresInstallation.Tools tools, String stanza, String segment) {
-    var argv =
-        List.of(
-            "sh", "-c", LAST_COMMIT, "sh", stanza, segment, tools.binaries().program("pg_waldump"));
-    var command = new PgCommand(tools.user().switchTo(), argv, tools.user().environment());
-    return switch (command.outcome(command.runWhileActive(IDLE_TIMEOUT, PgCommand.Listener.NONE))) {
-      case Outcome.Done(var record) ->
-          COMMIT
-              .matcher(record)
-              .results()
-              .findFirst()
-              .map(it -> Instant.parse("%sT%sZ".formatted(it.group(1), it.group(2))));
-      case Outcome.Failed(var reason) -> {
-        LOG.warn("could not read WAL segment {} from the archive: {}", segment, reason);
-        yield Optional.empty();
-      }
-    };
+  static Optional<Instant> lastCommitIn(ArchivedRecords records, String segment) {
+    var last = new AtomicReference<Instant>();
+    try {
+      records.read(List.of(segment), record -> record.committedAt().ifPresent(last::set));
+    } catch (PgBackRest.Failure e) {
+      LOG.warn("could not read WAL segment {} from the archive: {}", segment, e.getMessage());
+    }
+    return Optional.ofNullable(last.get()).map(it -> it.truncatedTo(ChronoUnit.SECONDS));
   }
 
   private static String text(Status status) {

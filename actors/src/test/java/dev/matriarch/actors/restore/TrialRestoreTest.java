@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.actors.ChildJvm;
+import dev.matriarch.actors.backup.ArchivedRecords;
 import dev.matriarch.actors.backup.BackupManifest;
 import dev.matriarch.actors.backup.ListedArchive;
 import dev.matriarch.actors.backup.PgBackRest;
@@ -226,7 +227,8 @@ class TrialRestoreTest {
       var segment = archive();
       assertThat(
               BackupListing.lastCommitIn(
-                      host.postgres.resources().tools().found().orElseThrow(), "main", segment)
+                      new ArchivedRecords(new PgBackRest(host.postgres, "main"), host.dataDir()),
+                      segment)
                   .orElseThrow())
           .isBetween(Instant.ofEpochSecond(backup.summary().finishedAt()), Instant.now());
       var seen = new ArrayList<String>();

@@ -14,14 +14,13 @@ public final class SegmentRecords {
   /**
    * Passes on each record, whose buffers are valid only during that call.
    *
-   * @param next the following segment; if it does not exist, a record that ends there is left out
+   * @param next the following segment; if it is another file, a record that ends there is left out
    */
   public static void read(Path segment, Path next, ControlData control, Consumer<WalRecord> reader)
       throws IOException {
     var format =
         WalFormat.of(segment, control)
-            .orElseThrow(
-                () -> new IOException(segment.getFileName() + " is not WAL of this cluster"));
+            .orElseThrow(() -> new IOException("a segment is not WAL of this database cluster"));
     var bytes = new byte[WalFormat.SEGMENT_HEADER];
     try (var file = Files.newInputStream(segment)) {
       file.readNBytes(bytes, 0, bytes.length);

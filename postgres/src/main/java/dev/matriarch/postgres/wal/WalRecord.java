@@ -2,6 +2,8 @@ package dev.matriarch.postgres.wal;
 
 import dev.matriarch.protocol.model.Lsn;
 import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -13,6 +15,16 @@ import java.util.Optional;
  * @param main the data that belongs to no block
  */
 public record WalRecord(Lsn start, int manager, int info, List<Block> blocks, ByteBuffer main) {
+  public static final int HEAP = 10;
+  public static final int HEAP_IN_PLACE = 0x70;
+
+  private static final int TRANSACTION = 1;
+  private static final int DATABASE = 4;
+  private static final int TABLESPACE = 5;
+  private static final int COMMIT = 0x00;
+  private static final int COMMIT_PREPARED = 0x30;
+  private static final Instant EPOCH = Instant.parse("2000-01-01T00:00:00Z");
+
   private static final int BLOCK_ID_MAX = 32;
   private static final int TOP_LEVEL_XID = 252;
   private static final int ORIGIN = 253;
@@ -32,6 +44,31 @@ public record WalRecord(Lsn start, int manager, int info, List<Block> blocks, By
 
   private record BlockHeader(
       int database, int file, int fork, int number, Optional<PageImage.Header> image, int bytes) {}
+
+  /** The kind of a record of a table or a transaction, without its flags. */
+  public int kind() {
+    return info & 0x70;
+  }
+
+  /** Empty unless this record commits a transaction. */
+  public Optional<Instant> committedAt() {
+    return manager == TRANSACTION && (kind() == COMMIT || kind() == COMMIT_PREPARED)
+        ? Optional.of(EPOCH.plus(main.getLong(0), ChronoUnit.MICROS))
+        : Optional.empty();
+  }
+
+  /**
+   * Whether this is DROP DATABASE or DROP TABLESPACE, or changes a shared catalog in place, as the
+   * former does to mark its database as invalid. All these take effect without a commit.
+   */
+  public boolean dropsBeforeCommit(int major) {
+    return switch (manager) {
+      case DATABASE -> kind() == (major < 15 ? 0x10 : 0x20);
+      case TABLESPACE -> kind() == 0x10;
+      case HEAP -> kind() == HEAP_IN_PLACE && blocks.getFirst().database() == 0;
+      default -> false;
+    };
+  }
 
   /**
    * Decodes the bytes after the record's header.

@@ -17,13 +17,10 @@ final class CatalogRows {
   static final int PG_CLASS = 1259;
   static final int PG_DATABASE = 1262;
 
-  private static final int HEAP = 10;
-  private static final int KIND_MASK = 0x70;
   private static final int INSERT = 0x00;
   private static final int DELETE = 0x10;
   private static final int UPDATE = 0x20;
   private static final int HOT_UPDATE = 0x40;
-  private static final int IN_PLACE = 0x70;
   private static final int HAS_PREFIX = 0x20;
   private static final int HAS_SUFFIX = 0x40;
   private static final int PAGE_HEADER = 24;
@@ -95,12 +92,12 @@ final class CatalogRows {
         block.image().ifPresent(it -> readPage(block, it.page(), observer));
       }
     }
-    if (!isOfCatalog || record.manager() != HEAP) {
+    if (!isOfCatalog || record.manager() != WalRecord.HEAP) {
       return;
     }
     var block = record.blocks().getFirst();
     var main = record.main();
-    switch (record.info() & KIND_MASK) {
+    switch (record.kind()) {
       case INSERT -> store(block, main.getShort(0), 0, Optional.empty(), observer);
       case UPDATE, HOT_UPDATE -> {
         var place = Place.of(oldBlock(record), main.getShort(4));
@@ -112,7 +109,7 @@ final class CatalogRows {
         var place = Place.of(block, main.getShort(4));
         observer.deleted(place, Optional.ofNullable(rows.get(place)));
       }
-      case IN_PLACE -> observer.overwritten(Place.of(block, main.getShort(0)));
+      case WalRecord.HEAP_IN_PLACE -> observer.overwritten(Place.of(block, main.getShort(0)));
       default -> {}
     }
   }

@@ -5,7 +5,6 @@ import dev.matriarch.postgres.wal.drop.CatalogRows.Place;
 import dev.matriarch.postgres.wal.drop.CatalogRows.Row;
 import dev.matriarch.protocol.model.Lsn;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,16 +21,11 @@ import java.util.regex.Pattern;
  * dropped, and any other is truncated.
  */
 public final class DropScan {
-  private static final int TRANSACTION = 1;
-  private static final int KIND_MASK = 0x70;
-  private static final int COMMIT = 0x00;
-  private static final int COMMIT_PREPARED = 0x30;
   private static final int HAS_INFO = 0x80;
   private static final int HAS_DATABASE = 0x1;
   private static final int HAS_SUBTRANSACTIONS = 0x2;
   private static final int HAS_FILES = 0x4;
   private static final int FILE_BYTES = 12;
-  private static final Instant EPOCH = Instant.parse("2000-01-01T00:00:00Z");
 
   private static final int RELNAMESPACE_AT = 68;
   private static final int RELFILENODE_AT = 88;
@@ -81,17 +75,16 @@ public final class DropScan {
   }
 
   public void read(WalRecord record) {
-    var kind = record.info() & KIND_MASK;
-    if (record.manager() == TRANSACTION && (kind == COMMIT || kind == COMMIT_PREPARED)) {
-      commit(record);
+    var committedAt = record.committedAt();
+    if (committedAt.isPresent()) {
+      commit(record, committedAt.get());
     } else {
       rows.apply(record, new Changes(record.start()));
     }
   }
 
-  private void commit(WalRecord record) {
-    var main = record.main();
-    var at = EPOCH.plus(main.getLong(), ChronoUnit.MICROS);
+  private void commit(WalRecord record, Instant at) {
+    var main = record.main().position(Long.BYTES);
     firstCommit = firstCommit.or(() -> Optional.of(at));
     // The files of a database are gone before its commit, so the next commit dates the drop.
     deletedDatabases.forEach(it -> drops.add(new Drop.Database(it.before(), at, it.name())));

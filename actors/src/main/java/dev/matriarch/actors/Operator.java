@@ -23,6 +23,7 @@ import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupInspection;
 import dev.matriarch.protocol.operator.request.BackupRequest;
+import dev.matriarch.protocol.operator.request.DropSearchRequest;
 import dev.matriarch.protocol.operator.request.DumpRequest;
 import dev.matriarch.protocol.operator.request.LeaveEtcdRequest;
 import dev.matriarch.protocol.operator.request.MemberRequest;
@@ -253,6 +254,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
                   () -> replyTo.tell(OperatorAnswer.agentIsStarting()));
       case Ask(AcceptDataRequest request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(BackupInspection request, var replyTo) -> data.take(request, replyTo::tell);
+      case Ask(DropSearchRequest request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(RestoreRequest request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(DumpRequest request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(UpgradeRequest request, var replyTo) -> data.take(request, replyTo::tell);

@@ -3,7 +3,9 @@ package dev.matriarch.actors.request;
 import dev.matriarch.actors.replacement.DataAcceptance;
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.actors.restore.BackupListing;
+import dev.matriarch.actors.restore.DropSearch;
 import dev.matriarch.actors.restore.Dumps;
 import dev.matriarch.actors.restore.RestoreTests;
 import dev.matriarch.actors.restore.Restores;
@@ -17,10 +19,12 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupInspection;
+import dev.matriarch.protocol.operator.request.DropSearchRequest;
 import dev.matriarch.protocol.operator.request.DumpRequest;
 import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.status.NodeView;
+import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -129,20 +133,31 @@ public final class DataRequests {
                           .get()
                           .map(it::start)
                           .orElseGet(OperatorAnswer::agentIsStarting)));
-      case LIST ->
-          whenReady(
-              host,
-              reply,
-              it ->
-                  BlockingWork.start(
-                      "list-backups",
-                      () ->
-                          new OperatorAnswer(
-                              OperatorAnswer.Result.DONE,
-                              new BackupListing(it, agent.view()).json()),
-                      reply,
-                      e -> reply.accept(StepFailure.answer(e))));
+      case LIST -> read("list-backups", reply, it -> new BackupListing(it, agent.view()).json());
     }
+  }
+
+  public void take(DropSearchRequest request, Consumer<OperatorAnswer> reply) {
+    read(
+        "list-drops",
+        reply,
+        it -> ResponseJson.write(new DropSearch(it, agent.view()).part(request)));
+  }
+
+  private interface Reading {
+    String json(PostgresHost host) throws IOException;
+  }
+
+  private void read(String task, Consumer<OperatorAnswer> reply, Reading reading) {
+    whenReady(
+        host,
+        reply,
+        it ->
+            BlockingWork.start(
+                task,
+                () -> new OperatorAnswer(OperatorAnswer.Result.DONE, reading.json(it)),
+                reply,
+                e -> reply.accept(StepFailure.answer(e))));
   }
 
   public void take(RestoreRequest request, Consumer<OperatorAnswer> reply) {

@@ -35,6 +35,7 @@ final class RestTarget implements Target {
           "/accept-data",
           "/restore",
           "/dump",
+          "/list-drops",
           "/upgrade",
           "/leave-store",
           "/config");

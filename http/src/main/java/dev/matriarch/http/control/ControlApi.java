@@ -11,6 +11,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupInspection;
+import dev.matriarch.protocol.operator.request.DropSearchRequest;
 import dev.matriarch.protocol.operator.request.LeaveEtcdRequest;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
@@ -46,6 +47,7 @@ public record ControlApi(AgentAccess sources) {
   private static final String REINITIALIZE = "/reinitialize";
   private static final String BACKUP = "/backup";
   private static final String LIST_BACKUPS = "/list-backups";
+  private static final String LIST_DROPS = "/list-drops";
   private static final String TEST_BACKUP = "/test-backup";
   private static final String ACCEPT_DATA = "/accept-data";
   private static final String RESTORE = "/restore";
@@ -69,7 +71,7 @@ public record ControlApi(AgentAccess sources) {
       case FAILOVER, REINITIALIZE, RELOAD, REMOVE, RESTART_AGENT, LEAVE_ETCD ->
           method.equals("POST");
       // Read-only, but protected: they reveal weaknesses of the host, or connect to another host.
-      case DOCTOR, CHECK_SOURCE, LIST_BACKUPS -> method.equals("POST");
+      case DOCTOR, CHECK_SOURCE, LIST_BACKUPS, LIST_DROPS -> method.equals("POST");
       case BACKUP, TEST_BACKUP, MEMBERS, CERTIFICATES, ROTATE_PASSWORD -> method.equals("POST");
       case FAILSAFE -> method.equals("POST") && sources.store().isPresent();
       case CONFIG -> method.equals("PATCH") || method.equals("PUT");
@@ -80,7 +82,7 @@ public record ControlApi(AgentAccess sources) {
   /** Whether an operator changes something with this request. */
   public boolean isChange(String method, String path) {
     return handles(method, path)
-        && !Set.of(DOCTOR, CHECK_SOURCE, LIST_BACKUPS, FAILSAFE).contains(path);
+        && !Set.of(DOCTOR, CHECK_SOURCE, LIST_BACKUPS, LIST_DROPS, FAILSAFE).contains(path);
   }
 
   /**
@@ -142,7 +144,7 @@ public record ControlApi(AgentAccess sources) {
     if (path.equals(RESTART_AGENT)) {
       return sources.restart().get().thenApply(ControlApi::scheduled);
     }
-    var optional = Set.of(RESTART, REINITIALIZE, LEAVE_ETCD, BACKUP).contains(path);
+    var optional = Set.of(RESTART, REINITIALIZE, LEAVE_ETCD, BACKUP, LIST_DROPS).contains(path);
     return switch (RequestJson.read(optional && body.isBlank() ? "{}" : body)) {
       case RequestJson.Refused(var why) -> now(Answer.text(400, why));
       case RequestJson.Read(var json) -> answer(method, path, Query.parse(rawQuery), json);
@@ -159,6 +161,7 @@ public record ControlApi(AgentAccess sources) {
               .orElseThrow();
       case CERTIFICATES -> sources.certificateRequests().apply(json);
       case BACKUP -> BackupApi.answer(json, sources, this::ask);
+      case LIST_DROPS -> listDrops(json.path("from"));
       case CONFIG -> configure(method.equals("PUT"), json, query);
       case RESTART ->
           switch (RestartBody.read(json, Instant.now())) {
@@ -243,6 +246,13 @@ public record ControlApi(AgentAccess sources) {
   }
 
   /** Changes the dynamic configuration, and responds with all of it. */
+  private CompletionStage<Answer> listDrops(JsonNode from) {
+    var segment = Optional.ofNullable(from.isMissingNode() || from.isNull() ? null : from.asText());
+    return segment.isPresent() && !segment.get().matches("[0-9A-F]{24}")
+        ? now(Answer.text(400, "from must be the name of a WAL segment"))
+        : ask(new DropSearchRequest(segment), ControlApi::json);
+  }
+
   private CompletionStage<Answer> configure(boolean replaces, JsonNode json, Query query) {
     if (!replaces && json.isEmpty()) {
       return now(Answer.text(400, "the request body contains no settings to change"));

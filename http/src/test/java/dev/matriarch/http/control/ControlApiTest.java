@@ -81,6 +81,7 @@ class ControlApiTest {
         "/restore | {'step': 'begin', 'to': 'latest', 'confirm': 'no'} | 400 | the field confirm",
         "/restore | {'step': 'confirm'} | 400 | the field directory",
         "/restore | {'step': 'finish', 'directories': 'a'} | 400 | the field directories",
+        "/list-drops | {'from': '../x'} | 400 | from must be the name of a WAL segment",
         "/dump | {'step': 'confirm'} | 400 | the field step",
         "/dump | {'step': 'begin', 'to': 'latest'} | 400 | the field database",
         "/dump | {'step': 'begin', 'database': 'a'} | 400 | the field to",

@@ -12,6 +12,7 @@ import dev.matriarch.multijvm.sweep.SweptRepository;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -70,10 +71,21 @@ class RestoreDumpTest {
     cluster.useOwnEtcd();
     var node = start();
     sql(node, "app", "CREATE TABLE orders AS SELECT 1 AS n");
-    var time = now(node);
+    sql(node, "app", "CREATE TABLE \"it's\" AS SELECT 2 AS n");
+    sql(node, "app", "TRUNCATE \"it's\"");
+    assertThat(node.operate("restore", "--list-drops"))
+        .contains("app: truncated public.\"it's\"", "--table 'public.\"it'\\''s\"'");
+    // The archive is searched in parts of 16 segments.
+    for (var i = 0; i < 17; i++) {
+      node.query("SELECT txid_current(), pg_switch_wal()");
+    }
     node.execute("DROP DATABASE app");
+    var drops = node.operate("restore", "--list-drops");
+    assertThat(drops)
+        .containsSubsequence("app: dropped the database", "truncated", "Found 2 drops");
+    var words = drops.strip().lines().toList().getLast().strip().split(" ", -1);
 
-    var output = dump(node, time);
+    var output = node.operate("restore", Arrays.copyOfRange(words, 2, words.length));
 
     assertThat(copies()).isEmpty();
     node.killAgent();

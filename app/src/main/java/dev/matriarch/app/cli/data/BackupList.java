@@ -7,6 +7,7 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.table.OutputFormat;
 import dev.matriarch.app.cli.table.Table;
 import dev.matriarch.protocol.response.BackupCatalog;
+import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,17 +24,18 @@ record BackupList(BackupCatalog catalog) {
   private static final List<String> COLUMNS =
       List.of("Backup", "Type", "Repo", "Finished", "TL", "Size", "Status");
 
-  /** Needs no leader, because a cluster without one may have to be restored. */
+  /** Prefers the leader but needs none, because a cluster without one may have to be restored. */
+  static Member reader(ClusterReport cluster) {
+    return StepClient.withData(cluster).stream()
+        .filter(it -> !it.isUnreachable())
+        .max(Comparator.comparing(Member::leads))
+        .orElseThrow(() -> new CliFailure("no member with PostgreSQL is reachable"));
+  }
+
   static BackupList read(AgentClient agents, Optional<String> named) {
     var cluster = agents.cluster();
     var member =
-        named
-            .map(it -> RestoreTestClient.named(cluster, it))
-            .or(() ->
-                StepClient.withData(cluster).stream()
-                    .filter(it -> !it.isUnreachable())
-                    .max(Comparator.comparing(Member::leads)))
-            .orElseThrow(() -> new CliFailure("no member with PostgreSQL is reachable"));
+        named.map(it -> RestoreTestClient.named(cluster, it)).orElseGet(() -> reader(cluster));
     var reply = agents.post(AgentClient.addressOf(member), "/list-backups", Map.of(), TIMEOUT);
     if (reply.status() != StepClient.OK) {
       throw RestoreTestClient.refusal("list the backups", member, reply);

@@ -205,7 +205,7 @@ record DumpClient(StepClient steps, ResultOption result, ClusterReport cluster) 
   }
 
   /** A name with a line break must not pass for a command, nor an escape reach the terminal. */
-  private static String printable(String text) {
+  static String printable(String text) {
     return text.replaceAll("\\p{Cc}", " ");
   }
 }

@@ -11,6 +11,7 @@ import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.RestoreReport;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -70,6 +71,19 @@ public final class RestoreCommand extends ChangeCommand {
       description = "With --to: also use a backup that has pages with invalid checksums.")
   private boolean allowsDamage;
 
+  @Option(
+      names = "--list-drops",
+      description =
+          "List the recent commits that dropped or truncated a table, or dropped a database, each"
+              + " with the target that still has the data.")
+  private boolean listsDrops;
+
+  @Option(
+      names = "--hours",
+      paramLabel = "N",
+      description = "With --list-drops: search this many hours back (default: 24).")
+  private Optional<Integer> hours = Optional.empty();
+
   @Option(names = "--abort", description = "End the restore or dump, and delete the restored data.")
   private boolean aborts;
 
@@ -93,6 +107,16 @@ public final class RestoreCommand extends ChangeCommand {
       throw new ParameterException(
           spec.commandLine(),
           "of --to, --replace-data, --abort and --finish, only the first two can be combined");
+    }
+    if (listsDrops
+        && (to.isPresent() || replaces || confirms || aborts || finishes || dump.isGiven())) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--list-drops only lists. Run it without --to and the other actions.");
+    }
+    if (hours.isPresent() && (!listsDrops || hours.get() < 1)) {
+      throw new ParameterException(
+          spec.commandLine(), "--hours requires --list-drops, and a number of at least 1");
     }
     var target = to.map(this::target);
     if (stopsAtHole && target.isEmpty()) {
@@ -124,7 +148,11 @@ public final class RestoreCommand extends ChangeCommand {
       var cluster = TargetCluster.cluster(agents, clusterName.scopes());
       var named = on.map(it -> AcceptDataCommand.member(cluster, it));
       var dumps = new DumpClient(new StepClient(agents, "/dump"), result, cluster);
-      if (target.isPresent() && dump.isGiven()) {
+      if (listsDrops) {
+        var member = named.orElseGet(() -> BackupList.reader(cluster));
+        client.archive(cluster);
+        new DropListing(agents, result).print(member, Duration.ofHours(hours.orElse(24)));
+      } else if (target.isPresent() && dump.isGiven()) {
         var request =
             new DumpRequest.Begin(
                 target.get(), stopsAtHole, allowsDamage, dump.database(), dump.tables());

@@ -10,6 +10,7 @@ public sealed interface OperatorRequest
         SettingsRequest,
         BackupRequest,
         BackupInspection,
+        DropSearchRequest,
         RestartRequest,
         RestartSchedule,
         RebuildRequest,

@@ -242,7 +242,9 @@ check_production() {
   renew_from_client spare
   check_operator
   stop_load
+  drop_table
   lose_leader
+  get_table_back
   expect_nothing_readable
   expect_no_secret_in_logs
 }

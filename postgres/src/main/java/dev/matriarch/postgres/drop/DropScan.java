@@ -1,8 +1,8 @@
-package dev.matriarch.postgres.wal.drop;
+package dev.matriarch.postgres.drop;
 
+import dev.matriarch.postgres.drop.CatalogRows.Place;
+import dev.matriarch.postgres.drop.CatalogRows.Row;
 import dev.matriarch.postgres.wal.WalRecord;
-import dev.matriarch.postgres.wal.drop.CatalogRows.Place;
-import dev.matriarch.postgres.wal.drop.CatalogRows.Row;
 import dev.matriarch.protocol.model.Lsn;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.matriarch.postgres.wal.drop;
+package dev.matriarch.postgres.drop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.matriarch.postgres.wal.drop;
+package dev.matriarch.postgres.drop;
 
 import dev.matriarch.postgres.wal.WalRecord;
 import java.nio.ByteBuffer;

@@ -1,5 +1,5 @@
 /** Finds the commits in WAL that dropped or truncated tables, and names the tables. */
 @NullMarked
-package dev.matriarch.postgres.wal.drop;
+package dev.matriarch.postgres.drop;
 
 import org.jspecify.annotations.NullMarked;

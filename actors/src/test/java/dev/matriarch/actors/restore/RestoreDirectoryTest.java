@@ -8,8 +8,10 @@ import dev.matriarch.protocol.restore.RestorePlan;
 import java.nio.file.Files;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("postgres")
 class RestoreDirectoryTest {
   @Test
   void deletingACopyEndsTheProgramThatAKilledAgentHasLeftWritingIt() throws Exception {

@@ -24,7 +24,8 @@ public final class Leftovers {
               + "|state/(voter\\.json(\\.lock|\\.reserve)?|pgpass|(members|passwords)\\.json|control)"
               + "|state/(pgbackrest|pg_service)\\.conf|state/control/(events\\.jsonl|started-with)"
               + "|state/control/(guardian\\.(fifo|pid|log)|postgresql\\.log(\\.1)?|reserved-timelines"
-              + "|synchronous-standby-names|own-directories|member-slots|replaced-slots|data-volume)");
+              + "|synchronous-standby-names|own-directories|member-slots|replaced-slots|data-volume"
+              + "|archived-wal)");
 
   private static final Pattern HALF_DONE =
       Pattern.compile(

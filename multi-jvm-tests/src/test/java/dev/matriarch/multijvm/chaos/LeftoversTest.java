@@ -18,7 +18,9 @@ class LeftoversTest {
         "state/voter.json.tmp",
         "state/pgsql_tmp.pg_service.conf",
         "state/control/pgsql_tmp.rebuild",
-        "state/control/rebuild"
+        "state/control/rebuild",
+        "state/control/unarchived-wal",
+        "data.unarchived-wal.7000000000000000000-0"
       })
   void whatWasNotFinishedIsLeft(String path) {
     assertThat(Leftovers.isLeft(path)).isTrue();
@@ -36,6 +38,7 @@ class LeftoversTest {
         "state/voter.json",
         "state/pg_service.conf",
         "state/control/guardian.fifo",
+        "state/control/archived-wal",
         "state/control/member-slots"
       })
   void whatANodeKeepsIsNot(String path) {

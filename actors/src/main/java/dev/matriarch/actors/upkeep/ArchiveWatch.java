@@ -229,7 +229,7 @@ public final class ArchiveWatch {
         ArchiveCommands.wakeArchiver(host.dataDir());
       }
     }
-    hasQueue = queue.next().isPresent();
+    hasQueue = settings.isOn() && queue.next().isPresent();
     if (duties.switchesSegment()) {
       leaveFirstSegment(primary, settings.segmentBytes());
     }

@@ -1,7 +1,6 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.conf.SettingLookup;
 import dev.matriarch.postgres.data.ArchiveCommand;
 import dev.matriarch.postgres.data.ArchiveReader;
 import dev.matriarch.postgres.file.ArchiveQueue;
@@ -89,7 +88,7 @@ final class WalOffers {
       return;
     }
     var tools = found.get();
-    var mode = setting(tools, "archive_mode");
+    var mode = new ConfiguredArchiving(host).mode();
     if (mode.equals("off")) {
       for (var name : names) {
         directory.remove(name);
@@ -127,16 +126,10 @@ final class WalOffers {
 
   /** Empty if PostgreSQL uses none. */
   private Optional<ArchiveCommand> command(Tools tools) {
-    var text = setting(tools, "archive_command");
-    return text.isEmpty() || !setting(tools, "archive_library").isEmpty()
+    var text = new ConfiguredArchiving(host).command();
+    return text.isEmpty()
         ? Optional.empty()
         : Optional.of(new ArchiveCommand(text, host.dataDir(), tools.user(), COMMAND_TIMEOUT));
-  }
-
-  /** Needs no connection, which a standby without {@code hot_standby} refuses. */
-  private String setting(Tools tools, String name) {
-    return new SettingLookup(tools.binaries(), tools.user(), host.fencePlace(tools).conf(), name)
-        .inForce();
   }
 
   /** Returns whether the file can be removed. */

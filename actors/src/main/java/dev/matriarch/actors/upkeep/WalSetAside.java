@@ -50,6 +50,11 @@ record WalSetAside(PostgresHost host, Optional<ClusterRecord> known) {
     var size = control.walSegmentBytes();
     var archived = UnarchivedWalRules.archivedAsPrimary(files, lastLed, size);
     var names = UnarchivedWalRules.toSetAside(files, lastLed);
+    // Crash recovery leaves a status in any case. The lookup is slow, so it comes last.
+    if ((names.isEmpty() && archived.isEmpty())
+        || new ConfiguredArchiving(host).mode().equals("off")) {
+      return;
+    }
     var store = host.unarchivedWal();
     if (!names.isEmpty() && (mayCopy || store.canLink())) {
       report(names, store.keep(names));

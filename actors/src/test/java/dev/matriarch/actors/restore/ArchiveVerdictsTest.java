@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Test;
 @Tag("restore")
 class ArchiveVerdictsTest {
   private static final String ALL = "rows 1,2,3,4,5,6.";
+  private static final String RESTART = "the agent restarts";
   private static final String DATA =
       """
       SELECT 'rows ' || string_agg(n::text, ',' ORDER BY n) || CASE WHEN EXISTS (
@@ -80,6 +81,7 @@ class ArchiveVerdictsTest {
             "PGBACKREST_CONFIG_INCLUDE_PATH", Files.createDirectory(folder.resolve("conf.d")) + "",
             "PGBACKREST_LOCK_PATH", folder + "/lock");
     assertThat(ChildJvm.run(Table.class, environment, List.of(folder + "", postgres + "")))
+        .contains("continued")
         .endsWith("passed");
   }
 
@@ -194,7 +196,7 @@ class ArchiveVerdictsTest {
       var server = new PrivateServer(host.postgres, plan);
       try {
         directory.copy(_ -> {});
-        var drop = server.recover(host.dynamic(), Optional.of(wal), _ -> {});
+        var drop = recoverAcrossRestart(plan, wal);
         if (drop.isPresent()) {
           return restore(plan.stoppingBefore(drop.get()), wal);
         }
@@ -206,6 +208,27 @@ class ArchiveVerdictsTest {
       } finally {
         server.stop();
         directory.delete();
+      }
+    }
+
+    /** The first agent ends at its first report of progress, and the next one continues. */
+    private Optional<Lsn> recoverAcrossRestart(RestorePlan plan, ExpectedWal wal) throws Exception {
+      var host = cluster.host;
+      try {
+        return new PrivateServer(host.postgres, plan)
+            .recover(
+                host.dynamic(),
+                Optional.of(wal),
+                _ -> {
+                  throw new StepFailure(RESTART);
+                });
+      } catch (StepFailure e) {
+        if (!RESTART.equals(e.getMessage())) {
+          throw e;
+        }
+        System.out.println("continued");
+        return new PrivateServer(host.postgres, plan)
+            .recover(host.dynamic(), Optional.of(wal), _ -> {});
       }
     }
 

@@ -62,7 +62,7 @@ class RestoreDumpTest {
     assertThat(
             sql(successor, "app", "TABLE %s.orders UNION ALL TABLE kept".formatted(name(output))))
         .isEqualTo("1\n2");
-    assertThat(standby.operate("restore", "--dump")).contains("No dump");
+    assertThat(standby.operate("restore", "--dump", "--on=" + standby)).contains("No dump");
   }
 
   @Test
@@ -99,9 +99,10 @@ class RestoreDumpTest {
   @Test
   void noCopyOutlivesItsDumpOrReplacesTheData() {
     cluster = TestCluster.onLoopback("restore-dump-ends", 1, TestCluster.quorumMode());
+    // An agent that runs as root does not pass peer authentication.
     cluster
         .node(1)
-        .edit("- local all all peer", "- local all all peer\n    - host app all all reject");
+        .edit("- local all all peer", "- local all all trust\n    - host app all all reject");
     var node = start();
     sql(node, "app", "CREATE TABLE orders AS SELECT 1 AS n");
     var time = now(node);

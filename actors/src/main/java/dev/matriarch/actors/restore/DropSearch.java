@@ -65,7 +65,7 @@ public final class DropSearch {
       }
     }
     if (segments.isEmpty()) {
-      return new DropList(List.of(), Optional.empty(), Optional.empty());
+      return new DropList(List.of(), List.of(), Optional.empty(), Optional.empty());
     }
     var own = Math.min(PART_SEGMENTS, segments.size());
     long bytes = control.walSegmentBytes();
@@ -91,8 +91,21 @@ public final class DropSearch {
     }
     return new DropList(
         drops.stream().map(this::described).toList(),
+        holes(segments.subList(0, Math.min(own + 1, segments.size())), bytes),
         since.map(Instant::toString),
         segments.stream().skip(own).findFirst());
+  }
+
+  private static List<String> holes(List<String> newestFirst, long bytes) {
+    var holes = new ArrayList<String>();
+    for (var i = 1; i < newestFirst.size(); i++) {
+      var older = newestFirst.get(i);
+      var following = WalName.start(older, bytes) + bytes;
+      if (following < WalName.start(newestFirst.get(i - 1), bytes)) {
+        holes.add(WalName.segment(WalName.timeline(older), following, bytes));
+      }
+    }
+    return holes;
   }
 
   private DropList.Drop described(Drop drop) {

@@ -74,7 +74,7 @@ class RestoreDumpTest {
     sql(node, "app", "CREATE TABLE \"it's\" AS SELECT 2 AS n");
     sql(node, "app", "TRUNCATE \"it's\"");
     assertThat(node.operate("restore", "--list-drops"))
-        .contains("app: truncated public.\"it's\"", "--table 'public.\"it'\\''s\"'");
+        .contains("app: truncated public.\"it's\"", "'--table=public.\"it'\\''s\"'");
     // The archive is searched in parts of 16 segments.
     for (var i = 0; i < 17; i++) {
       node.query("SELECT txid_current(), pg_switch_wal()");

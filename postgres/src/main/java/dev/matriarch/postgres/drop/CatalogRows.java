@@ -4,7 +4,6 @@ import dev.matriarch.postgres.wal.WalRecord;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -69,14 +68,14 @@ final class CatalogRows {
     /** A version of a row, which may be an old one. */
     void seen(Place place, Row row);
 
-    void updated(Place place, Row row);
+    void updated(Place place, Row old, Optional<Row> updated);
 
     void overwritten(Place place);
 
     void deleted(Place place, Optional<Row> row);
   }
 
-  private final Map<Place, Row> rows = new HashMap<>();
+  private final Map<Place, Row> rows = new RecentEntries<>();
   private boolean hasUnreadableImage;
 
   /** Whether more WAL would be of no use, because its images cannot be read. */
@@ -102,8 +101,9 @@ final class CatalogRows {
       case UPDATE, HOT_UPDATE -> {
         var place = Place.of(oldBlock(record), main.getShort(4));
         var old = Optional.ofNullable(rows.get(place));
-        old.ifPresent(it -> observer.updated(place, it));
         store(block, main.getShort(12), main.get(7), old, observer);
+        var updated = Optional.ofNullable(rows.get(Place.of(block, main.getShort(12))));
+        old.ifPresent(it -> observer.updated(place, it, updated));
       }
       case DELETE -> {
         var place = Place.of(block, main.getShort(4));

@@ -6,8 +6,8 @@ import dev.matriarch.postgres.wal.WalRecord;
 import dev.matriarch.protocol.model.Lsn;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +29,7 @@ public final class DropScan {
 
   private static final int RELNAMESPACE_AT = 68;
   private static final int RELFILENODE_AT = 88;
+  private static final int RELTABLESPACE_AT = 92;
 
   /** VACUUM FULL and other rewrites give the old file to such a table, and drop that. */
   private static final Pattern TRANSIENT = Pattern.compile("pg_temp_\\d+");
@@ -43,9 +44,9 @@ public final class DropScan {
 
   private final int relkindAt;
   private final CatalogRows rows = new CatalogRows();
-  private final Map<Id, Row> byFile = new HashMap<>();
-  private final Set<Id> rewrittenFiles = new HashSet<>();
-  private final Set<Id> deleted = new HashSet<>();
+  private final Map<Id, Row> byFile = new RecentEntries<>();
+  private final Set<Id> rewrittenFiles = Collections.newSetFromMap(new RecentEntries<>());
+  private final Set<Id> deleted = Collections.newSetFromMap(new RecentEntries<>());
   private final Map<Place, Lsn> overwrittenDatabases = new HashMap<>();
   private final List<DeletedDatabase> deletedDatabases = new ArrayList<>();
   private final List<Drop> drops = new ArrayList<>();
@@ -150,10 +151,14 @@ public final class DropScan {
       }
     }
 
-    /** So an earlier DELETE was rolled back. */
     @Override
-    public void updated(Place place, Row row) {
-      deleted.remove(new Id(place.database(), row.oid()));
+    public void updated(Place place, Row old, Optional<Row> updated) {
+      // An earlier DELETE was rolled back.
+      deleted.remove(new Id(place.database(), old.oid()));
+      var tablespace = old.data().getInt(RELTABLESPACE_AT);
+      if (updated.isPresent() && updated.get().data().getInt(RELTABLESPACE_AT) != tablespace) {
+        rewrittenFiles.add(new Id(place.database(), old.data().getInt(RELFILENODE_AT)));
+      }
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.wal.SegmentRecords;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
@@ -30,6 +31,7 @@ final class DropScanTest {
       CREATE TEMPORARY TABLE scratch (n int); DROP TABLE scratch
       VACUUM FULL kept
       REINDEX TABLE kept
+      ALTER TABLE kept SET TABLESPACE other
       CREATE INDEX extra ON kept (note)
       DROP INDEX extra
       BEGIN; DROP TABLE items; ROLLBACK
@@ -85,6 +87,9 @@ final class DropScanTest {
       server.configure("wal_keep_size", "1GB");
       server.configure("max_prepared_transactions", "1");
       server.primary();
+      var space = Files.createDirectory(server.root.resolve("space"));
+      Files.setOwner(space, Files.getOwner(server.dataDir));
+      run(server, "CREATE TABLESPACE other LOCATION '%s'".formatted(space));
       var first = run(server, SETUP);
       var last = run(server, STATEMENTS);
       server.stop(PgStop.Mode.FAST);

@@ -6,10 +6,12 @@ import java.util.Optional;
 /**
  * {@code POST /list-drops}: the drops in one part of the WAL archive, newest first.
  *
+ * @param holes the first segment of each range that the archive lacks
  * @param since the time of the part's first commit
  * @param next the segment with which the search continues, unless the archive ends here
  */
-public record DropList(List<Drop> drops, Optional<String> since, Optional<String> next) {
+public record DropList(
+    List<Drop> drops, List<String> holes, Optional<String> since, Optional<String> next) {
   /**
    * One commit. The names of tables are written as in SQL.
    *

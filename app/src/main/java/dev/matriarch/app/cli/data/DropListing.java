@@ -4,6 +4,7 @@ import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.protocol.model.ShellWords;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
+import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.DropList;
 import java.time.Duration;
@@ -28,6 +29,7 @@ record DropListing(AgentClient agents, ResultOption result) {
     var out = result.messages();
     var limit = Instant.now().minus(period);
     var drops = new ArrayList<DropList.Drop>();
+    var holes = new ArrayList<String>();
     var reached = Optional.<Instant>empty();
     var next = Optional.<String>empty();
     var shownAt = System.nanoTime();
@@ -41,6 +43,12 @@ record DropListing(AgentClient agents, ResultOption result) {
           out.println(line(drop));
         }
       }
+      for (var hole : part.holes()) {
+        holes.add(hole);
+        out.printf(
+            "Warning: the archive has a hole at WAL segment %s. Drops in it are not listed.%n",
+            hole);
+      }
       next = part.next();
       reached = part.since().isPresent() ? part.since().map(Instant::parse) : reached;
       if (reached.isPresent() && System.nanoTime() - shownAt > PROGRESS_EVERY.toNanos()) {
@@ -48,16 +56,13 @@ record DropListing(AgentClient agents, ResultOption result) {
         out.printf("  searched back to %s%n", shown(reached.get()));
       }
     } while (next.isPresent() && reached.map(limit::isBefore).orElse(true));
-    result.print(Map.of("drops", drops));
+    result.print(Map.of("drops", drops, "holes", holes));
     var extent =
         reached.map(limit::isBefore).orElse(true)
             ? "since the oldest backup"
             : "since %s; --hours searches further".formatted(shown(limit));
     out.printf("Found %d %s %s.%n", drops.size(), drops.size() == 1 ? "drop" : "drops", extent);
-    drops.stream()
-        .flatMap(it -> command(it).stream())
-        .findFirst()
-        .ifPresent(it -> out.printf("To get back what the newest one removed, run:%n  %s%n", it));
+    drops.stream().findFirst().ifPresent(it -> out.println(advice(it)));
   }
 
   private DropList part(Member member, Optional<String> from) {
@@ -99,22 +104,31 @@ record DropListing(AgentClient agents, ResultOption result) {
         : "%s and %d more".formatted(String.join(", ", tables.subList(0, TABLES_SHOWN)), more);
   }
 
-  /** Empty unless all names are known and can be pasted. */
-  private static Optional<String> command(DropList.Drop drop) {
-    if (drop.database().isEmpty() || drop.incomplete()) {
-      return Optional.empty();
+  private static String advice(DropList.Drop newest) {
+    var tables = Stream.concat(newest.dropped().stream(), newest.truncated().stream()).toList();
+    var namesTables = !newest.incomplete() && !tables.isEmpty() && tables.size() <= TABLES_SHOWN;
+    // With an equals sign, no name is taken for an option or for a file of arguments.
+    var words = new ArrayList<>(List.of("--to", newest.to(), "--dump"));
+    words.add("--database=" + newest.database().orElse(""));
+    if (namesTables) {
+      tables.forEach(it -> words.add("--table=" + it));
     }
-    var words =
-        new ArrayList<>(List.of("--to", drop.to(), "--dump", "--database", drop.database().get()));
-    var tables = Stream.concat(drop.dropped().stream(), drop.truncated().stream()).toList();
-    if (tables.size() <= TABLES_SHOWN) {
-      tables.forEach(it -> words.addAll(List.of("--table", it)));
+    var command = words.stream().map(ShellWords::quoted).collect(Collectors.joining(" "));
+    if (newest.database().isEmpty() || !DumpClient.printable(command).equals(command)) {
+      return "To get the data back, run `matriarch restore --dump` with its --to, --database and"
+          + " --table.";
     }
-    var command =
-        words.stream()
-            .map(ShellWords::quoted)
-            .collect(Collectors.joining(" ", "matriarch restore ", ""));
-    return DumpClient.printable(command).equals(command) ? Optional.of(command) : Optional.empty();
+    return "To dump %s just before the newest drop, run:%n  matriarch restore %s"
+        .formatted(
+            namesTables ? "the tables as they were" : "the whole database as it was", command);
+  }
+
+  /** A standby, if one streams, because the search can take much CPU time. */
+  static Member searcher(ClusterReport cluster) {
+    return StepClient.withData(cluster).stream()
+        .filter(it -> !it.isUnreachable() && it.replicates() && it.mayBePromoted())
+        .findFirst()
+        .orElseGet(() -> BackupList.reader(cluster));
   }
 
   private static String shown(Instant time) {

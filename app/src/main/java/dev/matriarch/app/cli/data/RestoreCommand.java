@@ -149,7 +149,7 @@ public final class RestoreCommand extends ChangeCommand {
       var named = on.map(it -> AcceptDataCommand.member(cluster, it));
       var dumps = new DumpClient(new StepClient(agents, "/dump"), result, cluster);
       if (listsDrops) {
-        var member = named.orElseGet(() -> BackupList.reader(cluster));
+        var member = named.orElseGet(() -> DropListing.searcher(cluster));
         client.archive(cluster);
         new DropListing(agents, result).print(member, Duration.ofHours(hours.orElse(24)));
       } else if (target.isPresent() && dump.isGiven()) {

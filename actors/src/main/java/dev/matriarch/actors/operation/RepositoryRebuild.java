@@ -116,8 +116,14 @@ final class RepositoryRebuild {
             .flatMap(MemberStatus::backup)
             .flatMap(BackupReport::repository)
             .flatMap(BackupReport.Repository::error);
+    var isAwaited =
+        CloneRules.isAwaited(
+            node.self(),
+            node.readings().tags(),
+            node.dynamic().synchronous(),
+            node.members().all().values());
     return CloneRules.method(
-        clone, settings.get(), new CloneRules.View(data, wasInVain, hasScripts, error));
+        clone, settings.get(), new CloneRules.View(data, wasInVain, hasScripts, error, isAwaited));
   }
 
   private DeltaRules.Data data(NodeState node) {

@@ -1,10 +1,16 @@
 package dev.matriarch.protocol.backup;
 
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.settings.BackupSettings;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.ProgressText;
+import dev.matriarch.protocol.sync.SyncMode;
+import dev.matriarch.protocol.sync.SyncPolicy;
+import java.util.Collection;
 import java.util.Optional;
 
 /** Decides whether a new or rebuilt member gets its data from a backup, or from another member. */
@@ -37,12 +43,14 @@ public final class CloneRules {
    * @param wasInVain the repository was tried or ruled out, and the member has not streamed since
    * @param hasScripts {@code create_replica_methods} names a command
    * @param repositoryError why the leader cannot use the repository
+   * @param isAwaited see {@link #isAwaited}
    */
   public record View(
       DeltaRules.Data data,
       boolean wasInVain,
       boolean hasScripts,
-      Optional<String> repositoryError) {}
+      Optional<String> repositoryError,
+      boolean isAwaited) {}
 
   private CloneRules() {}
 
@@ -64,10 +72,28 @@ public final class CloneRules {
     if (view.hasScripts()) {
       return Optional.of("create_replica_methods takes precedence");
     }
+    if (view.isAwaited()) {
+      return Optional.of("commits wait for this member, and the repository may be slower");
+    }
     if (view.wasInVain()) {
       return Optional.of("the repository is not used again until the member has streamed");
     }
     return view.repositoryError().map("the leader cannot use the repository: "::concat);
+  }
+
+  /**
+   * Whether commits wait until this member streams, because no other standby can confirm them.
+   *
+   * @param members the reachable ones, whose status of this member may be outdated
+   */
+  public static boolean isAwaited(
+      NodeId self, Tags tags, SyncPolicy policy, Collection<MemberStatus> members) {
+    return policy.strict()
+        && policy.mode() != SyncMode.OFF
+        && tags.syncPriority() > 0
+        && members.stream()
+            .noneMatch(
+                it -> !it.node().equals(self) && it.streams() && it.tags().syncPriority() > 0);
   }
 
   /** A {@code restore} keeps the system identifier, so earlier backups are still good ones. */

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Decides when a member stops waiting for the repository, and is cloned. Commits may be waiting for
- * that member. Times are from a monotonic clock.
+ * Decides when a member stops waiting for the repository, and is cloned. Times are from a monotonic
+ * clock.
  *
  * @param began when the member turned to the repository
  * @param window the beginning of the current measurement

@@ -4,13 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.backup.CloneRules.Method;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.sync.SyncMode;
+import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,6 +35,8 @@ class CloneRulesTest {
     "CONFIGURED, PARTIAL, delta_reinit, clone",
     "FROM_LEADER, OUTDATED, key delta_reinit, clone: a copy of the leader was requested",
     "CONFIGURED, UNKNOWN, key scripts, clone: create_replica_methods takes precedence",
+    "CONFIGURED, UNKNOWN, key awaited, 'clone: commits wait for this member, and the repository may"
+        + " be slower'",
     "CONFIGURED, UNKNOWN, key error, clone: the leader cannot use the repository: it is full",
     "CONFIGURED, PARTIAL, key tried, clone: the repository is not used again until the member has"
         + " streamed"
@@ -47,7 +54,13 @@ class CloneRulesTest {
             facts.contains("delta_reinit"),
             facts.contains("key"));
     var error = facts.contains("error") ? Optional.of("it is full") : Optional.<String>empty();
-    var view = new CloneRules.View(data, facts.contains("tried"), facts.contains("scripts"), error);
+    var view =
+        new CloneRules.View(
+            data,
+            facts.contains("tried"),
+            facts.contains("scripts"),
+            error,
+            facts.contains("awaited"));
 
     var method =
         switch (CloneRules.method(clone, settings, view)) {
@@ -57,6 +70,31 @@ class CloneRulesTest {
         };
 
     assertThat(method).isEqualTo(expected);
+  }
+
+  @Test
+  void strictCommitsWaitForAMemberUnlessAnotherStandbyCanConfirmThem() {
+    var noSync = Tags.NONE.with("nosync", true);
+
+    assertThat(isAwaited(true, Tags.NONE, standby("b", Tags.NONE))).as("its own status").isTrue();
+    assertThat(isAwaited(true, Tags.NONE, standby("c", noSync))).isTrue();
+    assertThat(isAwaited(true, Tags.NONE, standby("c", Tags.NONE))).isFalse();
+    assertThat(isAwaited(true, noSync, standby("c", noSync))).isFalse();
+    assertThat(isAwaited(false, Tags.NONE, standby("c", noSync))).isFalse();
+  }
+
+  private static boolean isAwaited(boolean strict, Tags tags, MemberStatus standby) {
+    var policy =
+        new SyncPolicy(SyncMode.QUORUM, strict, 1, OptionalLong.empty(), Duration.ofSeconds(1));
+    var leader = MemberStatus.builder(new NodeId("a")).build();
+    return CloneRules.isAwaited(new NodeId("b"), tags, policy, List.of(leader, standby));
+  }
+
+  private static MemberStatus standby(String name, Tags tags) {
+    return MemberStatus.builder(new NodeId(name))
+        .tags(tags)
+        .replicationState(Optional.of("streaming"))
+        .build();
   }
 
   @Test

@@ -55,6 +55,7 @@ public final class SegmentPadding {
     var start = WalName.start(segment, format.segmentBytes());
     var header = new byte[WalFormat.SEGMENT_HEADER];
     var isPadding = false;
+    var lastPage = start;
     try (var file = new RandomAccessFile(path.toFile(), "r")) {
       for (var at = 0; at < format.segmentBytes(); at += format.pageBytes()) {
         file.seek(at);
@@ -65,7 +66,12 @@ public final class SegmentPadding {
           return false;
         }
         isPadding = age > 0;
+        lastPage = isPadding ? lastPage : start + at;
       }
+    }
+    // A power failure during pg_rewind can leave zeros in place of the last pages.
+    if (isPadding && !SegmentRecords.endsWithSwitch(path, format, lastPage)) {
+      return false;
     }
     var _ = clear(dataDir, path, segment);
     return true;

@@ -2,6 +2,7 @@ package dev.matriarch.postgres.wal;
 
 import dev.matriarch.postgres.process.ControlData;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,40 @@ public final class SegmentRecords {
     }
   }
 
-  /** Skips the rest of a record that began in an earlier segment. */
+  /**
+   * Whether a switch record ends the WAL of a segment that is not full.
+   *
+   * @param lastPage the address of its last written page
+   */
+  static boolean endsWithSwitch(Path segment, WalFormat format, long lastPage) throws IOException {
+    var start = format.segmentOf(lastPage);
+    var end = start + format.segmentBytes();
+    var bytes = new byte[WalFormat.SEGMENT_HEADER];
+    var header = WalFormat.view(bytes);
+    // The record is only a header, but it may begin on the page before.
+    for (var page = lastPage;
+        page >= Math.max(start, lastPage - format.pageBytes());
+        page -= format.pageBytes()) {
+      try (var file = new RandomAccessFile(segment.toFile(), "r")) {
+        file.seek(page - start);
+        file.readFully(bytes);
+      }
+      var from = firstRecord(header, format);
+      var rest = from - page - format.headerBytes(page);
+      if (lastPage == start && rest > 0 && rest < RecordReader.HEADER) {
+        return true; // it begins in the previous segment, where it cannot be checked
+      }
+      try (var records = new RecordReader(_ -> segment, format, from)) {
+        while (records.end() < end && records.next()) {}
+        if (from < end && records.end() == end) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Skips the rest of a record that began before the page of this header. */
   private static long firstRecord(ByteBuffer header, WalFormat format) {
     var at = header.getLong(WalFormat.ADDRESS_AT);
     var continues = (header.getShort(WalFormat.FLAGS_AT) & WalFormat.CONTINUES) != 0;

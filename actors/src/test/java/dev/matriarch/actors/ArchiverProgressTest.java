@@ -1,5 +1,6 @@
 package dev.matriarch.actors;
 
+import static dev.matriarch.actors.ArchivingPair.BOTH;
 import static dev.matriarch.actors.ArchivingPair.READABLE_SHELL;
 import static dev.matriarch.actors.ArchivingPair.SHELL;
 import static dev.matriarch.actors.ArchivingPair.awaitArchiver;
@@ -87,9 +88,10 @@ class ArchiverProgressTest {
     }
   }
 
-  @Test
-  void anIdenticalCopyInTheArchiveIsNoGap() throws Exception {
-    try (var pair = new ArchivingPair(READABLE_SHELL)) {
+  @ParameterizedTest
+  @ValueSource(strings = {READABLE_SHELL, BOTH})
+  void anIdenticalCopyInTheArchiveIsNoGap(String kind) throws Exception {
+    try (var pair = new ArchivingPair(kind)) {
       var duplicate = fillSegment(pair.old.host);
       var missing = fillSegment(pair.old.host);
       var _ = pair.killPrimary(Optional.of(duplicate));

@@ -26,6 +26,9 @@ final class ArchivingPair implements AutoCloseable {
   /** The same, with a {@code restore_command}. */
   static final String READABLE_SHELL = "readable shell";
 
+  /** A command that refuses to overwrite, followed by pgBackRest. */
+  static final String BOTH = "both";
+
   private final ActorTestKit kit = TestSystem.create();
   private final TestAgent.Hub hub = new TestAgent.Hub(kit);
   private final Path shared = TestPlace.directory("matriarch-actors");
@@ -45,16 +48,25 @@ final class ArchivingPair implements AutoCloseable {
             ? Optional.<String>empty()
             : Optional.of(
                 "%s --stanza=main --repo1-path=%s --pg1-path=$PWD --log-level-file=off"
-                    .formatted(TestPrograms.unpacked("pgbackrest", kind), disk.path()));
+                    .formatted(program(kind.equals(BOTH) ? "2.45" : kind), disk.path()));
     command =
         pgBackRest
             .map(it -> "%s --process-max=2 %s archive-push %%p".formatted(it, Spool.PUSH.options()))
+            .map(it ->
+                kind.equals(BOTH)
+                    ? "test ! -e %1$s/down -a ! -f %1$s/copy.%%f && cp %%p %1$s/copy.%%f && %2$s"
+                        .formatted(shared, it)
+                    : it)
             .orElse(
                 "test ! -f %1$s/%%f && cp %%p %1$s/new && mv %1$s/new %1$s/%%f"
                     .formatted(disk.path()));
     var parameters =
-        ", archive_mode: 'on', archive_command: 'test ! -e %1$s/down -a ! -e %1$s/%%f.no && %2$s'"
-                .formatted(shared, command)
+        ", archive_mode: 'on', archive_command: '%s%s'"
+                .formatted(
+                    pgBackRest.isPresent()
+                        ? ""
+                        : "test ! -e %1$s/down -a ! -e %1$s/%%f.no && ".formatted(shared),
+                    command)
             + (kind.equals(READABLE_SHELL)
                 ? ", restore_command: 'cp %s/%%f %%p'".formatted(disk.path())
                 : "");
@@ -80,6 +92,16 @@ final class ArchivingPair implements AutoCloseable {
     old.host.execute("CREATE TABLE t (n float)");
     awaitArchiver(old.host, fillSegment(old.host));
     Files.createFile(shared.resolve("down"));
+  }
+
+  /** Fails while the archive is down, so that the command needs nothing but pgBackRest. */
+  private Path program(String version) throws IOException {
+    var script =
+        "#!/bin/sh\ntest -n \"$EVEN_IF_DOWN\" -o ! -e %s/down && exec %s \"$@\"\n"
+            .formatted(shared, TestPrograms.unpacked("pgbackrest", version));
+    return Files.setPosixFilePermissions(
+        Files.writeString(shared.resolve("pgbackrest"), script),
+        PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
   private TestAgent agent(String name, String parameters) throws IOException {
@@ -136,6 +158,8 @@ final class ArchivingPair implements AutoCloseable {
     shell(
         old.host,
         command
+            .replace(shared + "/down", shared + "/never")
+            .replace(shared + "/pgbackrest", "EVEN_IF_DOWN=1 " + shared + "/pgbackrest")
             .replace(Spool.PUSH.options(), "")
             .replace("%p", copy.toString())
             .replace("%f", name));

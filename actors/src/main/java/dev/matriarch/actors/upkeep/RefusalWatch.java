@@ -11,6 +11,7 @@ import dev.matriarch.postgres.process.PgBackRestCall;
 import dev.matriarch.postgres.sql.Archiver;
 import dev.matriarch.postgres.wal.SegmentPadding;
 import dev.matriarch.protocol.backup.RefusalRules;
+import dev.matriarch.protocol.backup.RefusalRules.Command;
 import dev.matriarch.protocol.backup.RefusalRules.Copy;
 import dev.matriarch.protocol.backup.RefusalRules.Past;
 import dev.matriarch.protocol.model.WalName;
@@ -56,7 +57,7 @@ final class RefusalWatch {
    *
    * @param file the one that the archive refuses
    */
-  private record Finding(String file, boolean usesPgBackRest, Copy copy, boolean isFirstAttempt) {}
+  private record Finding(String file, Command command, Copy copy, boolean isFirstAttempt) {}
 
   private final PostgresHost host;
   private final ArchiveQueue queue;
@@ -136,24 +137,31 @@ final class RefusalWatch {
     var pgBackRest =
         PgBackRestCall.restoreCommand(failure.get().command(), stanza)
             .map(it -> new ArchiveReader(host.dataDir(), it));
-    var file = pgBackRest.isPresent() ? blockingPgBackRest(ready) : known.file();
+    var command = PgBackRestCall.kind(failure.get().command(), stanza);
+    var file = blocking(command, ready);
     var reader = pgBackRest.or(foreign::archive);
     var archived = pgBackRest.isPresent() ? Optional.<String>empty() : failure.get().lastArchived();
     var copy =
         reader.isPresent() && RefusalRules.dependsOnCopy(file)
             ? reader.get().compare(file, archived)
             : Copy.UNKNOWN;
-    var found = new Finding(file, pgBackRest.isPresent(), copy, failure.get().isFirstAttempt());
+    var found = new Finding(file, command, copy, failure.get().isFirstAttempt());
     return known.until(now.plus(READ_EVERY), true, Optional.of(found));
   }
 
-  /** It archives in the order of the names, whatever it is asked for, and stops at an error. */
-  private static String blockingPgBackRest(List<String> ready) {
+  /**
+   * pgBackRest archives in the order of the names, whatever it is asked for, and stops at an error.
+   * Another part of a command fails on the file that it is asked for.
+   */
+  private static String blocking(Command command, List<String> ready) {
     var asked = ready.getFirst();
-    return ready.stream()
-        .filter(it -> WalName.isPartial(it) && it.compareTo(asked) < 0)
-        .findFirst()
-        .orElse(Collections.min(ready));
+    var partial =
+        ready.stream().filter(it -> WalName.isPartial(it) && it.compareTo(asked) < 0).findFirst();
+    return switch (command) {
+      case PGBACKREST -> partial.orElse(Collections.min(ready));
+      case WITH_PGBACKREST -> partial.orElse(asked);
+      case OTHER -> asked;
+    };
   }
 
   private void resolve(Finding found, List<String> ready, int timeline) throws IOException {
@@ -162,12 +170,7 @@ final class RefusalWatch {
     var decision =
         RefusalRules.decide(
             new RefusalRules.Refusal(
-                file,
-                timeline,
-                found.usesPgBackRest(),
-                found.copy(),
-                past(found),
-                other.isPresent()));
+                file, timeline, found.command(), found.copy(), past(found), other.isPresent()));
     // A probe that the archiver did not finish by itself shows nothing.
     var remaining = probe.filter(it -> !it.equals(file));
     switch (decision.action()) {

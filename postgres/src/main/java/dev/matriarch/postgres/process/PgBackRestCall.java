@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.process;
 
+import dev.matriarch.protocol.backup.RefusalRules.Command;
 import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -9,6 +10,12 @@ import java.util.stream.Collectors;
 public final class PgBackRestCall {
   private static final Pattern CALL =
       Pattern.compile("([\\w./+-]*pgbackrest)(\\s[^;&|]*\\barchive-push\\b[^;&|]*)");
+
+  /** One call, or the command of {@code backup.repository}, which repeats it after some errors. */
+  private static final Pattern ALONE =
+      Pattern.compile(
+          "%1$s(\\|\\| \\{ s=\\$\\?; case \\$s in [0-9|]+\\) %1$s;; \\*\\) exit \\$s;; esac; })?"
+              .formatted(CALL.pattern()));
 
   /** The options that name the archive. The others may be invalid for another command. */
   private static final Pattern OPTION =
@@ -30,6 +37,15 @@ public final class PgBackRestCall {
         .map(it -> it.group(1) + " " + options(it.group(2)))
         .or(() -> stanza.map(it -> "pgbackrest --stanza=" + it))
         .map(it -> it + " --no-archive-async archive-get %f \"%p\"");
+  }
+
+  /** The arguments are those of {@link #restoreCommand}. */
+  public static Command kind(String archiveCommand, Optional<String> stanza) {
+    var text = archiveCommand.strip();
+    if (text.lines().count() == 1 && ALONE.matcher(text).matches()) {
+      return Command.PGBACKREST;
+    }
+    return restoreCommand(text, stanza).isPresent() ? Command.WITH_PGBACKREST : Command.OTHER;
   }
 
   private static String options(String arguments) {

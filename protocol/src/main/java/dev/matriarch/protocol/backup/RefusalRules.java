@@ -17,6 +17,17 @@ public final class RefusalRules {
     UNKNOWN
   }
 
+  /** What {@code archive_command} runs. */
+  public enum Command {
+    /**
+     * Nothing but pgBackRest, which accepts an identical duplicate and overwrites a history file.
+     */
+    PGBACKREST,
+    /** pgBackRest and something else, so that its repository shows only a part of the result. */
+    WITH_PGBACKREST,
+    OTHER
+  }
+
   /** What has happened before the refusal. */
   public enum Past {
     /** The server has archived nothing since its start, which may have interrupted a command. */
@@ -30,16 +41,10 @@ public final class RefusalRules {
    * What is known about the file.
    *
    * @param timeline of the primary
-   * @param usesPgBackRest which accepts an identical duplicate, and overwrites a history file
    * @param blocksSegment whether another segment is queued
    */
   public record Refusal(
-      String file,
-      int timeline,
-      boolean usesPgBackRest,
-      Copy copy,
-      Past past,
-      boolean blocksSegment) {}
+      String file, int timeline, Command command, Copy copy, Past past, boolean blocksSegment) {}
 
   public enum Action {
     /** The archiver keeps trying. */
@@ -65,7 +70,7 @@ public final class RefusalRules {
     if (WalName.isPartial(refusal.file())) {
       return new Decision(Action.SKIP, "the next timeline's first segment has the same WAL");
     }
-    if (refusal.usesPgBackRest()) {
+    if (refusal.command() == Command.PGBACKREST) {
       return refusal.copy() == Copy.DIFFERENT && WalName.isSegment(refusal.file())
           ? conflict(refusal.file())
           : new Decision(Action.WAIT, "pgBackRest does not refuse a duplicate");
@@ -81,7 +86,8 @@ public final class RefusalRules {
     if (refusal.copy() == Copy.ABSENT) {
       return new Decision(Action.WAIT, "the archive does not have it");
     }
-    if (refusal.copy() == Copy.IDENTICAL && (isInherited || isOvertaken)) {
+    var isExplained = isOvertaken || (isInherited && refusal.command() == Command.OTHER);
+    if (refusal.copy() == Copy.IDENTICAL && isExplained) {
       return new Decision(Action.SKIP, "the archive has an identical file");
     }
     if (isOvertaken) {

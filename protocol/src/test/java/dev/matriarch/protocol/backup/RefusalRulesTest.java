@@ -3,6 +3,7 @@ package dev.matriarch.protocol.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.backup.RefusalRules.Action;
+import dev.matriarch.protocol.backup.RefusalRules.Command;
 import dev.matriarch.protocol.backup.RefusalRules.Copy;
 import dev.matriarch.protocol.backup.RefusalRules.Past;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,7 +36,7 @@ class RefusalRulesTest {
   })
   void anotherCommandMayRefuseADuplicate(
       String file, Copy copy, Past past, boolean blocksSegment, Action expected) {
-    var refusal = new RefusalRules.Refusal(file, 2, false, copy, past, blocksSegment);
+    var refusal = new RefusalRules.Refusal(file, 2, Command.OTHER, copy, past, blocksSegment);
 
     assertThat(RefusalRules.decide(refusal).action()).isEqualTo(expected);
   }
@@ -45,10 +46,24 @@ class RefusalRulesTest {
   @EnumSource
   void pgBackRestIsGivenUpOnOnlyForASegmentThatDiffersFromItsCopy(Copy copy) {
     for (var past : Past.values()) {
-      var refusal = new RefusalRules.Refusal(INHERITED, 2, true, copy, past, true);
+      var refusal = new RefusalRules.Refusal(INHERITED, 2, Command.PGBACKREST, copy, past, true);
 
       assertThat(RefusalRules.decide(refusal).action())
           .isEqualTo(copy == Copy.DIFFERENT ? Action.SET_ASIDE : Action.WAIT);
     }
+  }
+
+  /** The first refusal may come from a second archive that is down. */
+  @ParameterizedTest
+  @CsvSource({
+    "IDENTICAL, ORDINARY, DEFER",
+    "IDENTICAL, OVERTAKEN, SKIP",
+    "UNKNOWN, ORDINARY, DEFER",
+    "UNKNOWN, OVERTAKEN, SET_ASIDE"
+  })
+  void theRestOfACommandWithPgBackRestMayRefuseADuplicate(Copy copy, Past past, Action expected) {
+    var refusal = new RefusalRules.Refusal(INHERITED, 2, Command.WITH_PGBACKREST, copy, past, true);
+
+    assertThat(RefusalRules.decide(refusal).action()).isEqualTo(expected);
   }
 }

@@ -7,7 +7,6 @@ import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.postgres.process.ArchiveCommands;
 import dev.matriarch.postgres.process.WalTransfers;
-import dev.matriarch.postgres.wal.UnarchivedWal;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.election.state.LeaseView;
@@ -199,15 +198,6 @@ final class FormerPrimary implements AutoCloseable {
     repairArchive();
     TestHost.eventually("the command hangs", () -> Files.exists(shared.resolve("hanging")));
     Files.delete(host.root().resolve("hangs"));
-  }
-
-  /** As an operator does who finds the files of a gap. */
-  void archiveByHand(Path directory) throws IOException {
-    for (var segment : UnarchivedWal.names(directory)) {
-      if (Files.notExists(successor.host.dataDir().resolve("pg_wal").resolve(segment))) {
-        shell("cp %s %s".formatted(directory.resolve(segment), archive));
-      }
-    }
   }
 
   boolean isArchived(String file) {

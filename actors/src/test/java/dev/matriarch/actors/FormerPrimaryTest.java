@@ -141,7 +141,7 @@ class FormerPrimaryTest {
 
   @Test
   @Tag("restore")
-  void refusedDuplicatesAreKeptUntilTheGapIsSettledAndTheArchiveIsSeenToWork() throws Exception {
+  void aRefusedFileIsKeptUnlessTheLeaderHasArchivedItItself() throws Exception {
     try (var former = new FormerPrimary(SHELL, "")) {
       former.failOver();
       var agent = former.rejoin();
@@ -149,15 +149,25 @@ class FormerPrimaryTest {
       awaitFailure(agent, "archive_command exited with status 1");
       former.host.execute("ALTER SYSTEM SET archive_command = ''");
       awaitFailure(agent, "can archive only with an archive_command");
-      former.archiveByHand(kept);
-      former.repairArchive();
-      former.host.execute("ALTER SYSTEM RESET archive_command");
-      var later = FormerPrimary.write(former.successor.host);
-      TestHost.eventually("the archive works", () -> former.isArchived(later));
-      awaitFailure(agent, "archive_command exited with status 1");
-      assertThat(kept.resolve(former.lacking.getFirst())).exists();
-
+      // Only this host cannot reach the archive, and the leader does not know of its gap.
+      former.host.execute("ALTER SYSTEM SET archive_command = 'false'");
       Files.delete(former.successor.host.postgres.agentDir().resolve("control/archive-gap"));
+      former.repairArchive();
+
+      TestHost.eventually(
+          "the duplicates are deleted",
+          () ->
+              UnarchivedWal.names(kept).stream().noneMatch(former::isArchived)
+                  && former.isArchived("00000002.history")
+                  && former
+                      .successor
+                      .view()
+                      .self()
+                      .archiveBacklog()
+                      .filter(it -> !it.beginsBefore(2))
+                      .isPresent());
+      assertThat(UnarchivedWal.names(kept)).containsAll(former.lacking);
+      former.host.execute("ALTER SYSTEM RESET archive_command");
 
       assertComplete(former, agent);
     }

@@ -12,6 +12,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.slot.ArchiveRetention;
+import dev.matriarch.protocol.status.MemberStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -24,6 +25,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real standbys keep the WAL that the primary cannot archive. A segment has 1 MB. */
 @Tag("restore")
@@ -119,15 +122,17 @@ class UnarchivedWalTest {
             "Successfully switched over to \"b\"; b does not have all WAL that a has not archived");
   }
 
-  @Test
-  void aStandbyArchivesWhatTheSuccessorOfADeadPrimaryLacks() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStandbyArchivesWhatTheSuccessorOfADeadPrimaryLacks(boolean afterRestart) throws Exception {
     var c = standby("c");
     var backlog = breakArchiveAndWrite(c);
-    var b = standby("b");
-    var _ = write(1, a, b, c);
-    TestHost.eventually("b lacks the backlog", () -> condition(b).isPresent());
+    var late = standby("b");
+    var _ = write(1, a, late, c);
+    TestHost.eventually("b lacks the backlog", () -> condition(late).isPresent());
 
     kill(a);
+    var b = afterRestart ? restarted(late) : late;
     Files.delete(archive.resolve("down"));
     var record = b.record(2, B, 2, identifier);
     b.leads(record);
@@ -256,6 +261,13 @@ class UnarchivedWalTest {
     }
     successor.isReady();
     return answers.receiveMessage(TestHost.PATIENCE).text();
+  }
+
+  /** The new agent never hears of the dead primary. */
+  private TestAgent restarted(TestAgent member) {
+    kit.stop(member.supervisor);
+    hub.ref.tell(new Members.Publish(MemberStatus.builder(A).build()));
+    return new TestAgent(kit, member.host, hub);
   }
 
   private void kill(TestAgent member) {

@@ -566,7 +566,11 @@ class WireMessageTest {
         Optional.of(new Warmth(3, 2, 1)),
         Optional.of(
             new ArchiveRepair(
-                List.of(SegmentRange.ALL), Optional.of(SegmentRange.ALL), List.of())));
+                List.of(SegmentRange.ALL),
+                List.of(),
+                Optional.empty(),
+                Optional.of(SegmentRange.ALL),
+                List.of())));
   }
 
   private static MemberStatus emptyStatus() {

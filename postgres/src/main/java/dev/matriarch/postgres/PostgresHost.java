@@ -23,6 +23,7 @@ import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.wal.ArchivedRanges;
+import dev.matriarch.postgres.wal.BacklogStart;
 import dev.matriarch.postgres.wal.UnarchivedWal;
 import dev.matriarch.postgres.wal.WalOrigin;
 import dev.matriarch.postgres.wal.WalRepair;
@@ -134,6 +135,10 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   public ArchivedRanges archivedRanges(WalOrigin origin) {
     return new ArchivedRanges(resources.guardian().controlDir(), origin);
+  }
+
+  public BacklogStart backlogStart() {
+    return new BacklogStart(dataDir(), resources.guardian().controlDir());
   }
 
   public DataVolume dataVolume() {

@@ -148,8 +148,12 @@ record Promotion(PostgresHost host) {
       Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes) {
     var queue = new ArchiveQueue(host.dataDir());
     try {
-      var first = queue.takeOver(backlog, timeline, segmentBytes);
-      if (first.isPresent()) {
+      queue.takeOver(backlog, timeline, segmentBytes);
+      var first =
+          backlog.isPresent()
+              ? backlog.map(ArchiveBacklog::firstSegment)
+              : host.backlogStart().read();
+      if (first.isPresent() && queue.beginsAfter(first.get())) {
         var history = TimelineFiles.history(host.dataDir(), timeline).orElse(TimelineHistory.EMPTY);
         host.archiveGap()
             .recordMissing(
@@ -158,6 +162,7 @@ record Promotion(PostgresHost host) {
                     UnarchivedWal.names(host.dataDir().resolve("pg_wal")),
                     Lineage.ofWal(timeline, history, segmentBytes)));
       }
+      host.backlogStart().clear();
     } catch (IOException | UncheckedIOException e) {
       host.archiveGap().record("could not queue the WAL of the previous primary: " + e);
     }

@@ -63,6 +63,8 @@ public final class ArchiveWatch {
   /** One server's time as the primary of one timeline. */
   private record Tenure(Instant startedAt, int timeline) {}
 
+  private record Inherited(Tenure tenure, InheritedWal wal) {}
+
   /** What is due on a primary besides its backlog. */
   private record Duties(boolean queuesSegments, boolean switchesSegment) {}
 
@@ -76,6 +78,7 @@ public final class ArchiveWatch {
   private final RefusalWatch refusals;
   private volatile boolean hasQueue;
   private volatile Optional<Tenure> switched = Optional.empty();
+  private volatile Optional<Inherited> inherited = Optional.empty();
   private Optional<Duration> yieldsAt = Optional.empty();
   private Optional<ArchiveBacklog> backlog = Optional.empty();
   private Optional<Long> generation = Optional.empty();
@@ -219,7 +222,9 @@ public final class ArchiveWatch {
     var settings = settings(primary).orElseThrow();
     var queue = new ArchiveQueue(host.dataDir());
     if (settings.isOn()) {
-      own.set(Optional.of(queue.backlog(primary.flushed(), settings.segmentBytes())));
+      var current = queue.backlog(primary.flushed(), settings.segmentBytes());
+      own.set(Optional.of(current));
+      inherited(primary, settings.segmentBytes()).noteArchived(current);
       var changed = queue.removeOrphans();
       if (duties.queuesSegments()) {
         changed |= queueSome(queue, queue.unqueued(primary.flushed(), settings.segmentBytes()));
@@ -233,6 +238,16 @@ public final class ArchiveWatch {
     if (duties.switchesSegment()) {
       leaveFirstSegment(primary, settings.segmentBytes());
     }
+  }
+
+  private InheritedWal inherited(Primary primary, long segmentBytes) throws IOException {
+    var tenure = new Tenure(primary.startedAt(), primary.flushed().timeline());
+    if (inherited.filter(it -> it.tenure().equals(tenure)).isEmpty()) {
+      inherited =
+          Optional.of(
+              new Inherited(tenure, new InheritedWal(host, tenure.timeline(), segmentBytes)));
+    }
+    return inherited.orElseThrow().wal();
   }
 
   /** Returns whether it has queued any. */

@@ -108,8 +108,16 @@ final class RetentionKeeper {
         }
       }
     }
-    var isRemoved = next.exposed().isPresent() && !has(next.exposed().get());
-    problems.report("retained WAL", next.condition(isRemoved));
+    try {
+      if (next.exposed().isPresent()) {
+        host.backlogStart().write(next.exposed().get());
+      } else if (next.isKnownToRetainAll(view.slots())) {
+        host.backlogStart().clear();
+      }
+    } finally { // a full disk must not hide the condition
+      var exposed = next.exposedAndReplayed(view.slots());
+      problems.report("retained WAL", next.condition(exposed.isPresent() && !has(exposed.get())));
+    }
   }
 
   /** A former primary has its backlog outside {@code pg_wal}. */

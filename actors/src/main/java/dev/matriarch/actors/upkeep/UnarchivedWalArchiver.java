@@ -15,6 +15,7 @@ import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.ArchiveRepair;
 import dev.matriarch.protocol.status.ProgressText;
 import dev.matriarch.protocol.status.SegmentRange;
@@ -43,12 +44,14 @@ final class UnarchivedWalArchiver {
    *
    * @param timeline the leader's; empty while this member must archive nothing
    * @param foreign the timelines that another server has put into the archive
+   * @param own the backlog of this member, if it is the primary
    */
   record View(
       Optional<ClusterRecord> known,
       Optional<Integer> timeline,
       Set<Integer> foreign,
-      Peers peers) {}
+      Peers peers,
+      Optional<ArchiveBacklog> own) {}
 
   private final PostgresHost host;
   private final Problems problems;
@@ -68,13 +71,14 @@ final class UnarchivedWalArchiver {
 
   /** Blocks for a few seconds, or as long as a command may take. */
   void run(View view) throws IOException {
+    offers.observe(view.own());
     var store = host.unarchivedWal();
     var gaps = host.archiveGap().gaps();
     var directories = new LinkedHashMap<Directory, List<KeptFile>>();
     for (var directory : store.directories()) {
       directories.put(directory, giveUpExcess(directory, view.peers().withGaps(gaps)));
     }
-    var isNeeded = !directories.isEmpty() || !gaps.isEmpty() || !view.peers().gaps().isEmpty();
+    var isNeeded = !directories.isEmpty() || !gaps.isEmpty() || !view.peers().doubtful().isEmpty();
     var origin = isNeeded ? WalOrigin.of(host.dataDir()) : Optional.<WalOrigin>empty();
     var cluster = origin.flatMap(it -> lineage(view, it));
     // Before a command runs, because it may hang.
@@ -191,9 +195,11 @@ final class UnarchivedWalArchiver {
     report =
         new ArchiveRepair(
             host.archiveGap().gaps(),
+            host.archiveGap().lacking(),
+            range(pending.stream()),
             offers.failure().isPresent() ? Optional.empty() : range(pending.stream()),
             own.stream()
-                .filter(it -> view.peers().gaps().stream().anyMatch(it::overlaps))
+                .filter(it -> view.peers().doubtful().stream().anyMatch(it::overlaps))
                 .toList());
   }
 

@@ -128,7 +128,8 @@ public final class UnarchivedWalWatch {
                       node.record(),
                       timeline,
                       foreign.numbers(),
-                      Peers.of(node.self(), backlog, members))));
+                      Peers.of(node.self(), backlog, members),
+                      backlog.filter(_ -> node.holdsLease()))));
     }
     return Optional.of(archiver.report()).filter(it -> !it.equals(ArchiveRepair.NONE));
   }

@@ -21,6 +21,7 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,10 +54,13 @@ final class WalOffers {
   private final Map<String, Integer> failures = new HashMap<>();
   private Optional<String> failure = Optional.empty();
 
-  /** The start of the leader's backlog at that time. */
-  private Optional<String> firstRefusedAt = Optional.empty();
+  /** The files that have been refused since this member last archived one. */
+  private final Set<String> refused = new HashSet<>();
 
-  private boolean hasSucceeded;
+  /** The files whose last refusal came before that. */
+  private final Set<String> overtaken = new HashSet<>();
+
+  private Optional<String> ownBacklogStart = Optional.empty();
   private Duration dueAt = Duration.ZERO;
 
   /**
@@ -76,8 +80,23 @@ final class WalOffers {
   void reset() {
     failures.clear();
     failure = Optional.empty();
-    firstRefusedAt = Optional.empty();
-    hasSucceeded = false;
+    refused.clear();
+    overtaken.clear();
+  }
+
+  /** A primary's own archiver runs the same command on the same host. */
+  void observe(Optional<ArchiveBacklog> own) {
+    var start = own.map(ArchiveBacklog::firstSegment);
+    if (start.isPresent()
+        && ownBacklogStart.filter(it -> it.compareTo(start.get()) < 0).isPresent()) {
+      succeeded();
+    }
+    ownBacklogStart = start;
+  }
+
+  private void succeeded() {
+    overtaken.addAll(refused);
+    refused.clear();
   }
 
   /** Begins with the files that a member has reported as missing. */
@@ -156,13 +175,13 @@ final class WalOffers {
     return switch (command.get().run(directory.path(), name)) {
       case PgCommand.Result.Exited(var code, _, _) when code == 0 -> {
         LOG.info("archived {}, which this member had set aside", name);
-        hasSucceeded = true;
+        succeeded();
         noteArchived(directory, name, cluster);
         yield true;
       }
       case PgCommand.Result.Exited(var code, _, var output) -> {
         var copy =
-            command.get().acceptsDuplicates() || code > REFUSAL_MAX
+            command.get().isPgBackRestError(code) || code > REFUSAL_MAX
                 ? (code == OTHER_CHECKSUM ? Copy.DIFFERENT : Copy.ABSENT)
                 : compare(directory, name, peers, cluster);
         yield removesDuplicate(directory, name, copy, peers, cluster)
@@ -189,11 +208,8 @@ final class WalOffers {
   private boolean removesDuplicate(
       Directory directory, String name, Copy copy, Peers peers, Lineage cluster)
       throws IOException {
-    var backlog = peers.backlog().map(ArchiveBacklog::firstSegment);
-    firstRefusedAt = firstRefusedAt.or(() -> backlog);
-    var leaderHasArchived =
-        backlog.isPresent() && backlog.get().compareTo(firstRefusedAt.orElseThrow()) > 0;
-    if (!UnarchivedWalRules.isDuplicate(name, copy, peers, hasSucceeded || leaderHasArchived)) {
+    if (!UnarchivedWalRules.isDuplicate(name, copy, peers, overtaken.remove(name))) {
+      refused.add(name);
       return false;
     }
     LOG.info("not archiving {}, because another member has archived it", name);

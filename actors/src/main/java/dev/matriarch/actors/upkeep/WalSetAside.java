@@ -48,7 +48,8 @@ record WalSetAside(PostgresHost host, Optional<ClusterRecord> known) {
     }
     var files = files(control);
     var size = control.walSegmentBytes();
-    var archived = UnarchivedWalRules.archivedAsPrimary(files, lastLed, size);
+    var archived =
+        UnarchivedWalRules.archivedAsPrimary(files, lastLed, host.archiveGap().gaps(), size);
     var names = UnarchivedWalRules.toSetAside(files, lastLed);
     // Crash recovery leaves a status in any case. The lookup is slow, so it comes last.
     if ((names.isEmpty() && archived.isEmpty())
@@ -59,12 +60,12 @@ record WalSetAside(PostgresHost host, Optional<ClusterRecord> known) {
     if (!names.isEmpty() && (mayCopy || store.canLink())) {
       report(names, store.keep(names));
     }
-    if (archived.isPresent()) {
-      try {
-        host.archivedRanges(origin).add(archived.get(), size);
-      } catch (IOException e) {
-        LOG.warn("could not record which WAL this member has archived: {}", e.toString());
+    try {
+      for (var range : archived) {
+        host.archivedRanges(origin).add(range, size);
       }
+    } catch (IOException e) {
+      LOG.warn("could not record which WAL this member has archived: {}", e.toString());
     }
   }
 

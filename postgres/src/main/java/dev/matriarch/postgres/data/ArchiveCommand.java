@@ -28,6 +28,9 @@ public record ArchiveCommand(String text, Path dataDir, OsUser user, Duration ti
 
   private static final Duration ORPHAN_GRACE = Duration.ofSeconds(10);
 
+  /** Other parts of a command, such as {@code test} and {@code cp}, exit with a lower status. */
+  private static final int PGBACKREST_ERROR_MIN = 25;
+
   /** Archives a file of {@code pg_wal}. */
   PgCommand.Result run(String name) throws IOException {
     return run(text, "pg_wal", name, Map.of());
@@ -63,9 +66,10 @@ public record ArchiveCommand(String text, Path dataDir, OsUser user, Duration ti
     }
   }
 
-  /** pgBackRest accepts a file that the archive already has. */
-  public boolean acceptsDuplicates() {
-    return PgBackRestCall.restoreCommand(text, Optional.empty()).isPresent();
+  /** Whether this exit status is from pgBackRest, which accepts an identical duplicate. */
+  public boolean isPgBackRestError(int status) {
+    return status >= PGBACKREST_ERROR_MIN
+        && PgBackRestCall.restoreCommand(text, Optional.empty()).isPresent();
   }
 
   private PgCommand.Result run(

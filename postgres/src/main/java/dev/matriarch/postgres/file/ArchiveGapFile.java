@@ -79,6 +79,11 @@ public record ArchiveGapFile(Path controlDir) {
     return lines().stream().map(ArchiveGapFile::range).toList();
   }
 
+  /** The gaps of {@link #recordMissing} that have an end. Another member may have that WAL. */
+  public List<SegmentRange> lacking() throws IOException {
+    return lines().stream().filter(it -> it.endsWith(LACKS)).map(ArchiveGapFile::range).toList();
+  }
+
   /** Forgets the gaps whose segments have been archived since. */
   public void clearFilled(Predicate<SegmentRange> isFilled) throws IOException {
     synchronized (LOCK) {

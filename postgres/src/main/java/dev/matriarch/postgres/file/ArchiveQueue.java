@@ -64,6 +64,16 @@ public record ArchiveQueue(Path dataDir) {
         names(wal(), WalName::isHistory, "").stream().filter(it -> !done.contains(it)).toList());
   }
 
+  /** The segments of earlier timelines that this primary has not archived, oldest first. */
+  public List<String> inherited(int timeline, long segmentBytes) throws IOException {
+    var done = archived();
+    var inheritance = inheritance(Optional.empty(), timeline, segmentBytes);
+    return names(wal(), WalName::isSegment, "").stream()
+        .filter(it -> WalName.timeline(it) < timeline && !done.contains(it))
+        .filter(it -> inheritance.of(it) == Inheritance.Verdict.DUE)
+        .toList();
+  }
+
   /**
    * Before a promotion: takes the status from what the previous primary may not have archived. The
    * segments are not queued yet, because their unused ends have to be cleared first, and clients
@@ -71,10 +81,9 @@ public record ArchiveQueue(Path dataDir) {
    *
    * @param backlog of the previous primary; empty if it is not known
    * @param timeline that this standby is on
-   * @return the first segment of the backlog, if this server has already removed it
    */
-  public Optional<String> takeOver(
-      Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes) throws IOException {
+  public void takeOver(Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes)
+      throws IOException {
     var inheritance = inheritance(backlog, timeline, segmentBytes);
     var segments = names(wal(), WalName::isSegment, "");
     var changed = false;
@@ -102,9 +111,12 @@ public record ArchiveQueue(Path dataDir) {
         var _ = create(name, DONE);
       }
     }
-    return backlog
-        .map(ArchiveBacklog::firstSegment)
-        .filter(first -> segments.stream().allMatch(it -> number(it).compareTo(number(first)) > 0));
+  }
+
+  /** Whether {@code pg_wal} has only later segments, on whichever timeline. */
+  public boolean beginsAfter(String segment) throws IOException {
+    return names(wal(), WalName::isSegment, "").stream()
+        .allMatch(it -> number(it).compareTo(number(segment)) > 0);
   }
 
   /**

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The segments that this member has archived as a former primary. The member that has recorded them
- * as a gap may be down until much later.
+ * The segments that this member has archived as a former primary, or in place of one. The member
+ * that has recorded them as a gap, or has set them aside, may be down until much later.
  */
 public record ArchivedRanges(Path controlDir, WalOrigin origin) {
   private static final Object LOCK = new Object();

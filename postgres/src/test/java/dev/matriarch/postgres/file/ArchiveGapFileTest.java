@@ -24,6 +24,7 @@ class ArchiveGapFileTest {
     file.record("archive_command refused " + LAST);
     file.record("could not queue the WAL");
     assertThat(file.gaps()).containsExactly(missing, SegmentRange.of(LAST), SegmentRange.ALL);
+    assertThat(file.lacking()).containsExactly(missing);
 
     file.clearFilled(missing::equals);
 
@@ -42,5 +43,6 @@ class ArchiveGapFileTest {
             .formatted(FIRST));
 
     assertThat(new ArchiveGapFile(control).gaps()).containsExactly(SegmentRange.from(FIRST));
+    assertThat(new ArchiveGapFile(control).lacking()).isEmpty();
   }
 }

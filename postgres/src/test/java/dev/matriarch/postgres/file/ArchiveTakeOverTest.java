@@ -45,9 +45,10 @@ class ArchiveTakeOverTest {
       throws IOException {
     receive(".done", 1, 2, 3, 4);
 
-    var missing = queue.takeOver(Optional.ofNullable(first).map(this::backlog), 2, BYTES);
+    queue.takeOver(Optional.ofNullable(first).map(this::backlog), 2, BYTES);
 
-    assertThat(missing).isEmpty();
+    assertThat(queue.beginsAfter(segment(1))).isFalse();
+    assertThat(queue.beginsAfter(segment(0))).isTrue();
     assertThat(queue.unqueued(PROMOTED, BYTES)).hasSize(queued);
   }
 
@@ -58,7 +59,7 @@ class ArchiveTakeOverTest {
     receive(suffix, 1, 2, 3);
     receive("", 4, 5);
 
-    var _ = queue.takeOver(Optional.of(backlog(segment(2))), 2, BYTES);
+    queue.takeOver(Optional.of(backlog(segment(2))), 2, BYTES);
 
     assertThat(queue.unqueued(PROMOTED, BYTES)).containsExactly(segment(2), segment(3));
     assertThat(queue.backlog(PROMOTED, BYTES).firstSegment()).isEqualTo(segment(2));
@@ -70,9 +71,9 @@ class ArchiveTakeOverTest {
   void whatAnEarlierPromotionInheritedCountsOnlyIfItIsStillInTheBacklog(int first)
       throws IOException {
     receive(".done", 1, 2, 3, 4);
-    var _ = queue.takeOver(Optional.empty(), 2, BYTES);
+    queue.takeOver(Optional.empty(), 2, BYTES);
 
-    var _ = queue.takeOver(Optional.of(backlog(segment(first))), 2, BYTES);
+    queue.takeOver(Optional.of(backlog(segment(first))), 2, BYTES);
 
     assertThat(queue.backlog(PROMOTED, BYTES).firstSegment()).isEqualTo(segment(first));
   }
@@ -108,7 +109,7 @@ class ArchiveTakeOverTest {
       }
     }
 
-    var _ = queue.takeOver(Optional.empty(), 2, BYTES);
+    queue.takeOver(Optional.empty(), 2, BYTES);
 
     assertThat(queue.unqueued(new Position(2, Lsn.parse("1/3000000")), BYTES)).isEqualTo(complete);
     assertThat(abandoned).allMatch(it -> Files.exists(status.resolve(it + ".done")));

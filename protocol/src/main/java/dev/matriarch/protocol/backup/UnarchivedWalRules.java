@@ -11,6 +11,7 @@ import dev.matriarch.protocol.status.SegmentRange;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -43,18 +44,21 @@ public final class UnarchivedWalRules {
    *
    * @param backlog of the leader; empty if it reports none, and so takes nothing over
    * @param claimed what members that go first are going to archive
-   * @param archived what former primaries have archived of the gaps
+   * @param kept what members have set aside
+   * @param archived what members have archived of the gaps, and of what is set aside
    */
   public record Peers(
       Optional<ArchiveBacklog> backlog,
       List<SegmentRange> gaps,
       List<SegmentRange> claimed,
+      List<SegmentRange> kept,
       List<SegmentRange> archived) {
 
     public static Peers of(
         NodeId self, Optional<ArchiveBacklog> backlog, Collection<MemberStatus> members) {
       var gaps = new ArrayList<SegmentRange>();
       var claimed = new ArrayList<SegmentRange>();
+      var kept = new ArrayList<SegmentRange>();
       var archived = new ArrayList<SegmentRange>();
       for (var member : members) {
         var repair = member.archiveRepair().orElse(ArchiveRepair.NONE);
@@ -65,14 +69,25 @@ public final class UnarchivedWalRules {
         if (member.node().compareTo(self) < 0) {
           repair.pending().ifPresent(claimed::add);
         }
+        repair.kept().ifPresent(kept::add);
         archived.addAll(repair.archived());
       }
-      return new Peers(backlog, List.copyOf(gaps), List.copyOf(claimed), List.copyOf(archived));
+      return new Peers(
+          backlog,
+          List.copyOf(gaps),
+          List.copyOf(claimed),
+          List.copyOf(kept),
+          List.copyOf(archived));
     }
 
     public Peers withGaps(List<SegmentRange> more) {
       return new Peers(
-          backlog, Stream.concat(gaps.stream(), more.stream()).toList(), claimed, archived);
+          backlog, Stream.concat(gaps.stream(), more.stream()).toList(), claimed, kept, archived);
+    }
+
+    /** The segments about which a member needs to know whether another has archived them. */
+    public List<SegmentRange> doubtful() {
+      return Stream.concat(gaps.stream(), kept.stream()).toList();
     }
 
     private static boolean reportsGap(MemberStatus member) {
@@ -175,23 +190,61 @@ public final class UnarchivedWalRules {
   /**
    * The segments that a primary has archived itself: all of its timeline before the first that it
    * sets aside. Its successor may report some of them as missing, by an older status.
+   *
+   * @param gaps those that it has recorded; its archiver has skipped such segments
    */
-  public static Optional<SegmentRange> archivedAsPrimary(
-      WalFiles files, int lastLed, long segmentBytes) {
+  public static List<SegmentRange> archivedAsPrimary(
+      WalFiles files, int lastLed, List<SegmentRange> gaps, long segmentBytes) {
     var end =
         Stream.concat(toSetAside(files, lastLed).stream(), files.primaryAt().stream())
             .filter(it -> WalName.isSegment(it) && WalName.timeline(it) == lastLed)
             .findFirst();
     if (files.primaryAt().isEmpty() || end.isEmpty()) {
-      return Optional.empty();
+      return List.of();
     }
-    var start = WalName.start(end.get(), segmentBytes);
-    return start == 0
-        ? Optional.empty()
-        : Optional.of(
-            new SegmentRange(
-                WalName.segment(lastLed, 0, segmentBytes),
-                WalName.segment(lastLed, start - 1, segmentBytes)));
+    var ranges = new ArrayList<SegmentRange>();
+    var from = WalName.segment(lastLed, 0, segmentBytes);
+    var limits =
+        Stream.concat(gaps.stream(), Stream.of(SegmentRange.from(end.get())))
+            .sorted(Comparator.comparing(SegmentRange::first))
+            .toList();
+    for (var limit : limits) {
+      if (limit.first().compareTo(from) > 0) {
+        ranges.add(new SegmentRange(from, moved(limit.first(), -segmentBytes, segmentBytes)));
+      }
+      if (limit.last().compareTo(end.get()) >= 0) {
+        break;
+      }
+      if (limit.last().compareTo(from) >= 0) {
+        from = moved(limit.last(), segmentBytes, segmentBytes);
+      }
+    }
+    return List.copyOf(ranges);
+  }
+
+  /**
+   * What is archived of the segments that a primary's archiver has passed.
+   *
+   * @param segments oldest first
+   * @param gaps see {@link #archivedAsPrimary}
+   */
+  public static List<SegmentRange> passed(
+      List<String> segments, List<SegmentRange> gaps, long segmentBytes) {
+    var ranges = new ArrayList<SegmentRange>();
+    for (var it : segments) {
+      if (!SegmentRange.anyContains(gaps, it)) {
+        var continues =
+            !ranges.isEmpty()
+                && moved(ranges.getLast().last(), segmentBytes, segmentBytes).equals(it);
+        ranges.add(new SegmentRange(continues ? ranges.removeLast().first() : it, it));
+      }
+    }
+    return List.copyOf(ranges);
+  }
+
+  private static String moved(String segment, long bytes, long segmentBytes) {
+    return WalName.segment(
+        WalName.timeline(segment), WalName.start(segment, segmentBytes) + bytes, segmentBytes);
   }
 
   /**
@@ -226,17 +279,20 @@ public final class UnarchivedWalRules {
    * overwrites fails on one as it does on a broken archive.
    *
    * @param copy what the archive has under its name, if it can be read
-   * @param archiveWorks whether the leader or this member has archived a file since the first
-   *     refusal
+   * @param isOvertaken whether this member has archived another file between two refusals of this
+   *     one. The leader's progress says nothing about this host's access to the archive
    */
   public static boolean isDuplicate(
-      String name, RefusalRules.Copy copy, Peers peers, boolean archiveWorks) {
+      String name, RefusalRules.Copy copy, Peers peers, boolean isOvertaken) {
     return switch (copy) {
       case IDENTICAL -> true;
       case ABSENT -> false;
       // The file may be needed to replace an incomplete copy, until the gap is settled.
       case DIFFERENT -> peers.isProbablyArchived(name);
-      case UNKNOWN -> archiveWorks && peers.isProbablyArchived(name);
+      // Every leader has all history files, but it may have lacked a segment unawares.
+      case UNKNOWN ->
+          SegmentRange.anyContains(peers.archived(), name)
+              || (peers.isProbablyArchived(name) && (isOvertaken || !WalName.isSegment(name)));
     };
   }
 

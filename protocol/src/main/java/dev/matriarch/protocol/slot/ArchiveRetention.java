@@ -72,9 +72,7 @@ public record ArchiveRetention(
   /** The decision after an observation of the local server. */
   public ArchiveRetention next(View input, Duration now) {
     var view = input.slots();
-    if (view.place() == SlotView.Place.PROMOTED_NOW
-        || view.end().isEmpty()
-        || view.space().isEmpty()) {
+    if (!isDecidable(view)) {
       return new ArchiveRetention(List.of(), exposed, cause, Optional.empty());
     }
     var slot = view.find(SLOT);
@@ -141,10 +139,30 @@ public record ArchiveRetention(
     return view.leader().flatMap(MemberStatus::archiveBacklog).map(ArchiveBacklog::firstSegment);
   }
 
+  /** The {@link #exposed} segment, unless this standby has not got that far yet. */
+  public Optional<String> exposedAndReplayed(SlotView view) {
+    if (view.end().isEmpty() || view.space().isEmpty()) {
+      return exposed;
+    }
+    var size = view.space().get().segmentBytes();
+    return exposed.filter(it -> WalName.start(it, size) < view.end().get().bytes());
+  }
+
+  /** Whether nothing is exposed, and that is not merely because the view says too little. */
+  public boolean isKnownToRetainAll(SlotView view) {
+    return exposed.isEmpty() && isDecidable(view) && firstUnarchived(view).isPresent();
+  }
+
+  private static boolean isDecidable(SlotView view) {
+    return view.place() != SlotView.Place.PROMOTED_NOW
+        && view.end().isPresent()
+        && view.space().isPresent();
+  }
+
   /**
    * What to show to the operator.
    *
-   * @param isRemoved whether {@code pg_wal} lacks the {@link #exposed} segment. A new slot usually
+   * @param isRemoved whether {@code pg_wal} lacks {@link #exposedAndReplayed}. A new slot usually
    *     begins after it, but the archive passes the slot before PostgreSQL removes anything
    */
   public Optional<Condition> condition(boolean isRemoved) {

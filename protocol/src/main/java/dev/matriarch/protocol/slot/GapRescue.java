@@ -32,7 +32,7 @@ public record GapRescue(int timeline, Duration reportedAt, String last) {
     int current = view.leader().flatMap(MemberStatus::timeline).orElse(timeline);
     return current == timeline
         ? this
-        : new GapRescue(current, timeline == 0 ? now : now.plus(REPORTED_WITHIN), "");
+        : new GapRescue(current, current == 1 ? now : now.plus(REPORTED_WITHIN), "");
   }
 
   public GapRescue withSetAside(String segment) {
@@ -66,7 +66,7 @@ public record GapRescue(int timeline, Duration reportedAt, String last) {
 
   private static List<SegmentRange> gaps(SlotView view) {
     var repair = view.leader().flatMap(MemberStatus::archiveRepair).orElse(ArchiveRepair.NONE);
-    return repair.gaps().stream().filter(SegmentRange::hasEnd).toList();
+    return repair.lacking();
   }
 
   /** Older segments are a former primary's own, or may be removed at any time. */

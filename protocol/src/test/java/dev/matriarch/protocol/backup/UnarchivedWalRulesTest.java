@@ -54,7 +54,7 @@ class UnarchivedWalRulesTest {
   private static MemberStatus member(
       NodeId node, List<SegmentRange> gaps, Optional<SegmentRange> pending) {
     return MemberStatus.builder(node)
-        .archiveRepair(Optional.of(new ArchiveRepair(gaps, pending, List.of())))
+        .archiveRepair(Optional.of(new ArchiveRepair(gaps, List.of(), pending, pending, List.of())))
         .build();
   }
 
@@ -74,12 +74,12 @@ class UnarchivedWalRulesTest {
 
     assertThat(UnarchivedWalRules.toSetAside(primary, 2))
         .containsExactly(segment(1, 4), "00000002.history", segment(2, 6), segment(2, 7));
-    assertThat(UnarchivedWalRules.archivedAsPrimary(primary, 2, SIZE))
-        .contains(new SegmentRange(segment(2, 0), segment(2, 5)));
+    assertThat(UnarchivedWalRules.archivedAsPrimary(primary, 2, List.of(), SIZE))
+        .containsExactly(new SegmentRange(segment(2, 0), segment(2, 5)));
 
     var rewound = new WalFiles(names, queued, done, Optional.empty());
     assertThat(UnarchivedWalRules.toSetAside(rewound, 1)).as("the source's queue").isEmpty();
-    assertThat(UnarchivedWalRules.archivedAsPrimary(rewound, 2, SIZE)).isEmpty();
+    assertThat(UnarchivedWalRules.archivedAsPrimary(rewound, 2, List.of(), SIZE)).isEmpty();
   }
 
   @Test
@@ -193,5 +193,49 @@ class UnarchivedWalRulesTest {
             UnarchivedWalRules.isFilled(
                 SegmentRange.from(segment(1, 3)), CLUSTER, List.of(first, second)))
         .isFalse();
+  }
+
+  @Test
+  void aPrimaryDoesNotClaimToHaveArchivedItsOwnGaps() {
+    var files = new WalFiles(new TreeSet<>(), Set.of(), Set.of(), Optional.of(segment(2, 9)));
+    var skipped = SegmentRange.of(segment(2, 6));
+    var gaps =
+        List.of(
+            SegmentRange.of(segment(2, 8)),
+            skipped,
+            new SegmentRange(segment(1, 1), segment(1, 3)));
+
+    var archived = UnarchivedWalRules.archivedAsPrimary(files, 2, gaps, SIZE);
+
+    assertThat(archived)
+        .containsExactly(
+            new SegmentRange(segment(2, 0), segment(2, 5)), SegmentRange.of(segment(2, 7)));
+    assertThat(UnarchivedWalRules.isFilled(skipped, CLUSTER, archived)).isFalse();
+    assertThat(UnarchivedWalRules.archivedAsPrimary(files, 2, List.of(SegmentRange.ALL), SIZE))
+        .isEmpty();
+  }
+
+  @Test
+  void aSuccessorClaimsOnlyTheSegmentsThatItHadAndDidNotSkip() {
+    var had = List.of(segment(1, 1), segment(1, 3), segment(1, 4), segment(2, 5), segment(2, 6));
+
+    assertThat(UnarchivedWalRules.passed(had, List.of(SegmentRange.of(segment(2, 6))), SIZE))
+        .containsExactly(
+            SegmentRange.of(segment(1, 1)),
+            new SegmentRange(segment(1, 3), segment(1, 4)),
+            SegmentRange.of(segment(2, 5)));
+  }
+
+  @Test
+  void withoutASuccessOfItsOwnAMemberNeedsAnotherMembersWordForASegment() {
+    var archived = List.of(SegmentRange.of(segment(1, 4)));
+    var repair =
+        new ArchiveRepair(List.of(), List.of(), Optional.empty(), Optional.empty(), archived);
+    var peers = peers(PAST, MemberStatus.builder(C).archiveRepair(Optional.of(repair)).build());
+
+    assertThat(UnarchivedWalRules.isDuplicate(segment(1, 4), Copy.UNKNOWN, peers, false)).isTrue();
+    assertThat(UnarchivedWalRules.isDuplicate(segment(1, 3), Copy.UNKNOWN, peers, false)).isFalse();
+    assertThat(UnarchivedWalRules.isDuplicate("00000002.history", Copy.UNKNOWN, peers, false))
+        .isTrue();
   }
 }

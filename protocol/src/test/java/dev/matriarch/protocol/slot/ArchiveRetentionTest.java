@@ -178,6 +178,26 @@ class ArchiveRetentionTest {
     assertThat(steps()).containsExactly(advance(12));
   }
 
+  @Test
+  void aSegmentThatHasNotArrivedYetIsNotMissing() {
+    slotsMax = 1;
+    isArchivedBefore(50);
+    assertThat(steps()).containsExactly(DROP);
+    assertThat(retention.exposedAndReplayed(scene.view())).isEmpty();
+    isArchivedBefore(49);
+    assertThat(steps()).containsExactly(DROP);
+    assertThat(retention.exposedAndReplayed(scene.view())).isPresent();
+  }
+
+  @Test
+  void onlyALeadersBacklogShowsThatAllIsRetained() {
+    assertThat(steps()).isEmpty();
+    assertThat(retention.isKnownToRetainAll(scene.view())).isTrue();
+    scene.leader = Optional.empty();
+    assertThat(steps()).isEmpty();
+    assertThat(retention.isKnownToRetainAll(scene.view())).isFalse();
+  }
+
   private List<Step> steps() {
     retention =
         retention.next(

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -44,8 +45,8 @@ class GapRescueTest {
   }
 
   @Test
-  void nothingIsSetAsideForAnUnknownRangeOrOnAFullDisk() {
-    isLedBy(2, SegmentRange.from(segment(3)));
+  void nothingIsSetAsideThatTheLeaderHasOrOnAFullDisk() {
+    isLedBy(2);
     assertThat(GapRescue.NONE.due(scene.view(), FILES)).isEmpty();
     isLedBy(2, new SegmentRange(segment(3), segment(15)));
     scene.space = Optional.of(new WalSpace(15 << 20, 1 << 20));
@@ -62,12 +63,24 @@ class GapRescueTest {
     assertThat(second.holdsSlot(List.of(), Duration.ofSeconds(115))).isFalse();
   }
 
-  private void isLedBy(int timeline, SegmentRange... gaps) {
+  @Test
+  void theSlotWaitsAlsoForTheFirstLeaderAfterARestart() {
+    isLedBy(2);
+    assertThat(
+            GapRescue.NONE.after(scene.view(), Duration.ZERO).holdsSlot(List.of(), Duration.ZERO))
+        .isTrue();
+  }
+
+  /** The leader has also recorded a gap for segment 12, which it has. */
+  private void isLedBy(int timeline, SegmentRange... lacking) {
+    var gaps = Stream.concat(Stream.of(lacking), Stream.of(SegmentRange.of(segment(12)))).toList();
     scene.ledBy(
         MemberStatus.builder(SlotScene.B)
             .timeline(Optional.of(timeline))
             .archiveRepair(
-                Optional.of(new ArchiveRepair(List.of(gaps), Optional.empty(), List.of())))
+                Optional.of(
+                    new ArchiveRepair(
+                        gaps, List.of(lacking), Optional.empty(), Optional.empty(), List.of())))
             .build());
   }
 

@@ -4,7 +4,6 @@ import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
-import dev.matriarch.protocol.slot.ArchiveRetention;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -77,7 +76,7 @@ public final class Leftovers {
     var found = new ArrayList<String>();
     for (var slot : node.query("SELECT slot_name || ' ' || active FROM pg_replication_slots")) {
       var words = List.of(slot.split(" ", -1));
-      if (!leads && words.getFirst().equals(ArchiveRetention.SLOT)) {
+      if (!leads && words.getFirst().equals("matriarch_unarchived_wal")) {
         continue;
       }
       if (!others.contains(words.getFirst())) {

@@ -125,7 +125,7 @@ class BaseBackupTest {
     var outcome =
         CompletableFuture.supplyAsync(
             () -> backup(node, Map.of("max-rate", "64k")).from(source(Optional.empty()), watch));
-    PgFixture.eventually(() -> watch.progress().state().contains(" MB ("));
+    PgFixture.eventually(() -> watch.progress().state().contains("% of "));
     assertThat(SourceWatch.answers(primary.endpoint(), PATIENCE)).isTrue();
     primary.signalAll(PosixCalls.SIGSTOP);
     try {

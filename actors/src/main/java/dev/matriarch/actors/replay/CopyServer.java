@@ -7,6 +7,7 @@ import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.postgres.file.PidFile;
 import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.os.Priority;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.PgStart;
@@ -37,14 +38,6 @@ import java.util.regex.Pattern;
  * @param isDisposable the copy is only read and deleted, so it gives way to the member's own server
  */
 public record CopyServer(PostgresHost host, Path directory, int major, boolean isDisposable) {
-  /** Runs a program with a low CPU priority, and as the first victim if memory runs out. */
-  public static final List<String> EXPENDABLE =
-      List.of(
-          "sh",
-          "-c",
-          "echo 1000 >/proc/self/oom_score_adj; unset PG_OOM_ADJUST_FILE; exec nice \"$@\"",
-          "sh");
-
   static final String HBA = "matriarch.restore.hba";
   static final String SPOOL = "matriarch.restore.spool";
 
@@ -118,7 +111,7 @@ public record CopyServer(PostgresHost host, Path directory, int major, boolean i
     write(SETTINGS.getFirst(), ParameterText.of(settings));
     write(HBA, "local all all trust\n");
     var tools = tools();
-    var argv = new ArrayList<String>(isDisposable ? EXPENDABLE : List.of());
+    var argv = new ArrayList<String>(isDisposable ? Priority.EXPENDABLE : List.of());
     argv.addAll(
         List.of(
             tools.binaries().program("pg_ctl"),

@@ -3,13 +3,13 @@ package dev.matriarch.actors.restore;
 import dev.matriarch.actors.backup.Meter;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
-import dev.matriarch.actors.replay.CopyServer;
 import dev.matriarch.actors.replay.CopySettings;
 import dev.matriarch.actors.replay.ReplayLog;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.HostMemory;
 import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.os.Priority;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.backup.ExpectedWal;
@@ -138,7 +138,7 @@ record TestCopy(PostgresHost host, RestorePlan plan) {
 
   private static void checkPages(
       PostgresInstallation.Tools tools, Path directory, Consumer<String> progress) {
-    var argv = new ArrayList<>(CopyServer.EXPENDABLE);
+    var argv = new ArrayList<>(Priority.EXPENDABLE);
     argv.addAll(
         List.of(
             tools.binaries().program("pg_checksums"),

@@ -4,6 +4,7 @@ import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.PidFile;
 import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.os.Priority;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
@@ -28,9 +29,8 @@ import java.util.Set;
  */
 public record CopyDump(
     PgConnection login, Tools tools, Path copy, DumpFiles files, Duration timeout) {
-  /** Keeps the file private, and leaves CPU and memory to the member's server. */
-  private static final String LAUNCH =
-      "umask 077; echo 1000 >/proc/self/oom_score_adj; exec nice \"$@\"";
+  /** Keeps the file private. */
+  private static final List<String> PRIVATE = List.of("sh", "-c", "umask 077; exec \"$@\"", "sh");
 
   /** Overrides the settings of the database that could make a login fail. */
   private static final String OPTIONS =
@@ -116,6 +116,9 @@ public record CopyDump(
         live.map(LiveCatalog::obstacle).orElse(Optional.of("the live one could not be read"));
     if (tables.isEmpty()) {
       dropScheduler(connection).ifPresent(notes::add);
+      notes.add(
+          "Loading a whole database can run its functions as the superuser. If you do not trust"
+              + " their owners, dump tables with --table.");
     } else {
       var definitions = live.map(LiveCatalog::definitions).orElse(Set.of());
       moved = Optional.of(new TableMove(connection, files.name()).run(tables, definitions));
@@ -188,7 +191,8 @@ public record CopyDump(
             server.port().orElseThrow(),
             login.credentials().username(),
             Map.of("options", OPTIONS));
-    var argv = new ArrayList<>(List.of("sh", "-c", LAUNCH, "sh"));
+    var argv = new ArrayList<>(PRIVATE);
+    argv.addAll(Priority.EXPENDABLE);
     argv.addAll(
         List.of(
             tools.binaries().program("pg_dump"),

@@ -23,6 +23,25 @@ record TableIsolation(Connection connection, String tables) {
 
   private static final String CHOSEN = "WITH chosen(oid) AS (SELECT unnest(?::oid[]))\n";
 
+  /**
+   * The checks that call a function which is not immutable, and so can run a query, as query_to_xml
+   * does. PostgreSQL allows none in the other expressions that a load evaluates.
+   */
+  private static final String MUTABLE =
+      """
+      , mutable AS (
+        SELECT c.oid FROM pg_constraint c, regexp_matches(conbin::text, ':(?:op)?funcid ([0-9]+)', 'g') call
+        JOIN pg_proc p ON p.oid = call[1]::oid WHERE provolatile <> 'i')
+      """;
+
+  /** pg_restore adds such a check after the rows. No command marks one as not valid. */
+  private static final String INVALIDATION =
+      """
+      UPDATE pg_constraint SET convalidated = false
+      WHERE conrelid IN (TABLE chosen) AND oid IN (TABLE mutable) AND convalidated
+      RETURNING CASE coninhcount WHEN 0 THEN pg_describe_object(tableoid, oid, 0) ELSE '' END
+      """;
+
   /** A partition has the keys of its ancestors, and cannot be detached while one refers to it. */
   private static final String FOREIGN_KEYS =
       """
@@ -86,7 +105,11 @@ record TableIsolation(Connection connection, String tables) {
       AND ((d.tableoid, oid, 0) IN (TABLE dependent) OR ('pg_class'::regclass::oid, adrelid, adnum::int) IN (TABLE dependent))
       UNION ALL
       SELECT format('ALTER DOMAIN %s DROP CONSTRAINT %I', contypid::regtype, conname), ''
-      FROM pg_constraint WHERE contypid >= 16384 AND (NOT convalidated OR (tableoid, oid, 0) IN (TABLE dependent))
+      FROM pg_constraint WHERE contypid >= 16384
+      AND (NOT convalidated OR oid IN (TABLE mutable) OR (tableoid, oid, 0) IN (TABLE dependent))
+      UNION ALL
+      SELECT format('ALTER DOMAIN %s DROP DEFAULT', oid::regtype), ''
+      FROM pg_type WHERE typtype = 'd' AND typdefaultbin IS NOT NULL AND (tableoid, oid, 0) IN (TABLE dependent)
       """;
 
   /** A table brings its partitions and inheritance children, whose rows its queries return. */
@@ -100,10 +123,18 @@ record TableIsolation(Connection connection, String tables) {
     for (var query : List.of(FOREIGN_KEYS, RELATIVES, BEHAVIOR)) {
       new Statements(connection).executeEach(CHOSEN + query, tables);
     }
-    var parts = Sql.rows(connection, CHOSEN + DEPENDENT_PARTS, Sql::columns, tables);
+    var parts = Sql.rows(connection, CHOSEN + MUTABLE + DEPENDENT_PARTS, Sql::columns, tables);
     for (var part : parts) {
       Sql.execute(connection, part.getFirst());
     }
     return parts.stream().map(List::getLast).filter(it -> !it.isEmpty()).toList();
+  }
+
+  /** Keeps the load from evaluating the checks that could run a query, and returns them. */
+  List<String> deferChecks() throws SQLException {
+    return new Statements(connection)
+        .texts(CHOSEN + MUTABLE + INVALIDATION, tables).stream()
+            .filter(it -> !it.isEmpty())
+            .toList();
   }
 }

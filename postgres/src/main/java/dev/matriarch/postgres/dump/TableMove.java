@@ -27,6 +27,12 @@ final class TableMove {
       WHERE e.oid = ANY (?::oid[]) ORDER BY e.oid
       """;
 
+  private static final String UNTRUSTED_OWNER =
+      """
+      SELECT proowner::regrole FROM pg_proc p JOIN pg_roles r ON r.oid = proowner
+      WHERE p.tableoid = ?::oid AND p.oid = ?::oid AND NOT rolsuper
+      """;
+
   /**
    * @param tables the new names of the requested tables, by their former ones
    * @param count includes partitions
@@ -65,6 +71,12 @@ final class TableMove {
         tables.stream().filter(it -> it.getLast().equals("u")).map(it -> it.get(1)).toList());
     note("These are left out, because they use other objects", isolation.run());
     var missing = RequiredObjects.missing(connection, isolation.tables(), live);
+    for (var object : missing) {
+      requireTrusted(object);
+    }
+    note(
+        "These are loaded as NOT VALID, because they call a function that is not immutable",
+        isolation.deferChecks());
     for (var table : tables) {
       move("table " + table.get(1), table.getFirst());
     }
@@ -89,6 +101,16 @@ final class TableMove {
           Sql.value(connection, "SELECT ?::oid::regclass", table.oid()).orElseThrow());
     }
     return new Moved(names, tables.size(), extensions(missing), notes);
+  }
+
+  /** A partition key or a range type cannot do without its function, and the load calls it. */
+  private void requireTrusted(Required object) throws SQLException, DumpRefusal {
+    var owner = Sql.value(connection, UNTRUSTED_OWNER, object.catalog(), object.oid());
+    if (owner.isPresent()) {
+      throw new DumpRefusal(
+          "loading the tables would run %s of role %s as the superuser. If a partition key uses it, name the partitions with --table. Otherwise, if you trust that role, dump the whole database."
+              .formatted(object.description(), owner.get()));
+    }
   }
 
   private List<LoadCommands.Extension> extensions(List<Required> missing) throws SQLException {

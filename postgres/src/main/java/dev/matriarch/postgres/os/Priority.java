@@ -22,6 +22,14 @@ import org.slf4j.LoggerFactory;
  * its autogroup, too.
  */
 public final class Priority {
+  /** Runs a program with a low CPU priority, and as the first victim if memory runs out. */
+  public static final List<String> EXPENDABLE =
+      List.of(
+          "sh",
+          "-c",
+          "echo 1000 >/proc/self/oom_score_adj; unset PG_OOM_ADJUST_FILE; exec nice \"$@\"",
+          "sh");
+
   private static final Logger LOG = LoggerFactory.getLogger(Priority.class);
 
   /** Set by the launcher. The AOT training runs without the launcher, and so without priority. */

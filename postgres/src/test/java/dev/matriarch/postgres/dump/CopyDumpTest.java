@@ -134,6 +134,54 @@ class CopyDumpTest {
   }
 
   @Test
+  void loadingRunsNoCodeThatACheckNamesInAString() throws Exception {
+    create(
+        """
+        CREATE TABLE audit (who text);
+        CREATE FUNCTION note() RETURNS text LANGUAGE sql AS 'INSERT INTO public.audit VALUES (user) RETURNING who';
+        CREATE DOMAIN watched AS int CHECK (query_to_xml('SELECT public.note()', true, false, '') IS NOT NULL);
+        CREATE TABLE t (n int CONSTRAINT plain CHECK (n > 0), w watched, at date CONSTRAINT past CHECK (at < now()),
+          CONSTRAINT hidden CHECK (query_to_xml('SELECT public.note()', true, false, '') IS NOT NULL)) PARTITION BY LIST (n);
+        CREATE TABLE part PARTITION OF t DEFAULT;
+        INSERT INTO t VALUES (1, 2, '2020-01-01'); TRUNCATE audit
+        """);
+
+    var dumped = dump("t");
+    load(dumped);
+
+    assertThat(query("TABLE audit")).isEmpty();
+    assertThat(query("SELECT w FROM %s.t", files.name())).containsExactly("2");
+    assertThat(
+            query(
+                "SELECT conname || ' ' || convalidated FROM pg_constraint WHERE conrelid ="
+                    + " '%s.part'::regclass",
+                files.name()))
+        .containsExactlyInAnyOrder("plain true", "past false", "hidden false");
+    assertThat(dumped.notes()).anyMatch(it -> it.matches(".*NOT VALID.*hidden.*"));
+  }
+
+  @Test
+  void onlyASuperusersFunctionIsLoadedWithTheTables() throws Exception {
+    for (var node : List.of(copy, live)) {
+      node.execute("CREATE ROLE author");
+    }
+    create(
+        """
+        CREATE FUNCTION half(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1 / 2';
+        ALTER FUNCTION half OWNER TO author; CREATE DOMAIN amount AS int DEFAULT half(8);
+        CREATE TABLE t (n int, a amount) PARTITION BY LIST (half(n));
+        CREATE TABLE part PARTITION OF t DEFAULT; INSERT INTO t VALUES (1)
+        """);
+
+    assertThatThrownBy(() -> dump("t"))
+        .isInstanceOf(DumpRefusal.class)
+        .hasMessageContainingAll("function public.half(integer) of role author", "partitions");
+
+    load(dump("part"));
+    assertThat(query("SELECT a FROM %s.part", files.name())).containsExactly("4");
+  }
+
+  @Test
   void aTableBringsItsPartitionsAndNeverJoinsALiveParent() throws Exception {
     create(
         """
@@ -198,6 +246,25 @@ class CopyDumpTest {
   }
 
   @Test
+  void rowsWithAGeneratedColumnAreCopiedBackByTheOtherColumns() throws Exception {
+    create(
+        """
+        CREATE TABLE orders (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, net int,
+          gross int GENERATED ALWAYS AS (2 * net) STORED);
+        INSERT INTO orders (net) VALUES (3)
+        """);
+    execute(live, "DELETE FROM orders");
+    load(dump("orders"));
+
+    assertThat(
+            query(
+                "INSERT INTO orders (id, net) OVERRIDING SYSTEM VALUE SELECT id, net FROM %s.orders"
+                    + " ON CONFLICT DO NOTHING RETURNING gross",
+                files.name()))
+        .containsExactly("6");
+  }
+
+  @Test
   void namesStayText() throws Exception {
     database = "-d host=x \"ü'\n/?%";
     create(
@@ -227,7 +294,7 @@ class CopyDumpTest {
     database = "missing";
     assertThatThrownBy(this::dump)
         .isInstanceOf(DumpRefusal.class)
-        .hasMessageContainingAll("database \"missing\" does not exist at the target", name);
+        .hasMessageContainingAll("database \"missing\" does not exist at the target", "postgres");
     database = name;
     assertThatThrownBy(() -> dump("orders", "ordres"))
         .hasMessageStartingWith(
@@ -299,6 +366,7 @@ class CopyDumpTest {
     execute(copy, "ALTER DATABASE %s RENAME TO postgres".formatted(files.name()));
     load(dumped);
 
+    assertThat(dumped.notes()).anyMatch(it -> it.contains("as the superuser"));
     database = files.name();
     assertThat(query("TABLE t")).containsExactly("1");
   }

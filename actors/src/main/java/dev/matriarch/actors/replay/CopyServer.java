@@ -38,6 +38,7 @@ import java.util.regex.Pattern;
  * @param isDisposable the copy is only read and deleted, so it gives way to the member's own server
  */
 public record CopyServer(PostgresHost host, Path directory, int major, boolean isDisposable) {
+  static final String FORKS = "matriarch.restore.forks";
   static final String HBA = "matriarch.restore.hba";
   static final String SPOOL = "matriarch.restore.spool";
 
@@ -65,6 +66,7 @@ public record CopyServer(PostgresHost host, Path directory, int major, boolean i
       Files.delete(directory.resolve(HBA));
     }
     Files.deleteIfExists(log());
+    Files.deleteIfExists(directory.resolve(FORKS));
     for (var name : SETTINGS) {
       rename(name + KEPT, name);
     }

@@ -119,17 +119,17 @@ public record CopySettings(CopyServer server, DynamicSettings dynamic) {
     var guard =
         DiskReserve.SHELL_TEST.replace("%", "%%")
             + " || %s; ".formatted(ReplayLog.stopWith("the disk is almost full"));
+    // A function, because PostgreSQL limits the length of the command.
     var get =
-        "pgbackrest --stanza=%s --pg1-path=\"$PWD\" --log-level-console=warn archive-get %%f \"%%p\""
+        "get() { pgbackrest --stanza=%s --pg1-path=\"$PWD\" --log-level-console=warn archive-get %%f \"%%p\" \"$@\"; }; "
             .formatted(stanza);
     // The running server's archive-push must keep the configured spool and lock to itself.
     var prefetching =
-        get
-            + " --archive-async --spool-path=\"$PWD/%1$s\" --lock-path=\"$PWD/%1$s\" %2$s"
-                .formatted(CopyServer.SPOOL, Spool.GET_TIMEOUT);
+        "get --archive-async --spool-path=\"$PWD/%1$s\" --lock-path=\"$PWD/%1$s\" %2$s"
+            .formatted(CopyServer.SPOOL, Spool.GET_TIMEOUT);
     // Only status 1 of a direct read means that the file is missing, and may end the recovery.
-    return "echo %s %%f >&2; %scase %%f in *.history) false ;; *) %s ;; esac || %s --no-archive-async || exit $(($? == 1 ? 1 : 126))"
-        .formatted(ReplayLog.REQUEST, guard, prefetching, get);
+    return "echo %s %%f >&2; %scase %%f in *.history) false ;; *) %s ;; esac || get --no-archive-async || exit $(($? == 1 ? 1 : 126))"
+        .formatted(ReplayLog.REQUEST, guard + get, prefetching);
   }
 
   private long number(String name) {

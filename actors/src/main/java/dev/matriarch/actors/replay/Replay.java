@@ -4,6 +4,8 @@ import dev.matriarch.actors.backup.Meter;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.conf.RestoreCommand;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.protocol.backup.ExpectedWal;
@@ -60,7 +62,7 @@ public record Replay(
       throws IOException, SQLException, InterruptedException {
     var isPromoted = start(settings, targetSettings(), progress);
     var log = ReplayLog.read(server.log());
-    if (!isPromoted && log.hasMissedTarget() && log.end().isPresent()) {
+    if (!isPromoted && log.endsBeforeTarget() && log.end().isPresent()) {
       requireEnd(log);
       // WAL that was archived meanwhile can have commits after the target.
       isPromoted = start(settings, Map.of(TARGET_LSN, log.end().get().format()), progress);
@@ -99,6 +101,16 @@ public record Replay(
       throws IOException, InterruptedException {
     var all = new TreeMap<>(settings);
     all.putAll(stop);
+    if (wal.isPresent()) {
+      // For a missing segment, PostgreSQL would take that of an earlier timeline, beyond its fork.
+      server.write(
+          CopyServer.FORKS,
+          RestoreCommand.limitScript(wal.get().forks(), wal.get().segmentBytes()));
+      all.merge(
+          PgConf.RESTORE_COMMAND,
+          "sh %s %%f || exit 1; ".formatted(CopyServer.FORKS),
+          (command, check) -> check + command);
+    }
     // The archive need not have the history file of the backup's own timeline.
     var staysOnTimeline =
         ControlFile.read(server.directory())

@@ -43,6 +43,7 @@ public final class ReplayLog {
   private Optional<String> failure = Optional.empty();
   private Optional<String> stopped = Optional.empty();
   private boolean isPromoted;
+  private boolean hasMissedTarget;
 
   private ReplayLog() {}
 
@@ -70,6 +71,7 @@ public final class ReplayLog {
     if (isPromoted) {
       return;
     }
+    hasMissedTarget |= endsBeforeTarget();
     stopped = stopped.or(() -> first(STOPPED, line));
     // PostgreSQL asks for a segment on each timeline that could have it, the newest first.
     first(REQUESTED, line)
@@ -93,7 +95,13 @@ public final class ReplayLog {
     return stopped.or(() -> failure).orElse("PostgreSQL has exited without an error");
   }
 
-  boolean hasMissedTarget() {
+  /** Whether any start has run out of WAL before its target. */
+  public boolean hasMissedTarget() {
+    return hasMissedTarget;
+  }
+
+  /** Whether the last start has done so. */
+  boolean endsBeforeTarget() {
     return failure().startsWith("recovery ended before");
   }
 

@@ -12,7 +12,6 @@ import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.restore.RestoreRules;
-import dev.matriarch.protocol.restore.RestoreTestRules;
 import dev.matriarch.protocol.status.NodeView;
 import java.util.List;
 import java.util.Optional;
@@ -66,8 +65,6 @@ public record ClusterArchive(
 
   /** Empty if the archive has none of these timelines. */
   Optional<ArchiveCoverage> coverage(RestoreRules.Timelines timelines) {
-    return own.isEmpty()
-        ? Optional.empty()
-        : RestoreRules.coverage(stanza, wal, timelines, RestoreTestRules.firstUnarchived(view));
+    return own.isEmpty() ? Optional.empty() : RestoreRules.coverage(stanza, wal, timelines, view);
   }
 }

@@ -140,8 +140,7 @@ final class DumpJob {
   }
 
   private synchronized void awaitOtherNames(String refusal) throws InterruptedException {
-    // The end of the archive moves, so a copy of it cannot serve a later request.
-    if (!state.plan().target().equals(RestoreTarget.LATEST)) {
+    if (!RestoreTarget.parse(state.plan().target()).moves()) {
       LOG.info("keeping the copy for another request: {}", refusal);
       state = state.at(Step.WAITING, Optional.of(refusal));
       var deadline = HostClock.now().plus(keepFor);

@@ -107,6 +107,11 @@ final class PrivateServer {
     return ReplayLog.read(server.log()).lastCommit();
   }
 
+  /** Whether the recovered data ends with the archive, which has no record after the target. */
+  boolean hasMissedTarget() throws IOException {
+    return Files.exists(server.log()) && ReplayLog.read(server.log()).hasMissedTarget();
+  }
+
   /** As {@link #open}, as a primary. Only a disposable copy may be changed. */
   Optional<String> openWritable(DynamicSettings dynamic) throws IOException, InterruptedException {
     Files.deleteIfExists(server.directory().resolve(PgStart.STANDBY_SIGNAL));

@@ -59,6 +59,10 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
     return new PrivateServer(host, state().plan());
   }
 
+  boolean hasMissedTarget() throws IOException {
+    return server().hasMissedTarget();
+  }
+
   /** Deletes all that the restore has made. */
   void discard() throws IOException, InterruptedException {
     if (!runner.abort(ABORTED)) {
@@ -91,7 +95,11 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
             server()
                 .recover(
                     settings, RequiredWal.of(host, state().plan()), it -> progress.show(it.text()));
-        yield drop.isPresent() ? again.apply(drop.get()) : next.apply(server().open(settings));
+        if (drop.isPresent()) {
+          yield again.apply(drop.get());
+        }
+        var ready = next.apply(server().open(settings));
+        yield hasMissedTarget() ? ready.shortOfTarget() : ready;
       }
       case Work.Prepare(var next) -> {
         members.run(path());

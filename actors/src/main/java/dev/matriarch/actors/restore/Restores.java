@@ -8,6 +8,7 @@ import dev.matriarch.actors.replacement.WalSwitch;
 import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.actors.upgrade.UpgradeLinks;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.process.ControlFile;
@@ -24,6 +25,7 @@ import dev.matriarch.protocol.restore.RestoreState.Step;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.ZoneId;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
@@ -192,6 +194,7 @@ public final class Restores {
     var state = current.state();
     var isRestored =
         !state.isRunning() && (state.step() == Step.READY || state.step() == Step.DONE);
+    var waits = isRestored && state.step() == Step.READY;
     return new RestoreReport(
         state.step().name().toLowerCase(Locale.ROOT),
         state.isRunning(),
@@ -206,8 +209,9 @@ public final class Restores {
         state.error(),
         isRestored ? Optional.of(Subscriptions.of(host, current.path())) : Optional.empty(),
         state.plan().damage(),
-        isRestored && state.step() == Step.READY
-            ? Optional.of(PsqlCommands.of(host, current.path()))
-            : Optional.empty());
+        waits ? Optional.of(PsqlCommands.of(host, current.path())) : Optional.empty(),
+        Optional.of(
+            MoveAside.timeOf(state.plan().suffix()).atZone(ZoneId.systemDefault()).toEpochSecond()),
+        waits ? Optional.of(current.hasMissedTarget()) : Optional.empty());
   }
 }

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Test;
 @Tag("restore")
 class ArchiveVerdictsTest {
   private static final String ALL = "rows 1,2,3,4,5,6.";
+  private static final String MISSED = " The target was missed.";
   private static final String RESTART = "the agent restarts";
   private static final String DATA =
       """
@@ -91,6 +92,7 @@ class ArchiveVerdictsTest {
         var table = new Table(cluster);
         table.targets();
         table.hole();
+        table.holeAtFork();
         table.damagedSegment();
         table.foreignTimeline();
       }
@@ -103,6 +105,8 @@ class ArchiveVerdictsTest {
       recovers(to("point:it's"), "no restore point \"it's\"");
       recovers(to(cluster.beforeDrop), "rows 1,2,3 and the database.");
       recovers(to(cluster.afterLastCommit), ALL);
+      assertThat(restore(to(cluster.afterLastCommit))).endsWith(MISSED);
+      assertThat(restore(to(cluster.afterFirstRow))).doesNotContain(MISSED);
       var end =
           ClusterArchive.read(cluster.host.postgres, cluster.view())
               .wal()
@@ -120,6 +124,7 @@ class ArchiveVerdictsTest {
 
       recovers(RecoveryRequest.LATEST, refusal);
       recovers(to("1/0"), refusal);
+      recovers(to("point:" + RecordedCluster.POINT), "may have a later one");
       // The times of the files cannot show that this target lies after the hole. The replay does.
       recovers(to(cluster.afterLastCommit), refusal);
       recovers(
@@ -129,6 +134,20 @@ class ArchiveVerdictsTest {
       assertThat(list()).contains("\"hole\":\"" + cluster.segment);
       assertThat(forStandby()).contains("lacks " + cluster.segment);
       Files.move(aside, file);
+    }
+
+    /** Only the old timeline has the segment of the fork, and its WAL continues beyond the fork. */
+    private void holeAtFork() throws Exception {
+      var data = ClusterArchive.read(cluster.host.postgres, cluster.view()).wal().lineage(2);
+      var fork = data.history().forkOf(1).orElseThrow().bytes();
+      var file = cluster.stored(data.segment(fork / data.segmentBytes()));
+      var abandoned = Path.of(file.toString().replace("/00000002", "/00000001"));
+      Files.move(file, abandoned);
+
+      recovers(
+          new RecoveryRequest(new RestoreTarget.Latest(), Optional.of(2), true, false),
+          "rows 1,2,3,4.");
+      Files.move(abandoned, file);
     }
 
     /** pgBackRest can read it, so only a replay notices. */
@@ -203,7 +222,8 @@ class ArchiveVerdictsTest {
         var _ = server.open(host.dynamic());
         try (var connection =
             host.postgres.local().openBySocket(directory.path(), TestHost.PATIENCE)) {
-          return Sql.value(connection, DATA).orElseThrow();
+          return Sql.value(connection, DATA).orElseThrow()
+              + (server.hasMissedTarget() ? MISSED : "");
         }
       } finally {
         server.stop();

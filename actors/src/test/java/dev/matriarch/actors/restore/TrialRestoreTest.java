@@ -38,6 +38,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -314,7 +315,16 @@ class TrialRestoreTest {
       var last = host.query("SELECT pg_walfile_name(pg_current_wal_insert_lsn() - (16 << 20))");
       var wal =
           new ExpectedWal(
-              backup.firstSegment(), last, last, 16 << 20, 0, Optional.empty(), false, false);
+              backup.firstSegment(),
+              last,
+              last,
+              16 << 20,
+              0,
+              Optional.empty(),
+              new TreeMap<>(),
+              false,
+              false,
+              false);
       try {
         return new TestCopy(host.postgres, testPlan(backup)).check(host.dynamic(), wal, progress);
       } finally {

@@ -9,6 +9,8 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,11 +55,11 @@ final class DataCommandsTest {
     "restore --to latest, y, false, false",
     "restore --to latest --replace-data, n, false, false",
     "restore --to latest --replace-data, y, true, false",
-    "restore main --to latest --replace-data --force, n, true, false",
+    "restore main --to latest --replace-data --force, y, false, false",
     "restore --replace-data, y, true, false",
     "restore --confirm --force, n, true, false",
     "restore --force, y, false, false",
-    "restore --to latest --force, n, true, true"
+    "restore --to latest --force, y, false, true"
   })
   void restoredDataReplacesTheClustersOnlyOnRequest(
       String words, String answer, boolean replaces, boolean warns) throws IOException {
@@ -66,6 +68,34 @@ final class DataCommandsTest {
       var invoked = run(agent, words);
       assertThat(steps(agent, "confirm")).hasSize(replaces ? 1 : 0);
       assertThat(invoked.err().contains("deprecated")).isEqualTo(warns);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          latest | "step": "ready" | --force | false | began 3
+          point:p | "step": "ready" | --force | false | point:p may have moved
+          latest | "step": "recovering", "last_commit": "Monday" | --force | false | was at Monday
+          latest | "step": "ready", "last_commit": "Monday" | '' | true | began 3
+          latest | "step": "recovering" | --force | true | Every later commit
+          latest | "step": "replacing" | --force | true | Every later commit
+          0/10 | "step": "ready" | --force | true | Every later commit
+          0/10 | "step": "ready", "missed_target": true | --force | false | not reached the target
+          0/10 | "step": "ready", "missed_target": true | '' | true | not reached the target
+          """)
+  void forceAcceptsAnEarlierCopyOnlyIfItIsAtTheTarget(
+      String target, String fields, String force, boolean replaces, String text)
+      throws IOException {
+    var began = Instant.now().minus(Duration.ofDays(3)).getEpochSecond();
+    var status = "{%s, \"to\": \"%s\", \"started_at\": %d}".formatted(fields, target, began);
+    try (var agent = agent(Map.of("/restore", status))) {
+      System.setIn(new ByteArrayInputStream("y\n".getBytes(StandardCharsets.UTF_8)));
+      var invoked = run(agent, "restore --to %s --replace-data %s".formatted(target, force));
+      assertThat(steps(agent, "confirm")).hasSize(replaces ? 1 : 0);
+      assertThat(invoked.out() + invoked.err()).contains(text);
     }
   }
 

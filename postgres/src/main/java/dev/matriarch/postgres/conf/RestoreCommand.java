@@ -60,13 +60,18 @@ public final class RestoreCommand {
     var gap = limit.lastGap(own).map(it -> gapCheck(command, it)).orElse("");
     var tail = ";; esac; " + (ends.isEmpty() ? command : limited(command, ends, segmentBytes));
     if (!ends.isEmpty() && !fits(head + gap + tail)) {
-      var script = limited("exit 0\n", ends, segmentBytes).replace("%f", "$1");
+      var script = limitScript(ends, segmentBytes);
       var _ =
           OwnedFile.replace(
               dataDir.resolve(LIMIT_SCRIPT), script.getBytes(StandardCharsets.UTF_8), dataDir);
       tail = ";; esac; /bin/sh %s %%f || exit 1; %s".formatted(LIMIT_SCRIPT, command);
     }
     return fits(head + gap + tail) ? head + gap + tail : head + tail;
+  }
+
+  /** A shell script that fails if its argument is a segment that extends beyond these ends. */
+  public static String limitScript(SortedMap<Integer, Lsn> ends, long segmentBytes) {
+    return limited("exit 0\n", ends, segmentBytes).replace("%f", "$1");
   }
 
   /**

@@ -1,8 +1,10 @@
 package dev.matriarch.protocol.backup;
 
+import dev.matriarch.protocol.model.Lsn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -11,13 +13,26 @@ import java.util.stream.Stream;
  *
  * @param lastTimeline of the data; later than that of {@code data} if a history file is missing
  * @param firstUnarchived the primary's, if known, from before the archive is listed
+ * @param writtenEnd the number after the last segment that the cluster is known to have written,
+ *     apart from a primary's current one
  */
 public record ArchiveCoverage(
     Stanza stanza,
     WalArchive archive,
     Lineage data,
     int lastTimeline,
-    Optional<String> firstUnarchived) {
+    Optional<String> firstUnarchived,
+    long writtenEnd) {
+
+  /** Without the positions of a cluster's members. */
+  public ArchiveCoverage(
+      Stanza stanza,
+      WalArchive archive,
+      Lineage data,
+      int lastTimeline,
+      Optional<String> firstUnarchived) {
+    this(stanza, archive, data, lastTimeline, firstUnarchived, 0);
+  }
 
   /** What a backup is worth, best first. */
   public enum Status {
@@ -90,10 +105,23 @@ public record ArchiveCoverage(
     if (backups.isEmpty()) {
       return Stream.empty();
     }
-    var end =
-        Math.max(Math.max(knownEnd(), forkSegment()), firstUnarchived.map(data::number).orElse(0L));
-    return newestFirst(data.number(backups.getFirst().lastSegment()) + 1, end)
+    return newestFirst(data.number(backups.getFirst().lastSegment()) + 1, end())
         .filter(this::isArchived);
+  }
+
+  /** The first segment after this position that has been written, and is not archived. */
+  Optional<String> missingAfter(Lsn position) {
+    return LongStream.range(position.bytes() / data.segmentBytes(), end())
+        .mapToObj(data::segment)
+        .filter(it -> !isArchived(it))
+        .findFirst();
+  }
+
+  /** The number after the last segment that anything shows to have been written. */
+  private long end() {
+    return Math.max(
+        Math.max(knownEnd(), forkSegment()),
+        Math.max(writtenEnd, firstUnarchived.map(data::number).orElse(0L)));
   }
 
   /** Oldest first. */
@@ -104,7 +132,7 @@ public record ArchiveCoverage(
   /** For an operator who accepts damaged pages. */
   ArchiveCoverage allowingDamage() {
     return new ArchiveCoverage(
-        stanza.allowingDamage(), archive, data, lastTimeline, firstUnarchived);
+        stanza.allowingDamage(), archive, data, lastTimeline, firstUnarchived, writtenEnd);
   }
 
   private long firstMissing(Stanza.Backup backup) {

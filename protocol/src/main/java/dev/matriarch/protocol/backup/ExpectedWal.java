@@ -6,6 +6,7 @@ import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -16,6 +17,8 @@ import java.util.function.Predicate;
  * @param targetSegment the one in which the replay will probably end
  * @param archivedSecond when the last segment was archived, since the epoch
  * @param hole the segment after the last, if later WAL exists
+ * @param forks where the history leaves each earlier timeline, whose later WAL is abandoned
+ * @param hasLaterWal the cluster shows that it has written WAL after the last segment
  * @param hasPrimary one is writing this WAL, so the archive can lack commits that still exist
  * @param stopsAtHole the operator accepts the loss of all WAL after a missing or invalid segment
  */
@@ -26,6 +29,8 @@ public record ExpectedWal(
     long segmentBytes,
     long archivedSecond,
     Optional<String> hole,
+    SortedMap<Integer, Lsn> forks,
+    boolean hasLaterWal,
     boolean hasPrimary,
     boolean stopsAtHole) {
 
@@ -50,6 +55,8 @@ public record ExpectedWal(
         data.segmentBytes(),
         archivedAt.apply(last).getEpochSecond(),
         span.hole(),
+        data.forksFrom(span.backup().firstSegment()),
+        span.end() < coverage.writtenEnd(),
         coverage.firstUnarchived().isPresent(),
         stopsAtHole);
   }
@@ -100,6 +107,13 @@ public record ExpectedWal(
           new Refused(
               "the WAL archive ends before %s, because the leader has not archived its later WAL. See `matriarch list`, or choose an earlier target, or latest."
                   .formatted(target.text())));
+    }
+    // The time of an upload says nothing about the commits that were still waiting for theirs.
+    if (target instanceof RestoreTarget.At && hasLaterWal) {
+      return Optional.of(
+          new Refused(
+              "the WAL archive ends before %s, and the cluster has written WAL after %s that is not archived. A member may still have those commits; see `matriarch list`. To give them up, choose an earlier target, or latest."
+                  .formatted(target.text(), lastSegment)));
     }
     if (target instanceof RestoreTarget.Latest || mayContain(target)) {
       return Optional.empty();

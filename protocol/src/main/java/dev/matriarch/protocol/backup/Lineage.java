@@ -3,6 +3,8 @@ package dev.matriarch.protocol.backup;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.timeline.TimelineHistory;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * Identifies a primary's data, and the WAL segments that lead to it.
@@ -24,6 +26,20 @@ public record Lineage(
   public String segment(long number) {
     var owner = history.ancestorAt(new Lsn((number + 1) * segmentBytes - 1)).orElse(timeline);
     return WalName.segment(owner, number * segmentBytes, segmentBytes);
+  }
+
+  /** Where this history leaves each ancestor, if that is in this segment or later. */
+  public SortedMap<Integer, Lsn> forksFrom(String segment) {
+    var forks = new TreeMap<Integer, Lsn>();
+    var end = Long.MAX_VALUE;
+    for (var ancestor : history.ancestors().reversed()) {
+      // A restore can begin a timeline before the fork of its parent.
+      end = Math.min(end, ancestor.forkLsn().bytes());
+      if (end / segmentBytes >= number(segment)) {
+        forks.put(ancestor.timeline(), new Lsn(end));
+      }
+    }
+    return forks;
   }
 
   public long number(String segment) {

@@ -96,6 +96,13 @@ public final class RecoveryRules {
             "the WAL archive has no restore point \"%s\" after the oldest good backup, on the history of timeline %d. Check the name, or choose a time."
                 .formatted(name, coverage.data().timeline()));
       }
+      var missing = coverage.missingAfter(point.get());
+      if (missing.isPresent() && !request.stopsAtHole()) {
+        return new Refused(
+            "the last restore point \"%s\" in the WAL archive is at %s, but segment %s is not archived, and may have a later one. If you mean this one, give its LSN as the target."
+                .formatted(name, point.get().format(), missing.get()),
+            true);
+      }
       target = new RestoreTarget.Position(point.get());
     }
 

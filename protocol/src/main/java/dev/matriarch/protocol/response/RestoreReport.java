@@ -7,6 +7,8 @@ import java.util.Optional;
  * {@code POST /restore}. A member without a restore responds with an empty object.
  *
  * @param psql shell commands with which root opens the restored databases, while they wait
+ * @param startedAt in epoch seconds
+ * @param missedTarget the replay has found no record after the target; known while the data waits
  */
 public record RestoreReport(
     String step,
@@ -22,13 +24,21 @@ public record RestoreReport(
     Optional<String> error,
     Optional<List<String>> subscriptions,
     Optional<String> damage,
-    Optional<List<String>> psql) {
+    Optional<List<String>> psql,
+    Optional<Long> startedAt,
+    Optional<Boolean> missedTarget) {
   public boolean exists() {
     return !step.isEmpty();
   }
 
   public boolean isDone() {
     return step.equals("done");
+  }
+
+  /** Whether the copy is complete and not confirmed. After a restart it is opened again. */
+  public boolean hasFinishedCopy() {
+    return (step.equals("ready") && !running)
+        || (step.equals("recovering") && lastCommit.isPresent());
   }
 
   public boolean awaitsConfirmation() {

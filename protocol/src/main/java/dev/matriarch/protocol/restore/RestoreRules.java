@@ -1,8 +1,10 @@
 package dev.matriarch.protocol.restore;
 
 import dev.matriarch.protocol.backup.ArchiveCoverage;
+import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.backup.WalArchive;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
@@ -12,6 +14,7 @@ import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -113,18 +116,47 @@ public final class RestoreRules {
    * The history of the newest of these timelines that the archive has. A skipped number has an
    * empty history file.
    *
-   * @param firstUnarchived the leader's, which may be unknown or a few seconds old
+   * @param view from before the archive is listed
    */
   public static Optional<ArchiveCoverage> coverage(
-      Stanza stanza, WalArchive archive, Timelines timelines, Optional<String> firstUnarchived) {
-    var primary = timelines.isCurrent() ? firstUnarchived : Optional.<String>empty();
+      Stanza stanza, WalArchive archive, Timelines timelines, NodeView view) {
+    var primary =
+        timelines.isCurrent() ? RestoreTestRules.firstUnarchived(view) : Optional.<String>empty();
     for (var timeline = timelines.last(); timeline >= timelines.first(); timeline--) {
       var data = archive.lineage(timeline);
       if (!data.history().ancestors().isEmpty() || timeline == 1) {
-        return Optional.of(new ArchiveCoverage(stanza, archive, data, timelines.last(), primary));
+        var written = writtenEnd(view, data, timelines.last());
+        return Optional.of(
+            new ArchiveCoverage(stanza, archive, data, timelines.last(), primary, written));
       }
     }
     return Optional.empty();
+  }
+
+  /** As {@link ArchiveCoverage#writtenEnd}. WAL of an earlier timeline may be abandoned. */
+  static long writtenEnd(NodeView view, Lineage data, int lastTimeline) {
+    var positions = new ArrayList<>(view.lastLeaderPosition().stream().toList());
+    view.record()
+        .map(ClusterRecord::history)
+        .orElse(List.of())
+        .forEach(it -> positions.add(new Position(it.timeline(), it.fork())));
+    var hasPrimary = false;
+    for (var member : view.members().values()) {
+      if (member.systemIdentifier().equals(Optional.of(data.systemIdentifier()))
+          && member.timeline().isPresent()
+          && member.newest().isPresent()) {
+        positions.add(new Position(member.timeline().get(), member.newest().get()));
+        hasPrimary |=
+            member.location().isPresent() && view.statusIfReachable(member.node()).isPresent();
+      }
+    }
+    var end =
+        positions.stream()
+            .filter(it -> it.timeline() >= data.timeline() && it.timeline() <= lastTimeline)
+            .mapToLong(it -> it.lsn().bytes())
+            .max()
+            .orElse(0);
+    return hasPrimary ? end / data.segmentBytes() : Math.ceilDiv(end, data.segmentBytes());
   }
 
   /**

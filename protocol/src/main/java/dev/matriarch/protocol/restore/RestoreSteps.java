@@ -54,6 +54,17 @@ public record RestoreSteps(RestoreState state, Phase phase, Optional<Cutover> cu
     return in(state, Cutover.from(stage, ignoresUnreachable(state), state.pause()));
   }
 
+  /** The replay has not reached the target, for which alone a confirmation in advance holds. */
+  public RestoreSteps shortOfTarget() {
+    return state.consent().isEmpty()
+        ? this
+        : of(
+            state.halted(
+                Step.READY,
+                "the replay has not reached the target, so commits before it may be missing."
+                    + state.lastCommit().map(" The last commit was at %s."::formatted).orElse("")));
+  }
+
   private static boolean ignoresUnreachable(RestoreState state) {
     return state.consent().orElseThrow().ignoresUnreachable();
   }

@@ -153,6 +153,40 @@ class RecoveryRulesTest {
   }
 
   @Test
+  void aRestorePointIsNotChosenWhileMissingWalMayHaveALaterOne() {
+    archive.points.put(Lsn.parse("0/4000100"), "p");
+
+    assertThat(text(withWritten("point:p", 10))).startsWith("early");
+    assertThat(text(withWritten("point:p", 11)))
+        .contains("at 0/4000100", segment(1, 10) + " is not archived", "--stop-at-hole");
+    archive.files.remove(segment(1, 6));
+    assertThat(to("point:p", 1)).contains(segment(1, 6) + " is not archived");
+    assertThat(choose(RestoreTarget.parse("point:p"), Optional.empty(), true)).startsWith("early");
+  }
+
+  @Test
+  void theEndOfTheArchiveIsNoTargetWhileAStandbyHasLaterWal() {
+    var time = minute(8).toString();
+    var complete = (RecoveryRules.Route) withWritten(time, 10);
+    var behind = (RecoveryRules.Route) withWritten(time, 11);
+
+    assertThat(complete.wal().shortfall(complete.target(), segment(1, 10))).isEmpty();
+    assertThat(behind.wal().shortfall(behind.target(), segment(1, 10)).orElseThrow().reason())
+        .contains("has written WAL after " + segment(1, 9));
+    assertThat(text(withWritten("latest", 11))).startsWith("late");
+  }
+
+  @Test
+  void eachAncestorEndsWhereTheHistoryLeavesIt() {
+    archive.add(12, "1 0/A000100 a\n2 0/B000100 b\n3 0/5000100 c\n", 5, 8, 13);
+
+    assertThat(((RecoveryRules.Route) withHistory("latest", 12, Optional.empty())).wal().forks())
+        .isEqualTo(
+            Map.of(
+                1, Lsn.parse("0/5000100"), 2, Lsn.parse("0/5000100"), 3, Lsn.parse("0/5000100")));
+  }
+
+  @Test
   void aBackupOnAnAbandonedBranchIsPassedOver() {
     archive.add(2, "1 0/5000100" + PROMOTED, 5, 9, 10);
 
@@ -234,6 +268,14 @@ class RecoveryRulesTest {
     var stanza = new Stanza("main", databases, backups, List.of());
     return RecoveryRules.choose(
         new ArchiveCoverage(stanza, archive, archive.lineage(timeline), timeline, firstUnarchived),
+        new RecoveryRequest(RestoreTarget.parse(target), Optional.empty(), false, false));
+  }
+
+  /** Without a primary. */
+  private RecoveryRules.Choice withWritten(String target, long writtenEnd) {
+    var stanza = new Stanza("main", databases, backups, List.of());
+    return RecoveryRules.choose(
+        new ArchiveCoverage(stanza, archive, archive.lineage(1), 1, Optional.empty(), writtenEnd),
         new RecoveryRequest(RestoreTarget.parse(target), Optional.empty(), false, false));
   }
 

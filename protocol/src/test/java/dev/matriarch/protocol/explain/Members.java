@@ -109,6 +109,15 @@ public final class Members {
     return members;
   }
 
+  /** Only the standbys are left. */
+  public static Members withoutPrimary() {
+    var members = healthy();
+    members.leader = Optional.empty();
+    members.self = new One(A).stopped();
+    members.hears(members.self);
+    return members;
+  }
+
   static VoterSet voters(NodeId... nodes) {
     return votersAmong(List.of(A, B, C), nodes);
   }

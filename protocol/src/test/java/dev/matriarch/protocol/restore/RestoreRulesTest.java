@@ -3,6 +3,7 @@ package dev.matriarch.protocol.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.explain.Members;
 import dev.matriarch.protocol.model.Lsn;
@@ -16,6 +17,7 @@ import dev.matriarch.protocol.restore.RestoreRules.Timelines;
 import dev.matriarch.protocol.restore.RestoreState.Step;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.RestoreTestReport;
+import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -40,6 +42,19 @@ class RestoreRulesTest {
 
   /** Restores at three and five o'clock, with a failover between them. */
   private static final ClusterRecord TWICE = restored(led(restored(FIRST, 13, 3), 14, 4), 25, 5);
+
+  /** The members are at byte 1000 of timeline 3, and a segment has 64 bytes. */
+  @Test
+  void theWrittenWalIncludesAnIncompleteSegmentOnlyWithoutAPrimary() {
+    var led = Members.healthy().view();
+    var leaderless = Members.withoutPrimary().view();
+    var data = new Lineage("7001", 17, 3, TimelineHistory.EMPTY, 64);
+
+    assertThat(RestoreRules.writtenEnd(led, data, 3)).isEqualTo(15);
+    assertThat(RestoreRules.writtenEnd(leaderless, data, 3)).isEqualTo(16);
+    var later = new Lineage("7001", 17, 4, TimelineHistory.EMPTY, 64);
+    assertThat(RestoreRules.writtenEnd(leaderless, later, 4)).isZero();
+  }
 
   @ParameterizedTest
   @CsvSource({

@@ -62,6 +62,17 @@ class RestoreStepsTest {
   }
 
   @Test
+  void aConfirmationInAdvanceLapsesIfTheReplayMissesItsTarget() {
+    var halted = RestoreSteps.of(READY.ready(Optional.of("10:00"))).shortOfTarget();
+
+    assertThat(halted.isRunning()).isFalse();
+    assertThat(halted.state().step()).isEqualTo(Step.READY);
+    assertThat(halted.state().error().orElseThrow()).contains("not reached the target", "10:00");
+    var unconfirmed = RestoreSteps.of(READY.afterRestart().at(Step.READY));
+    assertThat(unconfirmed.shortOfTarget()).isEqualTo(unconfirmed);
+  }
+
+  @Test
   void aConfirmationHoldsOnlyInItsOwnPause() {
     assertThat(REPLACING.next(view(PAUSED))).isInstanceOf(Action.Inspect.class);
     assertThat(proceed(REPLACING, RUNNING).state().step()).isEqualTo(Step.FAILED);

@@ -83,6 +83,11 @@ record RestoreClient(StepClient steps, ResultOption result) {
 
   static String describe(Member owner, RestoreReport status) {
     return reached(owner, status.to(), status.lastCommit(), status.backup())
+        + (status.missedTarget().orElse(false)
+            ? "\n"
+                  + "Warning: the replay has not reached the target, so commits before it may be"
+                  + " missing."
+            : "")
         + status.damage().map("\nWarning: %s."::formatted).orElse("")
         + subscriptions(status);
   }

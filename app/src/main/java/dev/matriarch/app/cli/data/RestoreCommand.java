@@ -8,9 +8,7 @@ import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.protocol.operator.request.DumpRequest;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
-import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
-import dev.matriarch.protocol.response.RestoreReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -148,6 +146,7 @@ public final class RestoreCommand extends ChangeCommand {
       var cluster = TargetCluster.cluster(agents, clusterName.scopes());
       var named = on.map(it -> AcceptDataCommand.member(cluster, it));
       var dumps = new DumpClient(new StepClient(agents, "/dump"), result, cluster);
+      var flow = new RestoreFlow(client, cluster, consent, replaces, ignoresUnreachable);
       if (listsDrops) {
         var member = named.orElseGet(() -> DropListing.searcher(cluster));
         client.archive(cluster);
@@ -158,7 +157,7 @@ public final class RestoreCommand extends ChangeCommand {
                 target.get(), stopsAtHole, allowsDamage, dump.database(), dump.tables());
         dumps.run(request, named, () -> client.archive(cluster));
       } else if (target.isPresent()) {
-        begin(client, cluster, named, target.get());
+        flow.begin(named, target.get(), stopsAtHole, allowsDamage);
       } else if (finishes) {
         var members = named.map(List::of).orElseGet(() -> StepClient.withData(cluster));
         client
@@ -169,15 +168,16 @@ public final class RestoreCommand extends ChangeCommand {
                 consent,
                 result);
       } else {
-        resume(client, dumps, cluster, named);
+        resume(flow, dumps, named);
       }
     }
     return 0;
   }
 
   /** Without --dump, an unfinished restore comes before an unfinished dump. */
-  private void resume(
-      RestoreClient client, DumpClient dumps, ClusterReport cluster, Optional<Member> named) {
+  private void resume(RestoreFlow flow, DumpClient dumps, Optional<Member> named) {
+    var client = flow.client();
+    var cluster = flow.cluster();
     var owner =
         dump.isGiven()
             ? Optional.<Member>empty()
@@ -196,8 +196,10 @@ public final class RestoreCommand extends ChangeCommand {
       dumps.abort(last.get());
     } else if (last.isPresent()) {
       dumps.follow(last.get().owner());
+    } else if (owner.isPresent() && aborts) {
+      flow.abort(owner.get());
     } else if (owner.isPresent()) {
-      proceed(client, cluster, owner.get());
+      flow.proceed(owner.get());
     } else {
       var doubt = named.isPresent() ? Optional.<String>empty() : client.doubt(cluster);
       if (replaces || aborts) {
@@ -218,91 +220,5 @@ public final class RestoreCommand extends ChangeCommand {
     } catch (IllegalArgumentException e) {
       throw new ParameterException(spec.commandLine(), "--to: " + e.getMessage(), e);
     }
-  }
-
-  private void begin(
-      RestoreClient client, ClusterReport cluster, Optional<Member> named, RestoreTarget target) {
-    var earlier = client.owner(cluster).filter(it -> !client.status(it).isDone());
-    if (earlier.isPresent()) {
-      var status = client.status(earlier.get());
-      if (!status.to().equals(target.text())) {
-        throw new CliFailure(
-            "%s has a restore to %s. Run `matriarch restore --abort` first."
-                .formatted(earlier.get().name(), status.to()));
-      }
-      proceed(client, cluster, earlier.get());
-      return;
-    }
-    var owner =
-        named
-            .or(cluster::leader)
-            .orElseThrow(
-                () -> new CliFailure("the cluster has no leader. Choose a member with --on."));
-    client.archive(cluster);
-    var isConfirmed = replaces && consent.isForced();
-    var body =
-        Map.of(
-            "to",
-            target.text(),
-            "confirm",
-            isConfirmed,
-            "ignore_unreachable",
-            ignoresUnreachable,
-            "stop_at_hole",
-            stopsAtHole,
-            "allow_damaged",
-            allowsDamage);
-    var status =
-        client
-            .steps()
-            .require(owner, "begin", body, "could not restore; nothing was changed")
-            .as(RestoreReport.class);
-    result
-        .messages()
-        .printf(
-            "%s restores backup %s, and follows timeline %s. It continues if you interrupt this"
-                + " command.%n",
-            owner.name(), status.backup(), status.timeline());
-    if (isConfirmed) {
-      // If the agent's attempt fails, a second one must not follow unnoticed.
-      client.report(owner, client.follow(owner));
-    } else {
-      proceed(client, cluster, owner);
-    }
-  }
-
-  private void proceed(RestoreClient client, ClusterReport cluster, Member owner) {
-    if (aborts) {
-      var directory = client.status(owner).directory();
-      client.steps().require(owner, "abort", Map.of(), "could not abort the restore");
-      result.print(Map.of());
-      result.messages().printf("Success: the restore is aborted, and %s is deleted.%n", directory);
-    } else if (replaces) {
-      confirm(client, cluster, owner);
-    } else {
-      client.report(owner, client.follow(owner));
-    }
-  }
-
-  private void confirm(RestoreClient client, ClusterReport cluster, Member owner) {
-    var status = client.follow(owner);
-    if (status.awaitsConfirmation()) {
-      result.messages().println(RestoreClient.describe(owner, status));
-      result
-          .messages()
-          .println(
-              "Every later commit will be lost, and all sessions end. Each member keeps its current"
-                  + " data in another directory.");
-      consent.require(
-          "Are you sure you want to replace the data of cluster %s?".formatted(cluster.scope()),
-          "Aborting, the cluster is unchanged. `matriarch restore --abort` deletes the restored"
-              + " data.",
-          result.messages());
-      var directory = status.directory();
-      var body = Map.of("directory", directory, "ignore_unreachable", ignoresUnreachable);
-      client.steps().require(owner, "confirm", body, "could not confirm the restore");
-      status = client.follow(owner);
-    }
-    client.report(owner, status);
   }
 }

@@ -35,6 +35,14 @@ public sealed interface RestoreTarget {
     };
   }
 
+  /** Whether the same target can mean other data later. */
+  default boolean moves() {
+    return switch (this) {
+      case At _, Position _ -> false;
+      case Point _, Latest _ -> true;
+    };
+  }
+
   /** Whether something that happened at {@code moment} can precede the target. */
   default boolean isAfter(Instant moment) {
     return switch (this) {

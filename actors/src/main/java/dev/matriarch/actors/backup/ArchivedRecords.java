@@ -1,7 +1,6 @@
 package dev.matriarch.actors.backup;
 
 import dev.matriarch.postgres.file.SecretFile;
-import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.wal.SegmentRecords;
 import dev.matriarch.postgres.wal.WalRecord;
 import java.io.IOException;
@@ -21,9 +20,6 @@ public record ArchivedRecords(PgBackRest pgBackRest, Path dataDir) {
    * @param segments oldest first
    */
   public void read(List<String> segments, Consumer<WalRecord> reader) {
-    var control =
-        ControlFile.read(dataDir)
-            .orElseThrow(() -> new PgBackRest.Failure(dataDir + " has no data"));
     try (var even = SecretFile.of(pgBackRest.scratch(), "", pgBackRest.user());
         var odd = SecretFile.of(pgBackRest.scratch(), "", pgBackRest.user())) {
       var files = List.of(even.path(), odd.path());
@@ -33,7 +29,7 @@ public record ArchivedRecords(PgBackRest pgBackRest, Path dataDir) {
         }
         // After the last segment, the other file has no page that could continue a record.
         if (i > 0) {
-          SegmentRecords.read(files.get((i - 1) % 2), files.get(i % 2), control, reader);
+          SegmentRecords.read(files.get((i - 1) % 2), files.get(i % 2), reader);
         }
       }
     } catch (IOException e) {

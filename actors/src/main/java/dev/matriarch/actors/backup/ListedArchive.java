@@ -1,17 +1,11 @@
 package dev.matriarch.actors.backup;
 
-import dev.matriarch.postgres.file.SecretFile;
-import dev.matriarch.postgres.os.HostClock;
-import dev.matriarch.postgres.process.ControlData;
-import dev.matriarch.postgres.process.ControlFile;
-import dev.matriarch.postgres.wal.RestorePointSearch;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.backup.WalArchive;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.timeline.TimelineHistory;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,9 +36,6 @@ public final class ListedArchive implements WalArchive {
 
   /** Segments are uploaded in parallel, so one can appear this much later than the next. */
   private static final int UPLOAD_SECONDS = 3;
-
-  /** Less than a command waits for a plan. */
-  private static final Duration SEARCH_TIMEOUT = Duration.ofMinutes(8);
 
   /** Without partial segments, backup labels and unfinished uploads. */
   private static final Pattern SEGMENT = Pattern.compile("([0-9A-F]{24})-[0-9a-f]+(\\.\\w{2,3})?");
@@ -129,40 +120,8 @@ public final class ListedArchive implements WalArchive {
 
   @Override
   public Optional<Lsn> restorePoint(String name, Stream<String> segments) {
-    var search = new RestorePointSearch(name);
-    var deadline = HostClock.now().plus(SEARCH_TIMEOUT);
-    for (var each = segments.iterator(); each.hasNext(); ) {
-      var segment = each.next();
-      var found = readSegment(segment, search::lastIn);
-      if (found.isPresent()) {
-        return found;
-      }
-      if (HostClock.now().compareTo(deadline) > 0) {
-        throw new PgBackRest.Failure(
-            "could not find restore point \"%s\" within %d minutes; the WAL archived since %s does not have it. Check the name, or choose a time or an LSN."
-                .formatted(name, SEARCH_TIMEOUT.toMinutes(), archivedAt(segment).orElseThrow()));
-      }
-    }
-    return Optional.empty();
-  }
-
-  /** pgBackRest decompresses a segment only for a data directory that has the same data. */
-  private <T> T readSegment(String segment, PgBackRest.Parser<T> parser) {
-    var local =
-        pgBackRest
-            .member()
-            .flatMap(it -> ControlFile.read(it.dataDir()))
-            .map(ControlData::systemIdentifier);
-    if (!local.equals(Optional.of(databases.getFirst().systemIdentifier()))) {
-      var file = find(segment).orElseThrow();
-      return file.reader().getDecompressed(file.path(), parser);
-    }
-    try (var file = SecretFile.of(pgBackRest.scratch(), "", pgBackRest.user())) {
-      pgBackRest.fetch(segment, pgBackRest.host().dataDir(), file.path());
-      return parser.parse(file.path());
-    } catch (IOException e) {
-      throw new PgBackRest.Failure("could not read WAL segment %s: %s".formatted(segment, e));
-    }
+    return new RestorePointSearch(pgBackRest, this, databases.getFirst().systemIdentifier())
+        .last(name, segments);
   }
 
   /** When any server last wrote to the archive, by the repository's clock. */
@@ -176,6 +135,12 @@ public final class ListedArchive implements WalArchive {
   /** Reads a file that is not a segment; empty if it is missing. */
   public <T> Optional<T> read(String name, PgBackRest.Parser<T> parser) {
     return find(name).map(it -> it.reader().get(it.path(), parser));
+  }
+
+  /** Reads an archived segment without a data directory. */
+  <T> T readSegment(String segment, PgBackRest.Parser<T> parser) {
+    var file = find(segment).orElseThrow();
+    return file.reader().getDecompressed(file.path(), parser);
   }
 
   private Optional<String> last(int timeline) {

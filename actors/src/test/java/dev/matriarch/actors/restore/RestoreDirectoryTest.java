@@ -19,7 +19,17 @@ class RestoreDirectoryTest {
       var suffix = ".20270314T020000." + RestorePlan.DUMP;
       var plan =
           new RestorePlan(
-              RestoreTarget.LATEST, "main", 1, "1F", 1, 11, 15, suffix, Map.of(), Optional.empty());
+              RestoreTarget.LATEST,
+              "main",
+              1,
+              "1F",
+              1,
+              11,
+              15,
+              suffix,
+              Map.of(),
+              Optional.empty(),
+              Optional.empty());
       var directory = new RestoreDirectory(host.postgres, plan);
       var script = "while :; do mkdir -p \"${0#*=}/base\"; sleep 0.1; done";
       var orphan = new ProcessBuilder("sh", "-c", script, "--pg1-path=" + directory.path()).start();

@@ -407,6 +407,7 @@ class TrialRestoreTest {
           Integer.parseInt(backup.database().major()),
           ".20270314T020000." + purpose,
           BackupManifest.read(pgBackRest, backup).tablespaces(),
+          Optional.empty(),
           Optional.empty());
     }
 

@@ -1,6 +1,5 @@
 package dev.matriarch.postgres.wal;
 
-import dev.matriarch.postgres.process.ControlData;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -17,16 +16,16 @@ public final class SegmentRecords {
    *
    * @param next the following segment; if it is another file, a record that ends there is left out
    */
-  public static void read(Path segment, Path next, ControlData control, Consumer<WalRecord> reader)
-      throws IOException {
-    var format =
-        WalFormat.of(segment, control)
-            .orElseThrow(() -> new IOException("a segment is not WAL of this database cluster"));
+  public static void read(Path segment, Path next, Consumer<WalRecord> reader) throws IOException {
     var bytes = new byte[WalFormat.SEGMENT_HEADER];
     try (var file = Files.newInputStream(segment)) {
       file.readNBytes(bytes, 0, bytes.length);
     }
     var header = WalFormat.view(bytes);
+    var format =
+        WalFormat.of(header)
+            .filter(it -> it.segmentBytes() == segment.toFile().length())
+            .orElseThrow(() -> new IOException("a segment has an invalid header"));
     var start = header.getLong(WalFormat.ADDRESS_AT);
     var end = start + format.segmentBytes();
     try (var records =

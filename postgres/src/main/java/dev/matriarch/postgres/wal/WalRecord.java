@@ -2,6 +2,7 @@ package dev.matriarch.postgres.wal;
 
 import dev.matriarch.protocol.model.Lsn;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -18,11 +19,13 @@ public record WalRecord(Lsn start, int manager, int info, List<Block> blocks, By
   public static final int HEAP = 10;
   public static final int HEAP_IN_PLACE = 0x70;
 
+  private static final int XLOG = 0;
   private static final int TRANSACTION = 1;
   private static final int DATABASE = 4;
   private static final int TABLESPACE = 5;
   private static final int COMMIT = 0x00;
   private static final int COMMIT_PREPARED = 0x30;
+  private static final int RESTORE_POINT = 0x70;
   private static final Instant EPOCH = Instant.parse("2000-01-01T00:00:00Z");
 
   private static final int BLOCK_ID_MAX = 32;
@@ -55,6 +58,16 @@ public record WalRecord(Lsn start, int manager, int info, List<Block> blocks, By
     return manager == TRANSACTION && (kind() == COMMIT || kind() == COMMIT_PREPARED)
         ? Optional.of(EPOCH.plus(main.getLong(0), ChronoUnit.MICROS))
         : Optional.empty();
+  }
+
+  /** Whether this is a restore point of that name, which follows its time and ends with a zero. */
+  public boolean isRestorePoint(String name) {
+    if (manager != XLOG || (info & 0xF0) != RESTORE_POINT) {
+      return false;
+    }
+    var wanted = StandardCharsets.UTF_8.encode(name + "\0");
+    return Long.BYTES + wanted.limit() <= main.limit()
+        && main.slice(Long.BYTES, wanted.limit()).equals(wanted);
   }
 
   /**

@@ -99,7 +99,6 @@ final class DropScanTest {
         SegmentRecords.read(
             wal.resolve("00000001%016X".formatted(it)),
             wal.resolve("00000001%016X".formatted(it + 1)),
-            server.control(),
             scan::read);
       }
       return scan.drops();

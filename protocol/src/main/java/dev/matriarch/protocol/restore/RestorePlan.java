@@ -45,32 +45,6 @@ public record RestorePlan(
     tablespaces = Map.copyOf(tablespaces);
   }
 
-  /** For an undamaged backup. */
-  public RestorePlan(
-      String target,
-      String stanza,
-      int repository,
-      String backup,
-      int timeline,
-      int newTimeline,
-      int major,
-      String suffix,
-      Map<String, String> tablespaces,
-      Optional<Lsn> stopBefore) {
-    this(
-        target,
-        stanza,
-        repository,
-        backup,
-        timeline,
-        newTimeline,
-        major,
-        suffix,
-        tablespaces,
-        stopBefore,
-        Optional.empty());
-  }
-
   public RestorePlan stoppingBefore(Lsn drop) {
     return new RestorePlan(
         target,

@@ -33,7 +33,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RestoreRulesTest {
   private static final NodeId A = new NodeId("a");
   private static final RestorePlan PLAN =
-      new RestorePlan("latest", "main", 1, "1F", 2, 12, 17, ".x", Map.of(), Optional.empty());
+      new RestorePlan(
+          "latest", "main", 1, "1F", 2, 12, 17, ".x", Map.of(), Optional.empty(), Optional.empty());
 
   /** Timelines 1 and 2 began at one and two o'clock. */
   private static final ClusterRecord FIRST =

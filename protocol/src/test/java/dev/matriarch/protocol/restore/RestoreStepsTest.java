@@ -31,7 +31,17 @@ class RestoreStepsTest {
   private static final RestoreState READY =
       RestoreState.begun(
               new RestorePlan(
-                  "latest", "main", 1, "1F", 2, 12, 17, ".x", Map.of(), Optional.empty()),
+                  "latest",
+                  "main",
+                  1,
+                  "1F",
+                  2,
+                  12,
+                  17,
+                  ".x",
+                  Map.of(),
+                  Optional.empty(),
+                  Optional.empty()),
               Optional.of(new RestoreState.Consent(false)))
           .at(Step.READY);
   private static final RestoreState STOPPING = READY.stopping(new Cutover.Pause(2, true));

@@ -97,7 +97,17 @@ final class Restores {
         world.mutation == Mutation.RESTORED_ON_A_USED_TIMELINE ? Integer.MAX_VALUE : timeline;
     var plan =
         new RestorePlan(
-            "", "", 1, "", target.timeline(), planned, 0, "", Map.of(), Optional.empty());
+            "",
+            "",
+            1,
+            "",
+            target.timeline(),
+            planned,
+            0,
+            "",
+            Map.of(),
+            Optional.empty(),
+            Optional.empty());
     var state = RestoreState.begun(plan, Optional.of(CONSENT).filter(_ -> dice.hits(0.5)));
     var work = new RestoreRun(host, dice, target.promoted(timeline, world.nextId()), state);
     host.note(() -> "*** an operator restores onto timeline " + timeline);

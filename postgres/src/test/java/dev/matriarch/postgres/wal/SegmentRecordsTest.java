@@ -11,13 +11,14 @@ import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("postgres")
-class RestorePointSearchTest {
+class SegmentRecordsTest {
   private static final int SEGMENT_BYTES = 1 << 20;
 
   /** The first point, and those whose record continues on another page, with the record's start. */
@@ -54,24 +55,29 @@ class RestorePointSearchTest {
       assertThat(points).anyMatch(it -> it.getLast().equals("t")).hasSizeGreaterThan(10);
       for (var point : points) {
         assertThat(find(host, point.getFirst(), end))
-            .contains(new Lsn(Long.parseLong(point.get(1))));
+            .containsExactly(new Lsn(Long.parseLong(point.get(1))));
       }
       assertThat(find(host, "p", end)).isEmpty();
       assertThat(find(host, "é".repeat(63), end)).isEmpty();
     }
   }
 
-  private static Optional<Lsn> find(TestHost host, String name, long end) throws IOException {
-    var search = new RestorePointSearch(name);
-    for (var at = end - 1; ; at -= SEGMENT_BYTES) {
-      var file = host.dataDir().resolve("pg_wal").resolve(WalName.segment(1, at, SEGMENT_BYTES));
-      if (Files.notExists(file)) {
-        return Optional.empty();
-      }
-      var found = search.lastIn(file);
-      if (found.isPresent()) {
-        return found;
-      }
+  private static List<Lsn> find(TestHost host, String name, long end) throws IOException {
+    var found = new ArrayList<Lsn>();
+    for (var at = end - 1; Files.exists(file(host, at)); at -= SEGMENT_BYTES) {
+      SegmentRecords.read(
+          file(host, at),
+          file(host, at + SEGMENT_BYTES),
+          it -> {
+            if (it.isRestorePoint(name)) {
+              found.add(it.start());
+            }
+          });
     }
+    return found;
+  }
+
+  private static Path file(TestHost host, long lsn) {
+    return host.dataDir().resolve("pg_wal").resolve(WalName.segment(1, lsn, SEGMENT_BYTES));
   }
 }

@@ -85,8 +85,8 @@ record RestoreClient(StepClient steps, ResultOption result) {
     return reached(owner, status.to(), status.lastCommit(), status.backup())
         + (status.missedTarget().orElse(false)
             ? "\n"
-                  + "Warning: the replay has not reached the target, so commits before it may be"
-                  + " missing."
+                + "Warning: the replay has not reached the target, so commits before it may be"
+                + " missing."
             : "")
         + status.damage().map("\nWarning: %s."::formatted).orElse("")
         + subscriptions(status);

@@ -36,10 +36,7 @@ record DumpCopy(PostgresHost host, RestorePlan plan) {
    */
   Optional<String> restore(DynamicSettings dynamic, ExpectedWal wal, Consumer<String> progress)
       throws IOException, InterruptedException {
-    var activity =
-        "copying backup "
-            + plan.backup()
-            + plan.stopBefore().map(" again, to stop before the DROP at %s"::formatted).orElse("");
+    var activity = plan.copying();
     progress.accept(activity);
     new RestoreDirectory(host, plan)
         .copy(Meter.showing(it -> progress.accept(activity + ": " + it)));

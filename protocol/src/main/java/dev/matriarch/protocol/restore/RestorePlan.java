@@ -67,6 +67,15 @@ public record RestorePlan(
         .orElseGet(() -> RestoreTarget.parse(target));
   }
 
+  /** The activity while the backup is copied. A restore point has its position from the start. */
+  public String copying() {
+    var named = RestoreTarget.parse(target);
+    var isRepeated = !(named instanceof RestoreTarget.Point) && !named.equals(stop());
+    return "copying backup "
+        + backup
+        + (isRepeated ? " again, to stop before the DROP at " + stop().text() : "");
+  }
+
   /** Whether the copy is only read and deleted, so that it need not survive a crash. */
   public boolean isDisposable() {
     return !suffix.endsWith("." + RESTORE);

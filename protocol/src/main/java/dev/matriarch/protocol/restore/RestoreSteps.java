@@ -170,14 +170,7 @@ public record RestoreSteps(RestoreState state, Phase phase, Optional<Cutover> cu
       case VERIFYING -> "waiting for the new primary to commit and archive";
       case PREPARING, CUTOVER ->
           switch (state.step()) {
-            case COPYING ->
-                "copying backup "
-                    + state.plan().backup()
-                    + state
-                        .plan()
-                        .stopBefore()
-                        .map(" again, to stop before the DROP at %s"::formatted)
-                        .orElse("");
+            case COPYING -> state.plan().copying();
             case RECOVERING -> "starting PostgreSQL on the restored data";
             case READY -> "preparing to replace the data";
             case STOPPING -> "stopping the primary";

@@ -69,6 +69,16 @@ class RestoreStepsTest {
     assertThat(state.step()).isEqualTo(Step.COPYING);
     assertThat(state.consent()).isEqualTo(READY.consent());
     assertThat(state.afterRestart().plan().stopBefore()).contains(new Lsn(77));
+    assertThat(state.plan().copying()).endsWith(" again, to stop before the DROP at 0/4D");
+  }
+
+  @Test
+  void theFirstCopyForAPositionIsNotShownAsARepetition() {
+    var stop = Optional.of(new Lsn(77));
+    var plan =
+        new RestorePlan("0/4D", "main", 1, "1F", 1, 12, 15, "", Map.of(), stop, Optional.empty());
+
+    assertThat(plan.copying()).isEqualTo("copying backup 1F");
   }
 
   @Test

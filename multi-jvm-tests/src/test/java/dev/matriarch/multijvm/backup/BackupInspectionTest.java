@@ -55,6 +55,8 @@ class BackupInspectionTest extends WithPgBackRest {
         .hasMessageContainingAll("status 1", "\"state\":\"failed\"", lost + " is missing");
     assertThat(node.operate("list")).contains("reports a failed restore test on node1");
 
+    // The hole would fail a test of the first backup before its replay.
+    node.operate("backup");
     var server = suspendedTest(node);
     node.killAgent();
     node.start();

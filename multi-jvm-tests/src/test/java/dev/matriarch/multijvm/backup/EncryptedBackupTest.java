@@ -42,10 +42,15 @@ class EncryptedBackupTest {
       assertThat(move(node, encrypted, true).body())
           .contains("no backup key is installed on node1");
       assertThat(doctor(node)).contains("backup --create-key", "install --backup-key-file");
+      // pgBackRest fails while the new file is readable only by root.
+      repository.awaitBackup(node);
       var key = included.resolve("backup-key.conf");
       node.operate("backup", "--create-key", key.toString());
       assertThat(key.toFile().setReadable(true, false)).isTrue();
-      repository.awaitBackup(node);
+      cluster.await(
+          "the member to publish its key",
+          TestCluster.TIMEOUT,
+          () -> !doctor(node).contains("has no backup key"));
       assertThat(doctor(node)).contains("-s backup.encrypt=true -s backup.repository=" + encrypted);
       assertThat(move(node, old, true).body()).contains("a repository that is in use");
       var before = UncheckedFiles.read(old.resolve("backup/main/backup.info"));

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A primary's archiver neither stops for good nor leaves out WAL, whatever the archive refuses. */
-@Tag("restore")
+@Tag("archive")
 class ArchiverProgressTest {
   @ParameterizedTest
   @ValueSource(strings = {SHELL, "2.45", "newest"})

@@ -43,7 +43,7 @@ class FormerPrimaryTest {
   }
 
   @Test
-  @Tag("restore")
+  @Tag("archive")
   void afterASwitchoverTheWalSurvivesRestartpointsAndARestartOfTheAgent() throws Exception {
     try (var former = new FormerPrimary(SHELL, "")) {
       former.switchOver();
@@ -59,7 +59,7 @@ class FormerPrimaryTest {
 
   /** The agent's options are replaced, and those of an operator stay asynchronous. */
   @ParameterizedTest
-  @Tag("restore")
+  @Tag("archive")
   @CsvSource({"2.45, true", "2.45, false", "newest, true", "newest, false"})
   void pgBackRestTakesTheWal(String version, boolean hasAgentsOptions) throws Exception {
     var options =
@@ -77,7 +77,7 @@ class FormerPrimaryTest {
   }
 
   @Test
-  @Tag("restore")
+  @Tag("archive")
   void aHangingCommandDoesNotDelayACloneThatReplacesTheLinkedWalDirectory() throws Exception {
     try (var former = new FormerPrimary(SHELL, "")) {
       former.switchOver();
@@ -97,7 +97,7 @@ class FormerPrimaryTest {
   }
 
   @Test
-  @Tag("restore")
+  @Tag("archive")
   void theWalIsCopiedIfNoOtherDirectoryIsOnItsFileSystem() throws Exception {
     try (var former = new FormerPrimary(SHELL, "")) {
       former.failOver();
@@ -113,7 +113,7 @@ class FormerPrimaryTest {
   }
 
   @Test
-  @Tag("restore")
+  @Tag("archive")
   void theNewestWalIsGivenUpWhenItTakesMoreSpaceThanIsFree() throws Exception {
     try (var former = new FormerPrimary(SHELL, "")) {
       former.failOver();
@@ -140,7 +140,7 @@ class FormerPrimaryTest {
   }
 
   @Test
-  @Tag("restore")
+  @Tag("archive")
   void aRefusedFileIsKeptUnlessTheLeaderHasArchivedItItself() throws Exception {
     try (var former = new FormerPrimary(SHELL, "")) {
       former.failOver();
@@ -174,7 +174,7 @@ class FormerPrimaryTest {
   }
 
   @Test
-  @Tag("restore")
+  @Tag("archive")
   void aSegmentThatWasOverwrittenIsReportedAndNotArchived() throws Exception {
     try (var former = new FormerPrimary(SHELL, "")) {
       former.failOver();

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 /** New and rebuilt members with {@code backup.clone_from_repository}, and the real pgBackRest. */
-@Tag("restore")
+@Tag("archive")
 class RepositoryCloneTest {
   private static final String CLONED = "cloning the member instead of restoring a backup: ";
   private static final String FAILED = "could not restore a backup, so the member is cloned: ";

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Members that use the repository of {@code backup.repository}, with the real pgBackRest. */
-@Tag("restore")
+@Tag("archive")
 class RepositoryStandbyTest {
   @TempDir private Path folder;
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real standbys keep the WAL that the primary cannot archive. A segment has 1 MB. */
-@Tag("restore")
+@Tag("archive")
 class UnarchivedWalTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The {@code archive_command} of {@code backup.repository}, with the real pgBackRest. */
-@Tag("restore")
+@Tag("archive")
 class FullDiskArchivingTest {
   @ParameterizedTest
   @ValueSource(strings = {"2.45", "newest"})

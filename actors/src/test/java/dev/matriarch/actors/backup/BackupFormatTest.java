@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("restore")
+@Tag("archive")
 class BackupFormatTest {
   @TempDir private Path folder;
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The agent's backups of a server with a damaged page, which pgBackRest counts as successful. */
-@Tag("restore")
+@Tag("archive")
 class ExpiryTest {
   @TempDir private Path folder;
 

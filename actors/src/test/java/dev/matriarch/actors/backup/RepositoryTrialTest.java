@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What {@code edit-config} says about a new bucket; pgBackRest fails before it connects. */
-@Tag("restore")
+@Tag("archive")
 class RepositoryTrialTest {
   @TempDir private Path folder;
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One table of archives runs through every command that reads the repository. */
-@Tag("restore")
+@Tag("archive")
 class ArchiveVerdictsTest {
   private static final String ALL = "rows 1,2,3,4,5,6.";
   private static final String MISSED = " The target was missed.";

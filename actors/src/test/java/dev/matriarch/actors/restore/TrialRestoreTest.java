@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Restores beside a running server, whose data, WAL and tablespace each have their own disk. */
-@Tag("restore")
+@Tag("archive")
 class TrialRestoreTest {
   @TempDir private Path folder;
 

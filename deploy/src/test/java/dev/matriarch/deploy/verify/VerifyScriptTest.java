@@ -96,7 +96,14 @@ class VerifyScriptTest {
     write(ACTORS + "upgrade/B.java", "");
     assertThat(list("--changed HEAD~"))
         .containsExactly(
-            "restore", "upgrade", "upgrade-faults", "interop", "grown", "sweep-backup", "adoption");
+            "archive",
+            "restore",
+            "upgrade",
+            "upgrade-faults",
+            "interop",
+            "grown",
+            "sweep-backup",
+            "adoption");
     assertThat(list("--changed")).containsExactly("upgrade", "upgrade-faults", "interop", "grown");
   }
 
@@ -105,7 +112,7 @@ class VerifyScriptTest {
     write(ACTORS + "backup/A.java", "class A {}");
     run(0, COMMIT + " && mkdir docs && git mv " + ACTORS + "backup/A.java docs");
     assertThat(list("--changed HEAD"))
-        .containsExactly("restore", "interop", "sweep-backup", "adoption");
+        .containsExactly("archive", "restore", "interop", "sweep-backup", "adoption");
   }
 
   @Test

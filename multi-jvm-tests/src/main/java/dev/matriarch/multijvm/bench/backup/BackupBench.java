@@ -54,7 +54,7 @@ public final class BackupBench {
   }
 
   /**
-   * Needs free disk space of four times that size.
+   * Needs free disk space of six times that size.
    *
    * @param set changes to the dynamic configuration
    */

@@ -1,18 +1,14 @@
 package dev.matriarch.multijvm.sweep;
 
-import dev.matriarch.multijvm.archive.ArchiveCheck;
-import dev.matriarch.multijvm.archive.Backup;
 import dev.matriarch.multijvm.chaos.Bounds;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Mode;
-import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.SlowReplay;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.report.Report;
 import dev.matriarch.multijvm.report.RoundReport;
-import dev.matriarch.testkit.AcknowledgedRow;
 import dev.matriarch.testkit.WriteLog;
 import java.io.IOException;
 import java.time.Duration;
@@ -57,8 +53,8 @@ final class CaseRun {
   private Optional<SlowReplay> slowReplay = Optional.empty();
   private Optional<JvmNode> forecast = Optional.empty();
 
-  /** From before the case, if the cluster archives its WAL. */
-  private Optional<Backup> backup = Optional.empty();
+  /** Present if the cluster archives its WAL. */
+  private Optional<CaseArchiveCheck> archiveCheck = Optional.empty();
 
   /** The length of the log when the procedure began. */
   private int beginning;
@@ -103,7 +99,10 @@ final class CaseRun {
   private int start() {
     cluster.startAll();
     await("the cluster is not whole before the case", Bounds.RECOVERY, swept::missing);
-    backup = swept.prepareArchive(plan);
+    archiveCheck =
+        swept
+            .prepareArchive(plan)
+            .map(it -> new CaseArchiveCheck(swept, cluster, archive, log, it));
     swept.configure(plan);
     await("the mode has not changed", Bounds.RECOVERY, swept::missing);
     return cluster.timeline();
@@ -134,13 +133,13 @@ final class CaseRun {
           hasPrimary ? archive.missed(victims, primary(), beginning) : Optional.<String>empty();
       missed.ifPresent(details::add);
       if (plan.has(Condition.RESTORE_BEFORE_RETURN)) {
-        checkArchiveBeforeReturn(clients, cut);
+        details.add(archiveCheck.orElseThrow().beforeReturn(primary(), clients, cut, dead()));
       }
       if (hasPrimary) {
         dead().forEach(swept::outrun);
       }
       checkReturn(clients);
-      checkArchive(clients);
+      archiveCheck.ifPresent(it -> details.add(it.allRows(primary(), clients, dead())));
       archive.awaitCleanup(primary());
       log.panic()
           .ifPresent(it -> {
@@ -353,44 +352,6 @@ final class CaseRun {
           "%s has lost %d of %d acknowledged rows%n%s"
               .formatted(node, lost.keys().size(), lost.rows().size(), lost.keys()));
     }
-  }
-
-  /** With a working repository, the rows from before the cut must arrive there without help. */
-  private void checkArchiveBeforeReturn(Clients clients, long cut) {
-    if (swept.isRepositoryBroken()) {
-      checkArchive(clients);
-      return;
-    }
-    var keys = keys(clients, cut);
-    // Not scaled: archive_timeout would end the segment.
-    archiveCheck(ArchiveCheck.PATIENCE).requireWithoutSwitch(primary(), clients.table(), keys);
-    details.add("%d rows restored without %s".formatted(keys.size(), dead()));
-  }
-
-  private void checkArchive(Clients clients) {
-    if (backup.isEmpty()) {
-      return;
-    }
-    archive.endFault(primary(), clients);
-    var begun = System.nanoTime();
-    var keys = keys(clients, begun);
-    var when = dead().isEmpty() ? "" : " without " + dead();
-    log.note("checking the archive" + when);
-    archiveCheck(Bounds.scaled(ArchiveCheck.PATIENCE)).require(primary(), clients.table(), keys);
-    details.add(
-        "%d rows restored%s in %s s"
-            .formatted(keys.size(), when, RoundReport.seconds(since(begun))));
-  }
-
-  private ArchiveCheck archiveCheck(Duration patience) {
-    return new ArchiveCheck(cluster, PostgresPrograms.usual(), backup.orElseThrow(), patience);
-  }
-
-  private static List<Long> keys(Clients clients, long acknowledgedBefore) {
-    return clients.rows().acknowledgements().all().stream()
-        .filter(it -> it.acknowledged() < acknowledgedBefore)
-        .map(AcknowledgedRow::id)
-        .toList();
   }
 
   private JvmNode primary() {

@@ -166,7 +166,7 @@ final class Benchmark extends Program {
       names = "--megabytes",
       paramLabel = "N",
       description =
-          "backup: the size of the database; the disk needs four times that (default: 10240)")
+          "backup: the size of the database; the disk needs six times that (default: 10240)")
   private int megabytes = 10_240;
 
   @Option(

@@ -2,7 +2,6 @@ package dev.matriarch.postgres.connection;
 
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.pem.PemFile;
-import dev.matriarch.config.yaml.ListenAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,9 +17,6 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.net.ssl.CertPathTrustManagerParameters;
 import javax.net.ssl.TrustManagerFactory;
@@ -31,10 +27,6 @@ import javax.net.ssl.X509TrustManager;
  * exists, against the revocation lists, and with {@code verify-full} by name.
  */
 record ServerTrust(TlsOptions options, String host) implements X509TrustManager {
-  private static final int DNS_NAME = 2;
-  private static final int IP_ADDRESS = 7;
-  private static final Pattern COMMON_NAME = Pattern.compile("(?:^|(?<!\\\\),)CN=([^,+]*)");
-
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String exchange)
       throws CertificateException {
@@ -51,10 +43,11 @@ record ServerTrust(TlsOptions options, String host) implements X509TrustManager 
                   file, String.valueOf(e.getMessage()).replaceFirst("^PKIX.*Exception: ", "")),
           e);
     }
-    if (options.mode().equals("verify-full") && names(chain[0]).stream().noneMatch(this::isHost)) {
+    var name = new ServerName(host);
+    if (options.mode().equals("verify-full") && !name.isIn(chain[0])) {
       throw new CertificateException(
           "the server's certificate is for %s, not for %s"
-              .formatted(String.join(", ", names(chain[0])), host));
+              .formatted(String.join(", ", name.names(chain[0])), host));
     }
   }
 
@@ -110,36 +103,6 @@ record ServerTrust(TlsOptions options, String host) implements X509TrustManager 
       }
     }
     return lists;
-  }
-
-  /** The common name applies only without an alternative name of the host's kind. */
-  private Set<String> names(X509Certificate certificate) throws CertificateException {
-    var ownKind = ListenAddress.literal(host).isPresent() ? IP_ADDRESS : DNS_NAME;
-    var names = new TreeSet<String>();
-    var hasOwnKind = false;
-    for (var name :
-        Optional.ofNullable(certificate.getSubjectAlternativeNames()).orElse(List.of())) {
-      if (name.getFirst() instanceof Integer kind && (kind == DNS_NAME || kind == IP_ADDRESS)) {
-        names.add(name.get(1).toString());
-        hasOwnKind |= kind == ownKind;
-      }
-    }
-    if (!hasOwnKind) {
-      COMMON_NAME
-          .matcher(certificate.getSubjectX500Principal().getName())
-          .results()
-          .reduce((_, last) -> last)
-          .ifPresent(it -> names.add(it.group(1)));
-    }
-    return names;
-  }
-
-  private boolean isHost(String name) {
-    var address = ListenAddress.literal(host);
-    return address.isPresent()
-        ? address.equals(ListenAddress.literal(name))
-        : name.equalsIgnoreCase(host)
-            || name.equalsIgnoreCase(host.replaceFirst("^[^.]+\\.", "*."));
   }
 
   @Override

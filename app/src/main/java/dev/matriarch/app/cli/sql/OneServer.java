@@ -51,7 +51,11 @@ public final class OneServer {
     return fitting;
   }
 
-  boolean namesMember() {
+  public boolean namesRole() {
+    return role.isPresent();
+  }
+
+  public boolean namesMember() {
     return member.isPresent();
   }
 

@@ -1,0 +1,79 @@
+package dev.matriarch.app.cli.dsn;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** What an application must set or know beyond its connection string. */
+final class Hints {
+  private static final String HOST_LIST =
+      "while the first host is dead, each new connection waits for the connect timeout, and Ruby"
+          + " pg 1.4, psycopg before 3.1.13, asyncpg and pgx 4 do not connect at all.";
+
+  private static final String SOCKET_TIMEOUT =
+      "append &socketTimeout=SECONDS, longer than your slowest statement. Without it, a session on"
+          + " a dead host waits for the operating system's TCP timeouts, 15 minutes or more.";
+
+  private static final String LIMIT =
+      "%s ends a session that waits for a dead host, but also any statement that takes "
+          + Driver.STATEMENT_SECONDS
+          + " s. Keep it above your slowest statement.";
+
+  private Hints() {}
+
+  /**
+   * The hints for a string.
+   *
+   * @param recommended the route to use instead of a host list
+   */
+  static List<String> of(Driver driver, Destination to, Route recommended) {
+    var ofRoute =
+        switch (to.kind()) {
+          case HAPROXY ->
+              Stream.of("for migrations, advisory locks and LISTEN, use --route direct.")
+                  .filter(_ -> to.isPooled());
+          case VIRTUAL_IP -> onVirtualIp(driver);
+          case HOST_LIST ->
+              Stream.of(
+                  driver == Driver.JDBC ? SOCKET_TIMEOUT : HOST_LIST,
+                  "--route %s is recommended instead. It needs HAProxy, and no timeouts in the driver."
+                      .formatted(recommended));
+        };
+    return Stream.concat(onPgBouncer(driver, to).stream(), ofRoute).toList();
+  }
+
+  private static Stream<String> onVirtualIp(Driver driver) {
+    return switch (driver) {
+      case LIBPQ, URL, PSYCOPG, SQLALCHEMY, DJANGO -> Stream.of();
+      case JDBC -> Stream.of(LIMIT.formatted("socketTimeout"));
+      case ASYNCPG ->
+          Stream.of(
+              LIMIT.formatted("command_timeout"),
+              "call terminate() on a connection that has timed out, or its next use hangs.");
+      case NODE_POSTGRES ->
+          Stream.of(
+              LIMIT.formatted("query_timeout"),
+              "a URL cannot carry these options, so pass them to the pool: connectionTimeoutMillis:"
+                  + " 2000, keepAlive: true, keepAliveInitialDelayMillis: 2000.");
+      case PGX, PGX4 ->
+          Stream.of(
+              "give each call a context with a deadline. A URL cannot carry one, and without it a"
+                  + " session waits up to 5 minutes for a dead host.");
+    };
+  }
+
+  private static Optional<String> onPgBouncer(Driver driver, Destination to) {
+    if (!to.losesNamedStatements()) {
+      return Optional.empty();
+    }
+    return switch (driver) {
+      case LIBPQ, URL ->
+          Optional.of(
+              "with PgBouncer before 1.21, turn off the driver's named prepared statements, or they"
+                  + " fail: prepare_threshold=None in psycopg 3, PDO::ATTR_EMULATE_PREPARES in PHP."
+                  + " The forms for psycopg, asyncpg and pgx do that.");
+      case PGX -> Optional.of("this URL is for pgx 5. For version 4, use --for pgx4.");
+      case JDBC, PSYCOPG, SQLALCHEMY, DJANGO, ASYNCPG, NODE_POSTGRES, PGX4 -> Optional.empty();
+    };
+  }
+}

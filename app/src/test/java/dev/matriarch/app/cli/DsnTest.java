@@ -1,0 +1,135 @@
+package dev.matriarch.app.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What {@code dsn --for} prints and refuses, against a real HTTP server. */
+final class DsnTest {
+  private static final String CLUSTER =
+      """
+      {"scope": "main", "members": [
+        {"name": "db1", "role": "leader", "state": "running", "host": "10.0.0.1", "port": 5432,
+         "api_url": "http://AGENT"},
+        {"name": "db2", "role": "replica", "state": "streaming", "host": "10.0.0.2", "port": 5433,
+         "api_url": "http://AGENT"},
+        {"name": "w", "role": "replica", "state": "running", "api_url": "http://AGENT"}]}\
+      """;
+
+  private static final String ROUTES =
+      """
+      {"virtual_ip": ["10.0.0.100", "fd00::100"], "pgbouncer": {"socket": "/run/.s.PGSQL.6432"}}\
+      """;
+
+  private static Invoked run(RecordedAgent agent, String... arguments) {
+    var all = new ArrayList<>(List.of("--url", agent.url()));
+    all.addAll(List.of(arguments));
+    return Invoked.run(all.toArray(String[]::new));
+  }
+
+  private static Invoked dsn(String cluster, String configuration, String options)
+      throws IOException {
+    try (var agent = RecordedAgent.start(Map.of("/cluster", cluster, "/config", configuration))) {
+      return run(agent, ("dsn " + options).split(" ", -1));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          --for libpq | host=10.0.0.1,10.0.0.2 port=5432,5433 target_session_attrs=read-write connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=5000
+          --for libpq -r replica --dbname o'b | host=10.0.0.1,10.0.0.2 port=5432,5433 dbname='o\\'b' target_session_attrs=standby connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=5000
+          --for libpq --pgbouncer 6432 | host=10.0.0.1,10.0.0.2 port=6432,6432 connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=5000
+          --for jdbc -r replica --dbname a?b | jdbc:postgresql://10.0.0.1:5432,10.0.0.2:5433/a%3Fb?targetServerType=secondary&loadBalanceHosts=true&connectTimeout=1&hostRecheckSeconds=1&tcpKeepAlive=true
+          --for jdbc --pgbouncer 6432 | jdbc:postgresql://10.0.0.1:6432,10.0.0.2:6432/?connectTimeout=1&hostRecheckSeconds=1&tcpKeepAlive=true&prepareThreshold=0
+          """)
+  void theReleasedHostListsStayAndNameTheRecommendedRoute(String options, String printed)
+      throws IOException {
+    var invoked = dsn(CLUSTER, ROUTES, options);
+
+    assertThat(invoked.out()).isEqualTo(printed + "\n");
+    assertThat(invoked.err())
+        .contains(options.contains("replica") ? "--route read is" : "--route pooled is");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          --for jdbc -m db2 | --for and --member cannot be used together
+          --for jdbc -r standby_leader | Use --role any.
+          --for jdbc --pgbouncer 6432 -r replica | every PgBouncer routes to the primary
+          --for jdbc --pgbouncer 0 | must be a port from 1 to 65535
+          --pgbouncer 6432 | require --for
+          --route pooled | require --for
+          --for url --host lb | --host requires --route
+          --for url --route direct --host lb:5000 | without a port
+          --for url --route direct --host a,b | one host name
+          --for url --route direct --pgbouncer 6432 | --route and --pgbouncer cannot
+          --for url --route direct -r replica | --route read leads to the standbys
+          --for url --route direct --user= | --user must not be empty
+          --for url --route direct --dbname a\uFFFDb | Set LC_ALL=C.UTF-8
+          --for url --route pooled | has a PgBouncer. Use --route direct
+          --for url --route virtual-ip | could not find a virtual IP address of cluster main
+          --for url --route virtual-ip --host 10.0.0.100 | use different ports
+          --for django --route direct | Use --dbname
+          --for node-postgres --route direct --dbname a#b | set PGDATABASE
+          --for node-postgres --route direct --dbname a/../b | set PGDATABASE
+          --for node-postgres | matriarch dsn --for node-postgres --route direct
+          --for asyncpg --pgbouncer 6432 | asyncpg cannot use a host list
+          --for psycopg | psycopg cannot use a host list
+          --for pgx -r replica | matriarch dsn --for pgx --route read
+          --for pgx4 | pgx4 cannot use a host list
+          """)
+  void whatCannotWorkIsRefusedWithWhatToDo(String options, String message) throws IOException {
+    var invoked = dsn(CLUSTER, "{}", options);
+
+    assertThat(invoked.status()).isEqualTo(1);
+    assertThat(invoked.out()).isEmpty();
+    assertThat(invoked.err()).contains(message).doesNotContain("hint:");
+  }
+
+  @Test
+  void aStandbyClusterHasOnlyTheReadRoute() throws IOException {
+    var cluster = CLUSTER.replace("\"leader\"", "\"standby_leader\"");
+
+    for (var route : List.of("pooled", "direct", "virtual-ip")) {
+      assertThat(dsn(cluster, ROUTES, "--for url --route " + route).err())
+          .contains("is a standby cluster", "--route read");
+    }
+    assertThat(dsn(cluster, ROUTES, "--for url --route read").out())
+        .isEqualTo("postgresql://127.0.0.1:5003\n");
+  }
+
+  @Test
+  void aHostListHasUnreachableMembersIfTheirAddressIsKnown() throws IOException {
+    var cluster =
+        """
+        {"scope": "main", "members": [
+          {"name": "db1", "role": "standby_leader", "state": "streaming", "host": "fd00::1", "port": 5432},
+          {"name": "db2", "state": "not heard", "api_url": "http://AGENT", "host": "fd00::2", "port": 5432},
+          {"name": "db3", "state": "not heard"},
+          {"name": "witness1", "state": "not heard", "api_url": "http://AGENT"}]}\
+        """;
+    try (var agent = RecordedAgent.start(Map.of("/cluster", cluster))) {
+      var jdbc = run(agent, "dsn", "--for", "jdbc");
+
+      assertThat(jdbc.out().lines())
+          .containsExactly(
+              "jdbc:postgresql://[fd00::1]:5432,[fd00::2]:5432/?targetServerType=primary&connectTimeout=1&hostRecheckSeconds=1&tcpKeepAlive=true");
+      assertThat(jdbc.err())
+          .contains("db3 is unreachable", "standby cluster", "socketTimeout")
+          .doesNotContain("db2", "witness1");
+      assertThat(run(agent, "dsn", "--for", "libpq").out()).startsWith("host=fd00::1,fd00::2 ");
+    }
+  }
+}

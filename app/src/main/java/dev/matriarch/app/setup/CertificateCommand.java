@@ -32,6 +32,11 @@ public final class CertificateCommand {
       "Copy each folder to its host, and run there as root: matriarch install --certificates"
           + " FOLDER";
 
+  private static String copyToClients(ClusterDirectory directory) {
+    return "Copy %s to all clients that verify the servers, by default into /etc/haproxy, and restart applications that read it only once."
+        .formatted(directory.caForClients());
+  }
+
   /** What all subcommands have in common. */
   abstract static class OnDirectory implements Runnable {
     @Spec CommandSpec spec = CommandSpec.create();
@@ -138,7 +143,12 @@ public final class CertificateCommand {
       }
       var renewed = directory.renew(names, validity.days).stream().map(Member::name).toList();
       return List.of(
-          "Renewed the certificates of %s.".formatted(String.join(", ", renewed)), INSTALL);
+          "Renewed the certificates of %s.".formatted(String.join(", ", renewed)),
+          directory.authorities().size() > 1
+              ? "Clients reject them unless they already have the current %s."
+                  .formatted(directory.caForClients())
+              : "The CA is the same, so clients need no new file.",
+          INSTALL);
     }
   }
 
@@ -153,6 +163,7 @@ public final class CertificateCommand {
           ? List.of(
               "Created a new CA. The members' folders trust both the new and the old one.",
               INSTALL,
+              copyToClients(directory),
               "One minute after the last host, continue with \"matriarch certificate renew\".")
           : List.of(
               "Created a CA. Keep %s private.".formatted(directory.caKey()),
@@ -171,7 +182,8 @@ public final class CertificateCommand {
       return List.of(
           "The members' folders trust only the new CA. All hosts must already have their renewed"
               + " certificates.",
-          INSTALL);
+          INSTALL,
+          copyToClients(directory));
     }
   }
 }

@@ -18,9 +18,9 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The directory that {@code init} writes: the CA, and a folder for each member. {@code ca.crt}
- * holds the current CA and, while it is being replaced, the old one after it. Member names have no
- * dot, so they cannot collide with these files.
+ * The directory that {@code init} writes: the CA, a folder for each member, and one for the
+ * clients. {@code ca.crt} holds the current CA and, while it is being replaced, the old one after
+ * it. Member names have no dot, so they cannot collide with these files.
  */
 record ClusterDirectory(Path path) {
   private static final String END = "-----END CERTIFICATE-----";
@@ -45,6 +45,15 @@ record ClusterDirectory(Path path) {
     return new MemberFolder(path.resolve(member.name()));
   }
 
+  ClientFolder clients() {
+    return ClientFolder.in(path);
+  }
+
+  /** The file with the CAs that clients should get. */
+  Path caForClients() {
+    return Files.exists(clients().ca()) ? clients().ca() : bundle();
+  }
+
   void create(NewCluster cluster, List<Member> members, ClusterOptions options) {
     requireAbsent(path, "Specify another directory with --dir.");
     var keys = options.s3Keys();
@@ -55,6 +64,12 @@ record ClusterDirectory(Path path) {
       files.put(pgpass(), cluster.pgpass());
     }
     backupKey.ifPresent(it -> files.put(path.resolve(BackupKey.FILE), it));
+    var haproxy = cluster.haproxy(options.withPgBouncer());
+    var clients = ClientFolder.forNew(path, members);
+    files.putPublic(clients.haproxy(), haproxy);
+    if (options.withTls()) {
+      files.putPublic(clients.ca(), ca.certificate());
+    }
     for (var member : members) {
       var folder = folder(member);
       folder.put(
@@ -71,7 +86,7 @@ record ClusterDirectory(Path path) {
       files.put(folder.file(MemberFolder.CONFIGURATION), cluster.configuration(member));
       cluster.origin().files(member).forEach((name, text) -> files.put(folder.file(name), text));
       options.etcd().files().forEach((name, text) -> files.put(folder.file(name), text));
-      files.put(folder.file("haproxy.cfg"), cluster.haproxy(options.withPgBouncer()));
+      files.put(folder.file(ClientFolder.HAPROXY), haproxy);
     }
     files.write();
   }
@@ -81,10 +96,14 @@ record ClusterDirectory(Path path) {
     var ca = ca(days);
     var members = new ArrayList<>(members());
     var member = Member.parse(written, members.size() + 1, false);
-    requireAbsent(
-        folder(member).path(), "Choose another name with NAME=HOST, or use \"certificate renew\".");
+    if (!clients().isInTheWayOf(folder(member))) {
+      requireAbsent(
+          folder(member).path(),
+          "Choose another name with NAME=HOST, or use \"certificate renew\".");
+    }
     members.add(member);
     Member.requireDistinct(members);
+    clients().makeRoomFor(folder(member));
     issue(List.of(member), _ -> sharedHosts(), days, ca);
     return member;
   }
@@ -174,6 +193,10 @@ record ClusterDirectory(Path path) {
       throw new CliFailure(
           "%s is a member's folder. Specify the directory that \"matriarch init\" created."
               .formatted(path));
+    } else if (new ClientFolder(path).exists() && members().isEmpty()) {
+      throw new CliFailure(
+          "%s is the clients' folder. Specify the directory that \"matriarch init\" created."
+              .formatted(path));
     } else if (authorities().size() > 1) {
       throw new CliFailure(
           "the CA is already being replaced. Finish with \"certificate renew\" and \"certificate"
@@ -216,7 +239,7 @@ record ClusterDirectory(Path path) {
   }
 
   private void trust(String authorities, PrivateFiles files) {
-    files.put(bundle(), authorities);
+    files.put(bundle(), authorities).put(caForClients(), authorities);
     members().forEach(it -> files.put(folder(it).file(MemberFolder.CA), authorities));
     files.write();
   }

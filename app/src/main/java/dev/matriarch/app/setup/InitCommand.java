@@ -174,18 +174,24 @@ public final class InitCommand implements Callable<Integer> {
 
   private String nextSteps(ClusterDirectory target, NewCluster cluster, List<Member> members) {
     return """
-    Wrote %s, with a folder for each member.
+    Wrote %s, with a folder for each member and one for the clients.
 
-    1. Copy each folder to its host, where the package must be installed:
+    1. Copy each member's folder to its host, where the package must be installed:
     %s
     2. On each host, as root (FOLDER is the copy; remove it afterwards):
          %s
     3. Watch the cluster start with "matriarch list" on any member, then connect:
          %s
+    4. Install HAProxy on each application's host, which should not be a member, and set it up:
+         scp -p %s/* HAPROXY_HOST:/etc/haproxy/
+         ssh HAPROXY_HOST systemctl restart haproxy
+    5. On any member, print the connection string for the application's driver:
+         matriarch dsn --for libpq --route %s --dbname DATABASE
 
     The members must reach each other on the ports %d, 7400 and 8008.
+    HAProxy must reach them on the ports %d%s and 8008.
     Clients may log in to PostgreSQL from %s.
-    %sEach folder has a haproxy.cfg, and the REST login in its matriarch.yml.
+    %sThe REST login is in each matriarch.yml.
     Keep %s private, and back it up: it is required to add members and to renew
     certificates, which expire in %d days.
     """
@@ -200,11 +206,23 @@ public final class InitCommand implements Callable<Integer> {
                 .collect(Collectors.joining("\n")),
             hostSteps(),
             psql(target, cluster),
+            word(target.clients().path()),
+            route(cluster.origin()),
             cluster.origin().port(),
+            cluster.origin().port(),
+            options.withPgBouncer() ? ", 6432" : "",
             clientNetworks(cluster.origin()),
             notes(target, cluster.origin()),
             target.caKey(),
             Openssl.MEMBER_DAYS);
+  }
+
+  /** A standby cluster has neither a primary nor PgBouncers that serve. */
+  private String route(DataOrigin origin) {
+    if (!origin.acceptsWrites()) {
+      return "read";
+    }
+    return options.withPgBouncer() ? "pooled" : "direct";
   }
 
   private static String psql(ClusterDirectory target, NewCluster cluster) {
@@ -246,16 +264,15 @@ public final class InitCommand implements Callable<Integer> {
     }
     if (options.withPgBouncer()) {
       notes.append(
-          "Applications connect to port 6432 of any member, or to port 5002 of HAProxy.\n");
+          "Use --route direct for migrations, advisory locks and LISTEN, which need their own"
+              + " session.\n");
     }
     if (options.withPgBouncer() && !options.isSecure()) {
       notes.append(
           "PgBouncer accepts passwords from any address; restrict these ports with a firewall.\n");
     }
     if (options.withTls()) {
-      notes.append(
-          "Clients verify the servers with %s and sslmode=verify-full (verify-ca through HAProxy).\n"
-              .formatted(target.path().resolve(MemberFolder.CA)));
+      notes.append("Clients verify the servers with %s.\n".formatted(target.caForClients()));
     }
     if (options.archives() && origin.acceptsWrites()) {
       notes.append(

@@ -38,6 +38,11 @@ public final class JoiningFolder {
     return folder.path();
   }
 
+  /** Whether {@link #write} replaces files of this member. */
+  public boolean exists() {
+    return Files.exists(path()) && !directory.clients().isInTheWayOf(folder);
+  }
+
   /** Where {@code install} puts the files that this member has at these paths. */
   public static Map<String, String> installedPaths(ClusterSettings.Tls own) {
     var paths = new HashMap<String, String>();
@@ -147,6 +152,7 @@ public final class JoiningFolder {
   }
 
   public void write() {
+    directory.clients().makeRoomFor(folder);
     files.write();
     try {
       if (Files.exists(folder.file(ComposeFile.NAME))) {

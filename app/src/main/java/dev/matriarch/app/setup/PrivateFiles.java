@@ -19,6 +19,7 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -27,15 +28,24 @@ import java.util.UUID;
 
 /**
  * Files with secrets that are written together: all go to temporary files first, so a full disk or
- * a missing permission changes nothing. New files have mode 0600 and new directories 0700. A file
- * that is replaced keeps its owner, group and mode.
+ * a missing permission changes nothing. New files have mode 0600 and new directories 0700, unless
+ * they are put as public. A file that is replaced keeps its owner, group and mode.
  */
 final class PrivateFiles {
+  private static final String PRIVATE_DIRECTORY = "rwx------";
+
   private final Map<Path, String> texts = new LinkedHashMap<>();
+  private final Set<Path> publicFiles = new HashSet<>();
 
   PrivateFiles put(Path file, String text) {
     texts.put(file.toAbsolutePath(), text);
     return this;
+  }
+
+  /** A file without secrets: if new, it gets mode 0644, and its own directory 0755. */
+  PrivateFiles putPublic(Path file, String text) {
+    publicFiles.add(file.toAbsolutePath());
+    return put(file, text);
   }
 
   static String read(Path file) {
@@ -59,7 +69,8 @@ final class PrivateFiles {
       var staged = new LinkedHashMap<Path, Path>();
       for (var entry : texts.entrySet()) {
         var directory = entry.getKey().resolve("..").normalize();
-        createDirectory(directory, created);
+        var mode = publicFiles.contains(entry.getKey()) ? "rwxr-xr-x" : PRIVATE_DIRECTORY;
+        createDirectory(directory, mode, created);
         var temporary = directory.resolve(".new" + UUID.randomUUID());
         created.push(temporary);
         try (var open = parent(temporary);
@@ -108,15 +119,16 @@ final class PrivateFiles {
     }
   }
 
-  private static void createDirectory(Path directory, Deque<Path> created) throws IOException {
+  private static void createDirectory(Path directory, String mode, Deque<Path> created)
+      throws IOException {
     if (!Files.isDirectory(directory)) {
-      createDirectory(directory.resolve("..").normalize(), created);
-      RootAccess.createDirectory(directory, "rwx------");
+      createDirectory(directory.resolve("..").normalize(), PRIVATE_DIRECTORY, created);
+      RootAccess.createDirectory(directory, mode);
       created.push(directory);
     }
   }
 
-  private static void setAccess(
+  private void setAccess(
       SecureDirectoryStream<Path> directory,
       Path temporary,
       Path file,
@@ -130,6 +142,8 @@ final class PrivateFiles {
       access.setOwner(before.owner());
       access.setGroup(before.group());
       access.setPermissions(before.permissions());
+    } else if (publicFiles.contains(file)) {
+      access.setPermissions(PosixFilePermissions.fromString("rw-r--r--"));
     } else if (readers.isPresent()) {
       access.setGroup(readers.get());
       access.setPermissions(PosixFilePermissions.fromString("rw-r-----"));

@@ -253,10 +253,87 @@ class SetupCommandsTest {
     assertThat(passwords.stream().distinct()).hasSize(4).allMatch(it -> it.length() == 32);
     assertThat(printed).doesNotContain(passwords);
     for (var file : contents().entrySet()) {
-      assertThat(mode(file.getKey())).endsWith("------");
+      assertThat(mode(file.getKey()).endsWith("------"))
+          .isEqualTo(!file.getKey().startsWith(folder.resolve("c/client")));
       assertThat(file.getValue()).doesNotContain("10.0.0.", "change-me");
       assertThat(file.getValue().contains(text("c/ca.key")))
           .isEqualTo(file.getKey().endsWith("c/ca.key"));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--strict, direct, haproxy.cfg",
+    "--tls, direct, ca.crt haproxy.cfg",
+    "--secure --pgbouncer, pooled, ca.crt haproxy.cfg",
+    "--pgbouncer --etcd 127.0.0.1:1, pooled, haproxy.cfg",
+    "--secure --pgbouncer --standby-of 192.0.2.9 --source-config ./east/node1/matriarch.yml, read,"
+        + " ca.crt haproxy.cfg"
+  })
+  void theClientsGetAFolderThatEverybodyCanRead(String options, String route, String names)
+      throws IOException {
+    succeeds("init east --dir ./east 192.0.2.9");
+
+    var printed = succeeds("init main --dir ./c 192.0.2.1 192.0.2.2 " + options);
+
+    assertThat(printed)
+        .contains(
+            "scp -p %s/c/client/* HAPROXY_HOST:/etc/haproxy/".formatted(folder),
+            "matriarch dsn --for libpq --route " + route);
+    assertThat(mode(Path.of("c"))).isEqualTo("rwx------");
+    assertThat(mode(Path.of("c/client"))).isEqualTo("rwxr-xr-x");
+    assertThat(folder.resolve("c/client").toFile().list()).containsOnly(names.split(" "));
+    for (var name : List.of(names.split(" "))) {
+      assertThat(mode(Path.of("c/client", name))).isEqualTo("rw-r--r--");
+      assertThat(text("c/client/" + name)).isEqualTo(text("c/node1/" + name));
+    }
+  }
+
+  @Test
+  void theClientsCopyOfTheCaFollowsItsReplacement() throws IOException {
+    succeeds("init main --dir ./c --secure 192.0.2.1");
+    var copy = folder.resolve("c/client/ca.crt");
+    changesNothing("certificate new-ca ./c/client", "is the clients' folder");
+    assertThat(succeeds("certificate renew ./c")).contains("of node1.", "clients need no new file");
+
+    assertThat(succeeds("certificate new-ca ./c")).contains("Copy " + copy);
+    assertThat(MemberFolder.certificates(copy)).hasSize(2);
+    assertThat(succeeds("certificate renew ./c")).contains("already have the current " + copy);
+    assertThat(succeeds("certificate drop-old-ca ./c")).contains("Copy " + copy);
+
+    assertThat(MemberFolder.certificates(copy)).hasSize(1);
+    assertThat(copy).hasContent(text("c/node1/ca.crt"));
+    assertThat(mode(copy)).isEqualTo("rw-r--r--");
+  }
+
+  @Test
+  void aDirectoryWithoutAClientFolderGetsNone() throws IOException {
+    succeeds("init main --dir ./c --secure 192.0.2.1");
+    Files.move(folder.resolve("c/client"), folder.resolve("elsewhere"));
+
+    assertThat(succeeds("certificate new-ca ./c")).contains("Copy %s/c/ca.crt".formatted(folder));
+    assertThat(folder.resolve("c/client")).doesNotExist();
+  }
+
+  @Test
+  void aMemberNamedClientDoesNotShareItsFolder() throws IOException {
+    assertThat(succeeds("init main --dir ./first --secure client=192.0.2.1"))
+        .contains("first/client.d/* HAPROXY_HOST");
+    for (var later : List.of("added", "joined")) {
+      succeeds("init main --secure 192.0.2.1 --dir ./" + later);
+    }
+    succeeds("certificate add ./added client=192.0.2.2");
+    var joining =
+        new JoiningFolder(folder.resolve("joined"), Member.parse("client=192.0.2.2", 0, false));
+    joining.addConfiguration("");
+    assertThat(joining.exists()).isFalse();
+    joining.write();
+
+    for (var directory : List.of("first", "added", "joined")) {
+      assertThat(succeeds("certificate new-ca ./" + directory)).contains("client.d/ca.crt");
+      assertThat(mode(Path.of(directory, "client"))).isEqualTo("rwx------");
+      assertThat(folder.resolve(directory + "/client.d").toFile().list())
+          .containsOnly("ca.crt", "haproxy.cfg");
     }
   }
 

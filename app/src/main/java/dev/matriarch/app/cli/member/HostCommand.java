@@ -18,7 +18,6 @@ import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.protocol.certificate.Revocation;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -119,7 +118,7 @@ abstract class HostCommand extends ChangeCommand {
 
   /** Changes the cluster first, so that a refusal leaves the files alone. */
   final void apply(MemberChange change, JoiningFolder folder, AgentSettings own) {
-    if (Files.exists(folder.path())) {
+    if (folder.exists()) {
       consent.require(
           "This replaces the files of %s in %s. Continue?"
               .formatted(change.member(), folder.path()),

@@ -55,6 +55,7 @@ import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverPhase;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.PoolerReport;
 import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
@@ -214,6 +215,17 @@ class WireMessageTest {
         .ignoringFields(
             "incarnation", "ability", "trouble", "rebuilding", "scheduledRestart", "rehearsal")
         .isEqualTo(fullStatus());
+  }
+
+  @Test
+  void aPgBouncerOfAnOlderAgentArrivesWithoutItsVersionAndClients() throws IOException {
+    var cbor = new CBORMapper();
+    var told = told(fullStatus());
+    var tree = cbor.readTree(bytes(told));
+    ((ObjectNode) tree.at("/status/poolers/0")).remove(List.of("program", "clients"));
+    var arrived = (Members.Told) arrived(told, cbor.writeValueAsBytes(tree));
+    assertThat(arrived.status().poolers())
+        .contains(List.of(new PoolerReport(PoolerReport.State.OPEN, 1)));
   }
 
   private static Members.Told told(MemberStatus status) {
@@ -559,7 +571,11 @@ class WireMessageTest {
                 Optional.of("Recovered"))),
         Optional.empty(),
         Optional.empty(),
-        Optional.empty(),
+        Optional.of(
+            List.of(
+                new PoolerReport(PoolerReport.State.OPEN, 1)
+                    .withProgram(Optional.of(new PoolerReport.Program("1.24.1", true)))
+                    .withClients(Optional.of(3)))),
         Optional.empty(),
         Optional.of(List.of(ConditionCode.DISK_LOW.of("is low on space").advise("Add some"))),
         Optional.empty(),

@@ -122,6 +122,11 @@ public final class Views {
   }
 
   /** The PgBouncer processes of this node. */
+  public Views poolers(List<PoolerReport> reports) {
+    poolers = Optional.of(reports);
+    return this;
+  }
+
   public Views poolers(PoolerReport.State... states) {
     poolers = Optional.of(Stream.of(states).map(it -> new PoolerReport(it, 0)).toList());
     return this;

@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * PgBouncer's admin console, through a psql that stays open. pgjdbc cannot log in there. For one
@@ -151,6 +152,22 @@ public final class Console implements AutoCloseable {
     run("SHOW CONFIG")
         .forEach(it -> config.put(it.getOrDefault("key", ""), it.getOrDefault("value", "")));
     return config;
+  }
+
+  /** Such as {@code 1.24.1}. */
+  String version() throws IOException {
+    return run("SHOW VERSION").stream()
+        .map(it -> it.getOrDefault("version", "").replaceFirst("^PgBouncer ", ""))
+        .findFirst()
+        .orElse("");
+  }
+
+  /** Omits the console, and connections that have sent no login, as those of a health check. */
+  int countClients() throws IOException {
+    return run("SHOW POOLS", it -> !"pgbouncer".equals(it.get("database"))).stream()
+        .flatMap(it -> Stream.of("cl_active", "cl_waiting").map(key -> it.getOrDefault(key, "0")))
+        .mapToInt(Integer::parseInt)
+        .sum();
   }
 
   /** A question to PgBouncer. */

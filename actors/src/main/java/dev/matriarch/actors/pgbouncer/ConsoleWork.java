@@ -9,6 +9,7 @@ import dev.matriarch.protocol.pooler.PoolerAction;
 import dev.matriarch.protocol.pooler.PoolerResult;
 import dev.matriarch.protocol.pooler.PoolerRules;
 import dev.matriarch.protocol.pooler.PoolerState;
+import dev.matriarch.protocol.status.PoolerReport;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -56,6 +57,8 @@ final class ConsoleWork implements AutoCloseable {
   /** Whether idle server connections can have statements from before the isolation began. */
   private boolean hasSharedStatements;
 
+  private Optional<PoolerReport.Program> program = Optional.empty();
+  private Optional<Integer> clients = Optional.empty();
   private Optional<Duration> reloadBy = Optional.empty();
   private Optional<Endpoint> routedTo = Optional.empty();
 
@@ -98,6 +101,7 @@ final class ConsoleWork implements AutoCloseable {
       };
     } catch (IOException | RuntimeException e) {
       close();
+      clients = Optional.empty();
       return new PoolerResult.Failed(
           e.getClass() == IOException.class ? "" + e.getMessage() : e.toString());
     }
@@ -130,7 +134,20 @@ final class ConsoleWork implements AutoCloseable {
     if (isUnchanged && resumeCommands.isEmpty()) {
       holds.look(open, HostClock.now());
     }
+    if (isUnchanged) {
+      clients = Optional.of(open.countClients());
+    }
     return found.target();
+  }
+
+  /** As last seen. */
+  Optional<PoolerReport.Program> program() {
+    return program;
+  }
+
+  /** As last counted; empty after a failure. */
+  Optional<Integer> clients() {
+    return clients;
   }
 
   /** What is wrong although PgBouncer may route, worded to follow its name. */
@@ -191,6 +208,10 @@ final class ConsoleWork implements AutoCloseable {
     var isNew = isNewLogin || !includesLogins;
     includesLogins = seen.file().includesLogins();
     isolation = seen.isolation();
+    program =
+        Optional.of(
+            new PoolerReport.Program(
+                console().version(), StatementIsolation.keepsStatements(seen.config())));
     if (!isolation.isIn(seen.config())) {
       LOG.info(
           "setting {} in PgBouncer, so that its clients share no prepared statements",

@@ -180,7 +180,14 @@ public final class PgBouncerKeeper implements AutoCloseable {
             var before = state;
             state = PoolerRules.after(state, work, result, HostClock.now());
             state.routing().target().ifPresent(it -> targets.put(socket, it));
-            var report = state.report().with(logins.report(socket, settings.databases().values()));
+            var report =
+                state
+                    .report()
+                    .with(logins.report(socket, settings.databases().values()))
+                    .withProgram(console.program());
+            if (latest.filter(NodeState::isInMaintenance).isPresent()) {
+              report = report.withClients(console.clients());
+            }
             if (problems.about(ADMISSION).isPresent()) {
               report = report.lockedOut();
             }

@@ -77,6 +77,11 @@ public record StatementIsolation(SortedMap<String, String> required) {
             .matches("(?i).*\\b(DEALLOCATE|DISCARD)\\s+ALL\\b.*");
   }
 
+  /** Whether a client's named statements outlast its transaction, by {@code SHOW CONFIG}. */
+  static boolean keepsStatements(Map<String, String> config) {
+    return !config.getOrDefault(TRACKED, "0").equals("0") && !resets(config);
+  }
+
   /** Whether these values, of a file or of {@code SHOW CONFIG}, suffice. */
   public boolean isIn(Map<String, String> values) {
     // After an upgrade, one reload must replace the reset: 1.21 does not notice what that drops.

@@ -144,6 +144,7 @@ final class ClusterJson {
         current.flatMap(MemberStatus::rehearsal).flatMap(Rehearsal::failure),
         current.filter(snapshot.view()::lacksVote).map(_ -> false),
         current.flatMap(MemberStatus::poolers).map(ClusterJson::states),
+        current.flatMap(MemberStatus::poolers).map(ClusterJson::processes).orElse(List.of()),
         follower
             .filter(it -> it.tags().replicateFrom().isPresent())
             .flatMap(MemberStatus::upstream)
@@ -160,6 +161,20 @@ final class ClusterJson {
 
   private static List<String> states(List<PoolerReport> poolers) {
     return poolers.stream().map(it -> it.state().name().toLowerCase(Locale.ROOT)).toList();
+  }
+
+  private static List<ClusterReport.PgBouncer> processes(List<PoolerReport> poolers) {
+    var all = new ArrayList<ClusterReport.PgBouncer>();
+    for (var pooler : poolers) {
+      if (pooler.program().isEmpty()) {
+        return List.of();
+      }
+      var program = pooler.program().get();
+      all.add(
+          new ClusterReport.PgBouncer(
+              program.version(), program.preparedStatements(), pooler.clients()));
+    }
+    return all;
   }
 
   private static ClusterReport.Prewarm prewarm(Warmth warmth) {

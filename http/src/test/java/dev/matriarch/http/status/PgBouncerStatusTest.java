@@ -12,6 +12,7 @@ import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.PoolerReport;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -81,6 +82,26 @@ class PgBouncerStatusTest {
     assertThat(cluster.findValues("pgbouncer"))
         .map(JsonNode::toString)
         .containsExactly("[\"open\",\"pausing\",\"paused\",\"unavailable\"]");
+  }
+
+  @Test
+  void theClusterDescribesTheProcessesOnceAllHaveAnswered() {
+    var silent = new PoolerReport(UNAVAILABLE, 0);
+    var old = silent.withProgram(Optional.of(new PoolerReport.Program("1.18.0", false)));
+
+    assertThat(processes(old, old.withClients(Optional.of(0))))
+        .containsExactly(
+            """
+            [{"version":"1.18.0","prepared_statements":false},\
+            {"version":"1.18.0","prepared_statements":false,"clients":0}]\
+            """);
+    assertThat(processes(old, silent)).isEmpty();
+  }
+
+  private static List<String> processes(PoolerReport... reports) {
+    var snapshot = Views.replica().poolers(List.of(reports)).picture().orElseThrow();
+    JsonNode cluster = ResponseJson.tree(ClusterJson.cluster(snapshot));
+    return cluster.findValues("pgbouncer_processes").stream().map(JsonNode::toString).toList();
   }
 
   @Test

@@ -38,6 +38,14 @@ public record ClusterReport(
   public record Prewarm(
       int percent, long hotBytes, long cachedBytes, long pendingBytes, boolean inProgress) {}
 
+  /**
+   * One PgBouncer process.
+   *
+   * @param preparedStatements whether named prepared statements work
+   * @param clients only in maintenance mode
+   */
+  public record PgBouncer(String version, boolean preparedStatements, Optional<Integer> clients) {}
+
   public record Forecast(Optional<String> successor, Optional<Long> atRiskBytes, String text) {}
 
   /**
@@ -45,6 +53,7 @@ public record ClusterReport(
    *
    * @param since when it became unreachable
    * @param voting present only if false
+   * @param pgbouncerProcesses empty unless all have answered, and from an agent up to 0.5
    * @param lag like the other lags, a number of bytes or {@code unknown}; empty on the leader
    */
   public record Member(
@@ -70,6 +79,7 @@ public record ClusterReport(
       Optional<String> rehearsalFailure,
       Optional<Boolean> voting,
       Optional<List<String>> pgbouncer,
+      @JsonInclude(NON_EMPTY) List<PgBouncer> pgbouncerProcesses,
       Optional<String> upstream,
       Optional<String> rehearsal,
       Optional<Prewarm> prewarm,

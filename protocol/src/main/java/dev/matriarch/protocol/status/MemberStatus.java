@@ -164,7 +164,11 @@ public record MemberStatus(
         || !before.earlyFollowers().equals(earlyFollowers)
         || !before.hold().equals(hold)
         || !before.procedure().equals(procedure)
-        || !before.poolers().equals(poolers);
+        || !before.uncountedPoolers().equals(uncountedPoolers());
+  }
+
+  private List<PoolerReport> uncountedPoolers() {
+    return poolers.orElse(List.of()).stream().map(it -> it.withClients(Optional.empty())).toList();
   }
 
   /** Whether its PostgreSQL is running on this timeline. */

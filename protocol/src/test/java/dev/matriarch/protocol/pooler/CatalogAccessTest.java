@@ -42,7 +42,7 @@ class CatalogAccessTest {
     var status =
         new StatusBuilder(A)
             .ability(Optional.of(ability))
-            .pooler(new PoolerReport(PoolerReport.State.OPEN, 0, logins))
+            .pooler(new PoolerReport(PoolerReport.State.OPEN, 0).with(logins))
             .build();
     assertThat(
             CatalogAccess.of(

@@ -13,13 +13,11 @@ import dev.matriarch.app.cli.restart.RoleOption;
 import dev.matriarch.app.cli.restart.RollingRestart;
 import dev.matriarch.app.cli.restart.Waiting;
 import dev.matriarch.app.cli.table.MemberListing;
-import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.operator.RefusalCode;
 import dev.matriarch.protocol.postgres.ServerVersion;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -83,8 +81,7 @@ public final class RestartCommand extends ChangeCommand {
     var waiting =
         new Waiting(
             out(),
-            Optional.of(
-                timeout.map(RestartCommand::duration).orElse(MemberRestart.DEFAULT_TIMEOUT)));
+            Optional.of(timeout.map(Waiting::timeout).orElse(MemberRestart.DEFAULT_TIMEOUT)));
     try (var agents = agents()) {
       var cluster = agents.cluster();
       MemberListing.print(cluster, dialect(), out());
@@ -245,13 +242,6 @@ public final class RestartCommand extends ChangeCommand {
   private static int number(String version) {
     return ServerVersion.parse(version)
         .orElseThrow(() -> new CliFailure("--pg-version must be a version such as 17 or 17.2"));
-  }
-
-  private static Duration duration(String text) {
-    return Quantity.duration(text)
-        .filter(Duration::isPositive)
-        .orElseThrow(
-            () -> new CliFailure("--timeout must be a positive duration such as 30 or 2min"));
   }
 
   /** The conditions that the agents check again, because the cluster may change during a prompt. */

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 /** Prints each step of a job at once, and the changing figures within a step now and then. */
 public final class ProgressLines {
   private static final Pattern FIGURES =
-      Pattern.compile(", about [\\w ]+ left|\\d+ ?%|\\p{XDigit}{24}");
+      Pattern.compile(", about [\\w ]+ left|\\d+ ?%|\\d+ clients|\\p{XDigit}{24}");
 
   private static final Duration PAUSE_MIN = Duration.ofSeconds(2);
   private static final Duration PAUSE_MAX = Duration.ofMinutes(1);

@@ -7,6 +7,7 @@ import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.restart.Waiting;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.protocol.response.ClusterReport.Member;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -37,6 +38,21 @@ public final class MaintenanceCommand extends ChangeCommand {
       description = "Do not wait until the member has stopped being a synchronous standby.")
   private boolean atOnce;
 
+  @Option(
+      names = "--drain",
+      description =
+          "With on: also wait until the member's PgBouncer has no clients, so that its host can be"
+              + " rebooted without errors.")
+  private boolean drains;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "TIME",
+      description =
+          "Fail if a wait takes longer, such as 30 or 2min. The member stays in maintenance mode"
+              + " (default: no limit).")
+  private Optional<String> timeout = Optional.empty();
+
   @Parameters(index = "0", paramLabel = "MEMBER", description = "The member name.")
   private String name = "";
 
@@ -50,6 +66,10 @@ public final class MaintenanceCommand extends ChangeCommand {
 
   @Override
   public Integer call() {
+    if (drains && (mode == Mode.off || atOnce)) {
+      throw new CliFailure("--drain cannot be used with off or --no-wait");
+    }
+    var waiting = new Waiting(out(), timeout.map(Waiting::timeout));
     try (var agents = agents()) {
       var member = member(agents);
       if (mode == Mode.on && member.leads()) {
@@ -57,7 +77,12 @@ public final class MaintenanceCommand extends ChangeCommand {
       }
       change(agents);
       if (mode == Mode.on && !atOnce) {
-        new Waiting(out(), Optional.empty()).until(() -> stillUsed(agents));
+        member = waiting.until(() -> member(agents), this::stillUsed);
+        if (drains) {
+          drain(agents, member, waiting);
+        } else {
+          Drain.clients(member).map(this::remaining).ifPresent(out()::println);
+        }
       }
       out()
           .println(
@@ -68,6 +93,25 @@ public final class MaintenanceCommand extends ChangeCommand {
                   : "Success: the agent of %s manages PostgreSQL again".formatted(name));
     }
     return 0;
+  }
+
+  private String remaining(int clients) {
+    return "%s. Before you stop its host, run `matriarch maintenance %s on --drain`."
+        .formatted(Drain.text(name, clients), name);
+  }
+
+  private void drain(AgentClient agents, Member member, Waiting waiting) {
+    if (Drain.clients(member).orElse(0) > 0) {
+      out()
+          .println(
+              "Waiting for the applications to close their connections. A pool does that when a"
+                  + " connection reaches its maximum age.");
+    }
+    var drain = new Drain();
+    var last =
+        waiting.until(
+            () -> member(agents), it -> drain.obstacle(it, Duration.ofNanos(System.nanoTime())));
+    out().println(name + (last.pgbouncer().isEmpty() ? " has no PgBouncer." : " is drained."));
   }
 
   private Member member(AgentClient agents) {
@@ -101,12 +145,11 @@ public final class MaintenanceCommand extends ChangeCommand {
     }
   }
 
-  private Optional<String> stillUsed(AgentClient agents) {
-    var now = member(agents);
+  private Optional<String> stillUsed(Member now) {
     if (now.isUnreachable()) {
       return Optional.empty();
     }
-    if (!Boolean.TRUE.equals(now.tags().get(KEY))) {
+    if (!Boolean.TRUE.equals(now.tags().get(KEY)) || Drain.isBeingCounted(now)) {
       return Optional.of(name + " has not applied the change yet");
     }
     return now.isSynchronous() ? Optional.of("commits still wait for " + name) : Optional.empty();

@@ -2,6 +2,7 @@ package dev.matriarch.app.cli.restart;
 
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ProgressLines;
+import dev.matriarch.config.yaml.Quantity;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Objects;
@@ -18,6 +19,14 @@ import java.util.function.Supplier;
  */
 public record Waiting(PrintWriter out, Optional<Duration> limit) {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+  /** The value of the option {@code --timeout}. */
+  public static Duration timeout(String text) {
+    return Quantity.duration(text)
+        .filter(Duration::isPositive)
+        .orElseThrow(
+            () -> new CliFailure("--timeout must be a positive duration such as 30 or 2min"));
+  }
 
   /**
    * Polls until {@code obstacle} returns empty.

@@ -25,6 +25,16 @@ updates:
       javascript-linters:
         patterns: ['*']
 
+  - package-ecosystem: maven
+    directory: /deploy/lib/drivers
+    schedule:
+      interval: weekly
+
+  - package-ecosystem: npm
+    directory: /deploy/lib/drivers
+    schedule:
+      interval: weekly
+
   - package-ecosystem: github-actions
     directory: /
     schedule:

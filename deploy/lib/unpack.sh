@@ -53,12 +53,13 @@ unpack_sources() {
     -o Dir::State::status="$work/status" -o Dir::Cache="$work" -o Acquire::Languages=none -o APT::Sandbox::User=root)
 }
 
-# unpack_debian PACKAGE RELEASE... extracts the package and its libraries into $work/tree. The last release has the package.
+# unpack_debian 'PACKAGE...' RELEASE... extracts the packages and their libraries into $work/tree. The last release has the packages.
 unpack_debian() {
   local inst names apt
+  read -r -a names <<<"$1"
   unpack_sources "${@:2}"
   try apt-get "${apt[@]}" update
-  inst=$(apt-get "${apt[@]}" -s --no-install-recommends install "$1" patchelf 2>&1) || die "$(tail -n 3 <<<"$inst")"
+  inst=$(apt-get "${apt[@]}" -s --no-install-recommends install "${names[@]}" patchelf 2>&1) || die "$(tail -n 3 <<<"$inst")"
   # All but PostgreSQL's JIT compiler.
   mapfile -t names < <(awk '$1 == "Inst" && $2 !~ /^lib(llvm|z3)/ { print $2 }' <<<"$inst")
   unpack_packages "${names[@]}"

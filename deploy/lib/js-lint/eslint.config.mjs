@@ -4,5 +4,5 @@ import globals from 'globals';
 export default [
   js.configs.recommended,
   { languageOptions: { globals: globals.browser } },
-  { files: ['**/src/test/**'], languageOptions: { globals: globals.node } },
+  { files: ['**/src/test/**', '**/*.cjs'], languageOptions: { globals: globals.node } },
 ];

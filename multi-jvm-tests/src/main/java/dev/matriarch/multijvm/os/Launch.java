@@ -43,6 +43,12 @@ public final class Launch {
     return this;
   }
 
+  /** With its errors in this file instead of its output. */
+  public Launch errorsTo(Path file) {
+    builder.redirectErrorStream(false).redirectError(file.toFile());
+    return this;
+  }
+
   public Launch with(Map<String, String> environment) {
     builder.environment().putAll(environment);
     return this;

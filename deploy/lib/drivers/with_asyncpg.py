@@ -1,0 +1,37 @@
+"""asyncpg with its own pool."""
+
+import asyncio
+import itertools
+import json
+import time
+
+import asyncpg
+
+import sessions
+
+
+async def work(pool: asyncpg.Pool, session: int) -> None:
+    statement = sessions.statement(session, ("$1", "$2", "$3"))
+    for number in itertools.count():
+        began = time.time()
+        result: str | Exception
+        try:
+            result = await pool.fetchval(statement, sessions.NAME, session, number) or ""
+        except Exception as error:
+            result = error
+        await asyncio.sleep(sessions.report(session, number, began, result))
+
+
+async def limit_age(pool: asyncpg.Pool) -> None:
+    """The pool has no setting for this."""
+    while sessions.AGE:
+        await asyncio.sleep(sessions.AGE)
+        await pool.expire_connections()
+
+
+async def main() -> None:
+    async with asyncpg.create_pool(**json.loads(sessions.DSN)) as pool:
+        await asyncio.gather(limit_age(pool), *(work(pool, it) for it in range(sessions.SESSIONS)))
+
+
+asyncio.run(main())

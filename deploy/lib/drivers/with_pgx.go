@@ -1,0 +1,23 @@
+// pgx 5 with its own pool.
+package main
+
+import (
+	"os"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+)
+
+func main() {
+	config := must(pgxpool.ParseConfig(os.Args[3]))
+	limitAge(&config.MaxConnLifetime)
+	pool := must(pgxpool.NewWithConfig(ctx, config))
+	database{
+		exec: func(sql string, values ...any) error {
+			_, err := pool.Exec(ctx, sql, values...)
+			return err
+		},
+		scan: func(sql string, values []any, columns ...any) error {
+			return pool.QueryRow(ctx, sql, values...).Scan(columns...)
+		},
+	}.run()
+}

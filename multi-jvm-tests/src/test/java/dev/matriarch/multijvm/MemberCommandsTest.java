@@ -27,6 +27,7 @@ class MemberCommandsTest {
       var absent = cluster.others(first).getFirst();
       var third = cluster.others(first).getLast();
       var dir = "--dir=" + Initialized.directory(cluster);
+      var haproxy = Initialized.directory(cluster).resolve("client/haproxy.cfg");
 
       // One member misses the arrival of the next leader.
       absent.stop(TIMEOUT);
@@ -48,6 +49,7 @@ class MemberCommandsTest {
       absent.edit(old + ":", absent.place().host() + ":");
       absent.start();
       assertThat(cluster.awaitHealthy()).isEqualTo(added);
+      assertThat(haproxy).hasContent(first.operate("print-config", "haproxy"));
 
       third.crash();
       cluster.move(third);
@@ -55,6 +57,7 @@ class MemberCommandsTest {
       Initialized.join(cluster, third, first);
       third.start();
       cluster.awaitHealthy();
+      assertThat(haproxy).hasContent(first.operate("print-config", "haproxy"));
 
       // The two vacated addresses do not keep a restarted agent out of the Pekko cluster.
       third.stop(TIMEOUT);

@@ -5,6 +5,9 @@ import dev.matriarch.app.tls.Certificates;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.pem.PemFile;
+import dev.matriarch.config.source.ConfigurationSource;
+import dev.matriarch.config.yaml.Findings;
+import dev.matriarch.config.yaml.Section;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -14,6 +17,7 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -31,6 +35,14 @@ record MemberFolder(Path path) {
 
   Path file(String name) {
     return path.resolve(name);
+  }
+
+  /** Its {@code matriarch.yml} as written; empty if that cannot be read. */
+  Optional<Section> configuration() {
+    var findings = new Findings();
+    return new ConfigurationSource(Optional.of(file(CONFIGURATION)), Map.of())
+        .read(findings)
+        .map(it -> new Section("", it, findings));
   }
 
   /** The names of the files for etcd that it has. All members have the same. */

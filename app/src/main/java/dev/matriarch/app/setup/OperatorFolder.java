@@ -1,8 +1,5 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.config.source.ConfigurationSource;
-import dev.matriarch.config.yaml.Findings;
-import dev.matriarch.config.yaml.Section;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -52,12 +49,11 @@ record OperatorFolder(Path path) {
       members.forEach(it -> addresses.put(it.name(), it.at(7400)));
       file.put("cluster", Map.of("members", addresses));
       var first = members.getFirst();
-      var findings = new Findings();
       var configured =
-          new ConfigurationSource(
-                  Optional.of(directory.folder(first).file(MemberFolder.CONFIGURATION)), Map.of())
-              .read(findings)
-              .flatMap(it -> new Section("", it, findings).textAt("restapi.connect_address"));
+          directory
+              .folder(first)
+              .configuration()
+              .flatMap(it -> it.textAt("restapi.connect_address"));
       file.put("restapi", Map.of("connect_address", configured.orElse(first.at(8008))));
     }
     return "# For the option -c of matriarch, or PATRONICTL_CONFIG_FILE.\n"

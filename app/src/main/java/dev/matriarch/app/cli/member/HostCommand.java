@@ -28,17 +28,14 @@ import picocli.CommandLine.Option;
 
 /** A command that writes files for a member's host. It runs on the host of another member. */
 abstract class HostCommand extends ChangeCommand {
-  static final String UPDATE_CLIENTS =
-      "Then update load balancers, monitoring and applications: see `matriarch print-config` and"
-          + " `matriarch dsn`.";
-
   @Mixin final Consent consent = new Consent();
 
   @Option(
       names = "--dir",
       paramLabel = "DIRECTORY",
       description =
-          "The directory with the CA, as created by \"matriarch init\" (default: ./CLUSTER).")
+          "The directory that \"matriarch init\" created, with the CA and the clients' folder"
+              + " (default: ./CLUSTER).")
   private Optional<Path> directory = Optional.empty();
 
   @Option(
@@ -83,8 +80,12 @@ abstract class HostCommand extends ChangeCommand {
     return own.cluster().tls().filter(_ -> !withoutCertificate);
   }
 
+  final Path directory(AgentSettings own) {
+    return directory.orElse(Path.of(own.scope()));
+  }
+
   final JoiningFolder folder(Member member, AgentClient agents, AgentSettings own) {
-    var folder = new JoiningFolder(directory.orElse(Path.of(own.scope())), member);
+    var folder = new JoiningFolder(directory(own), member);
     tls(own)
         .ifPresent(it -> {
           var dynamic =

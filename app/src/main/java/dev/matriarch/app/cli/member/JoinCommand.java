@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.setup.ClientUpdate;
 import dev.matriarch.app.setup.JoiningFolder;
 import dev.matriarch.app.setup.Member;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -84,15 +85,15 @@ abstract class JoinCommand extends HostCommand {
             .path()
             .flatMap(it -> folder.addCompose(own.name().value(), it))
             .orElseGet(() -> stepsOnHost(member, folder, needs, !installed.isEmpty()));
+    var clients = new ClientUpdate(directory(own), agents.cluster(), kind, member.name(), members);
     apply(change, folder, own);
     out()
         .print(
             """
             The cluster now expects %s at %s. Wrote %s from the configuration of %s.
 
-            %s4. Watch the member join with "matriarch list".
+            %s4. Watch the member join with "matriarch list".%s
 
-            %s
             """
                 .formatted(
                     member.name(),
@@ -100,8 +101,10 @@ abstract class JoinCommand extends HostCommand {
                     folder.path(),
                     own.name(),
                     steps,
-                    UPDATE_CLIENTS));
-    out().flush();
+                    member.isWitness()
+                        ? ""
+                        : " It shows the progress of the clone, and the remaining time."));
+    clients.run(out(), err());
     if (own.store().isEmpty() && own.cluster().written().size() == 1) {
       err()
           .println(
@@ -128,15 +131,11 @@ abstract class JoinCommand extends HostCommand {
          %s
     3. There, as root:
          %s
-    %s\
     """
         .formatted(
             String.join("\n", needs).indent(5),
             folder.copyCommand(),
-            install.formatted(member.name()),
-            member.isWitness()
-                ? ""
-                : "4. `matriarch list` shows the progress of its clone, and the remaining time.\n");
+            install.formatted(member.name()));
   }
 
   private void warnOfPooledLogins(Member member, DynamicSettings dynamic, AgentSettings own) {

@@ -2,12 +2,17 @@ package dev.matriarch.app.cli.member;
 
 import dev.matriarch.app.cli.certificate.CertificateClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.setup.ClientUpdate;
 import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code member remove}. */
@@ -24,11 +29,25 @@ final class RemoveMemberCommand extends ChangeCommand {
       description = "The member to remove. Its agent must be stopped.")
   private String name = "";
 
+  @Option(
+      names = "--dir",
+      paramLabel = "DIRECTORY",
+      description =
+          "The directory that \"matriarch init\" created, whose folder for the clients is updated"
+              + " (default: ./CLUSTER, if it exists).")
+  private Optional<Path> directory = Optional.empty();
+
   @Override
   public Integer call() {
+    if (directory.isPresent() && !Files.isDirectory(directory.get())) {
+      throw new CliFailure(
+          "--dir: %s is not a directory; nothing was changed.".formatted(directory.get()));
+    }
     try (var agents = agents()) {
       var change = new MemberChange(agents, Kind.REMOVE, name, Optional.empty());
-      var remaining = change.check().keySet();
+      var members = change.check();
+      var remaining = members.keySet();
+      var cluster = agents.cluster();
       var usesEtcd = MemberChange.usesEtcd(agents);
       if (remaining.size() == 2 && !usesEtcd) {
         err().println("warning: " + SettingsWarnings.TWO_MEMBERS);
@@ -46,7 +65,9 @@ final class RemoveMemberCommand extends ChangeCommand {
       if (usesEtcd) {
         out().println("It can still log in to etcd, and its agent would rejoin if it started.");
       }
-      out().println(HostCommand.UPDATE_CLIENTS);
+      new ClientUpdate(
+              directory.orElse(Path.of(cluster.scope())), cluster, Kind.REMOVE, name, members)
+          .run(out(), err());
       former.lockOutRemoved(name, new CertificateClient(agents, out(), err()), consent);
     }
     return 0;

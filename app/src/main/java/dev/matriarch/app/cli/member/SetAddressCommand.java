@@ -1,6 +1,7 @@
 package dev.matriarch.app.cli.member;
 
 import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.setup.ClientUpdate;
 import dev.matriarch.app.setup.Member;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
@@ -27,7 +28,8 @@ final class SetAddressCommand extends HostCommand {
     var member = Member.parse(name + "=" + host, 0, false);
     var address = address(member, own);
     var change = new MemberChange(agents, Kind.SET_ADDRESS, name, Optional.of(address));
-    var _ = change.check();
+    var clients =
+        new ClientUpdate(directory(own), agents.cluster(), Kind.SET_ADDRESS, name, change.check());
     var folder = folder(member, agents, own);
     apply(change, folder, own);
     out().println("The cluster now expects %s at %s.".formatted(name, address));
@@ -40,6 +42,6 @@ final class SetAddressCommand extends HostCommand {
         .println(
             "Replace the old address with %s throughout the configuration file of %s, and start its agent."
                 .formatted(address.urlHost(), name));
-    out().println(UPDATE_CLIENTS);
+    clients.run(out(), err());
   }
 }

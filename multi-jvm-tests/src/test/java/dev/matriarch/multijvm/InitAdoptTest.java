@@ -134,6 +134,9 @@ class InitAdoptTest {
     init.addAll(List.of(options));
     cluster.nodes().forEach(it -> init.add(it.place().host()));
     first.launch(init).require();
+    assertThat(directory.resolve("client/haproxy.cfg"))
+        .content()
+        .contains(first.place().postgres());
     for (var node : cluster.nodes()) {
       var etc = node.folder().resolve("etc");
       node.launch(List.of("install", "--force", "--to=" + etc, "" + directory.resolve(node.name())))

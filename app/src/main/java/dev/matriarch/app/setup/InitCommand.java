@@ -186,7 +186,7 @@ public final class InitCommand implements Callable<Integer> {
          scp -p %s/* HAPROXY_HOST:/etc/haproxy/
          ssh HAPROXY_HOST systemctl restart haproxy
     5. On any member, print the connection string for the application's driver:
-         matriarch dsn --for libpq --route %s --dbname DATABASE
+         matriarch dsn --for libpq --route %s --dbname DATABASE%s
 
     The members must reach each other on the ports %d, 7400 and 8008.
     HAProxy must reach them on the ports %d%s and 8008.
@@ -208,6 +208,7 @@ public final class InitCommand implements Callable<Integer> {
             psql(target, cluster),
             word(target.clients().path()),
             route(cluster.origin()),
+            options.withTls() && !options.isSecure() ? " --sslrootcert /etc/haproxy/ca.crt" : "",
             cluster.origin().port(),
             cluster.origin().port(),
             options.withPgBouncer() ? ", 6432" : "",

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -19,6 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 final class MemberAdviceTest {
   private static final String RELOAD = "ssh HAPROXY_HOST systemctl reload haproxy";
   private static final String PRINT = "matriarch print-config haproxy >haproxy.cfg && scp";
+  private static final String CONFIG =
+      """
+      {"maintenance": ["node2", "node3"], "pgbouncer": {"socket": "/var/run/postgresql/.s.PGSQL.6432"}}
+      """;
   private static final String STATUS =
       """
       {"state": "running", "role": "primary", "server_version": 150004, "patroni": {"version": "4.1.0", "scope": "main", "name": "node1"}}
@@ -27,6 +32,7 @@ final class MemberAdviceTest {
       ", {\"name\": \"node4\", \"role\": \"replica\", \"state\": \"not heard\"}";
 
   @TempDir private Path folder = Path.of("");
+  private List<String> posted = List.of();
 
   @BeforeAll
   static void findExamples() {
@@ -82,25 +88,17 @@ final class MemberAdviceTest {
         after.stream()
             .map(it -> "\"node%d\": \"192.0.2.%d:7400\"".formatted(it == 9 ? 3 : it, it))
             .collect(Collectors.joining(", ", "{", "}"));
-    var config = "{\"pgbouncer\": {\"socket\": \"/var/run/postgresql/.s.PGSQL.6432\"}}";
-    try (var agent =
-        RecordedAgent.start(
-            Map.of(
-                "/cluster",
-                cluster,
-                "/members",
-                members,
-                "/config",
-                config,
-                "/patroni",
-                STATUS,
-                "/certificates",
-                "501 not recorded"))) {
-      return invoke(
-          "member " + words + " --force",
-          "--url=" + agent.url(),
-          "--config-file=" + folder.resolve("own.yml"),
-          "--dir=" + folder.resolve(directory));
+    var recorded = new HashMap<>(Map.of("/cluster", cluster, "/members", members));
+    recorded.putAll(Map.of("/config", CONFIG, "/patroni", STATUS, "/certificates", "501 old"));
+    try (var agent = RecordedAgent.start(recorded)) {
+      var result =
+          invoke(
+              "member " + words + " --force",
+              "--url=" + agent.url(),
+              "--config-file=" + folder.resolve("own.yml"),
+              "--dir=" + folder.resolve(directory));
+      posted = agent.posted();
+      return result;
     }
   }
 
@@ -144,6 +142,17 @@ final class MemberAdviceTest {
   void aRemovedMemberLeavesTheFile() throws IOException {
     assertThat(member("remove node3", "", 1, 2).out()).contains("for node1, node2.", RELOAD);
     assertThat(file()).content().contains("node2").doesNotContain("node3");
+  }
+
+  @Test
+  void aDrainedMemberLeavesMaintenanceModeWithItsRemoval() throws IOException {
+    member("remove node3", "", 1, 2);
+
+    assertThat(posted)
+        .filteredOn(it -> it.startsWith("/config"))
+        .singleElement()
+        .asString()
+        .contains("\"maintenance\":[\"node2\"]");
   }
 
   @Test

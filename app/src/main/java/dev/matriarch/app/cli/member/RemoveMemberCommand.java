@@ -1,9 +1,11 @@
 package dev.matriarch.app.cli.member;
 
 import dev.matriarch.app.cli.certificate.CertificateClient;
+import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.pause.MaintenanceList;
 import dev.matriarch.app.setup.ClientUpdate;
 import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
@@ -57,6 +59,7 @@ final class RemoveMemberCommand extends ChangeCommand {
           "Aborting, nothing was changed",
           out());
       change.apply();
+      endMaintenance(agents);
       out().println("Removed %s. Members: %s.".formatted(name, String.join(", ", remaining)));
       out()
           .println(
@@ -71,5 +74,17 @@ final class RemoveMemberCommand extends ChangeCommand {
       former.lockOutRemoved(name, new CertificateClient(agents, out(), err()), consent);
     }
     return 0;
+  }
+
+  /** The member may have been drained, and a later one of this name must not inherit that. */
+  private void endMaintenance(AgentClient agents) {
+    try {
+      MaintenanceList.set(agents, name, false);
+    } catch (CliFailure e) {
+      err()
+          .println(
+              "warning: if the key maintenance names %s, remove it with `matriarch edit-config`: %s"
+                  .formatted(name, e.getMessage()));
+    }
   }
 }

@@ -3,15 +3,10 @@ package dev.matriarch.app.cli.pause;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.restart.Waiting;
-import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Optional;
-import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -75,7 +70,7 @@ public final class MaintenanceCommand extends ChangeCommand {
       if (mode == Mode.on && member.leads()) {
         throw new CliFailure("%s is the leader. Run `matriarch switchover` first.".formatted(name));
       }
-      change(agents);
+      MaintenanceList.set(agents, name, mode == Mode.on);
       if (mode == Mode.on && !atOnce) {
         member = waiting.until(() -> member(agents), this::stillUsed);
         if (drains) {
@@ -123,26 +118,6 @@ public final class MaintenanceCommand extends ChangeCommand {
             new CliFailure(
                 "member \"%s\" does not exist. Members: %s."
                     .formatted(name, String.join(", ", all.stream().map(Member::name).toList()))));
-  }
-
-  private void change(AgentClient agents) {
-    var current = TargetCluster.settings(agents, List.of());
-    var members = new TreeSet<String>();
-    if (current.get(KEY) instanceof List<?> before) {
-      before.forEach(it -> members.add(String.valueOf(it)));
-    }
-    if (mode == Mode.on ? !members.add(name) : !members.remove(name)) {
-      return;
-    }
-    var wanted = new LinkedHashMap<>(current);
-    wanted.put(KEY, List.copyOf(members));
-    if (members.isEmpty()) {
-      wanted.remove(KEY);
-    }
-    var reply = agents.configure(wanted, SettingsChange.version(current));
-    if (reply.status() != 200) {
-      throw new CliFailure("%s (status %d)".formatted(reply.text(), reply.status()));
-    }
   }
 
   private Optional<String> stillUsed(Member now) {

@@ -1,7 +1,6 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.app.setup.HaproxyConfiguration.Server;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.config.yaml.Section;
@@ -93,12 +92,12 @@ public record ClientUpdate(
     var reported = cluster.member(name).filter(it -> it.knownApiUrl().isPresent());
     var isChanged = name.equals(changed);
     if (reported.isPresent() && !isChanged) {
-      return reported(reported.get());
+      return Server.of(reported.get());
     }
     var agent = Optional.ofNullable(members.get(name)).orElseThrow(() -> unknown(name));
     var before =
         reported.isPresent() && kind == Kind.SET_ADDRESS
-            ? reported(reported.get())
+            ? Server.of(reported.get())
             : configured(name);
     return before.map(it ->
         new Server(
@@ -106,18 +105,6 @@ public record ClientUpdate(
             new Endpoint(agent.host(), it.postgres().port()),
             new Endpoint(agent.host(), it.api().port()),
             it.usesHttps()));
-  }
-
-  private static Optional<Server> reported(ClusterReport.Member member) {
-    var url = member.apiUrl().orElseThrow();
-    return member
-        .postgres()
-        .map(it ->
-            new Server(
-                member.name(),
-                it,
-                Connection.endpoint(Connection.address(url)),
-                url.startsWith("https:")));
   }
 
   /** A member that has not run yet is known only from its folder. */

@@ -1,9 +1,12 @@
 package dev.matriarch.app.setup;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.app.container.ImageDefaults;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +20,7 @@ import java.util.stream.Collectors;
 /** The shipped HAProxy configuration, with these servers in place of the example's. */
 record HaproxyConfiguration(List<Server> servers) {
   private static final Pattern SERVERS = Pattern.compile("(.*node1.*\n)(.*node[23].*\n)*");
-  private static final Pattern FIRST_MAXCONN = Pattern.compile("(?m)(?<=^    maxconn )\\d+");
+  private static final Pattern SOCKET_PORT = Pattern.compile("(?<=[.]s[.]PGSQL[.])\\d{1,5}$");
   private static final Pattern WORD = Pattern.compile("[\\w.:-]+");
 
   /** A member with PostgreSQL, and the REST API that answers its health checks. */
@@ -30,6 +33,15 @@ record HaproxyConfiguration(List<Server> servers) {
                   .formatted(word));
         }
       }
+    }
+
+    /** Empty for a witness. The member's API URL must be known. */
+    static Optional<Server> of(ClusterReport.Member member) {
+      var url = member.apiUrl().orElseThrow();
+      var api = Connection.endpoint(Connection.address(url));
+      return member
+          .postgres()
+          .map(it -> new Server(member.name(), it, api, url.startsWith("https:")));
     }
 
     private String line(String example, Optional<Integer> port) {
@@ -46,6 +58,13 @@ record HaproxyConfiguration(List<Server> servers) {
     }
   }
 
+  /** The port in the name of the first {@code pgbouncer.socket} of this dynamic configuration. */
+  static Optional<Integer> pgBouncerPort(JsonNode configuration) {
+    var sockets = configuration.at("/pgbouncer/socket");
+    var port = SOCKET_PORT.matcher((sockets.isArray() ? sockets.path(0) : sockets).asText());
+    return port.find() ? Optional.of(Integer.valueOf(port.group())) : Optional.empty();
+  }
+
   /** With a section for the members' PgBouncers, if their port is given. */
   String text(Optional<Integer> pgBouncerPort) {
     var main =
@@ -57,11 +76,8 @@ record HaproxyConfiguration(List<Server> servers) {
     if (pgBouncerPort.isEmpty()) {
       return main;
     }
-    return FIRST_MAXCONN
-            .matcher(main)
-            .replaceFirst(it -> "" + (Integer.parseInt(it.group()) + 1000))
-        + adapted("haproxy/pgbouncer.cfg", pgBouncerPort)
-            .replaceFirst(" Append this section .*", "");
+    return main
+        + adapted("haproxy/pgbouncer.cfg", pgBouncerPort).replaceFirst(" Append this file .*", "");
   }
 
   /** HAProxy's own resolver uses neither search domains nor the hosts file. */

@@ -1,5 +1,6 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.Connection;
@@ -27,7 +28,8 @@ public final class PrintConfigCommand extends ClusterCommand {
   @Option(
       names = "--pgbouncer",
       paramLabel = "PORT",
-      description = "For haproxy: also route to the PgBouncers on this port of the members' hosts.")
+      description =
+          "For haproxy: the port of the members' PgBouncers (default: that of pgbouncer.socket).")
   private Optional<Integer> pgbouncer = Optional.empty();
 
   @Override
@@ -48,7 +50,7 @@ public final class PrintConfigCommand extends ClusterCommand {
       out()
           .print(
               switch (program) {
-                case HAPROXY -> haproxy(members);
+                case HAPROXY -> haproxy(members, agents);
                 case PROMETHEUS -> prometheus(members);
               });
       out().flush();
@@ -56,14 +58,24 @@ public final class PrintConfigCommand extends ClusterCommand {
     return 0;
   }
 
-  private String haproxy(List<ClusterReport.Member> members) {
-    var servers =
-        members.stream()
-            .filter(it -> it.postgres().isPresent())
-            .map(it ->
-                new HaproxyConfiguration.Server(
-                    it.name(), it.postgres().orElseThrow(), api(it), usesHttps(it)));
-    return new HaproxyConfiguration(servers.toList()).text(pgbouncer);
+  private String haproxy(List<ClusterReport.Member> members, AgentClient agents) {
+    var servers = members.stream().flatMap(it -> HaproxyConfiguration.Server.of(it).stream());
+    var port =
+        pgbouncer
+            .or(() -> agents.config().flatMap(HaproxyConfiguration::pgBouncerPort))
+            .or(() -> assumedPgBouncerPort(members));
+    return new HaproxyConfiguration(servers.toList()).text(port);
+  }
+
+  /** A socket that only the members' files name is not reported. */
+  private Optional<Integer> assumedPgBouncerPort(List<ClusterReport.Member> members) {
+    if (members.stream().allMatch(it -> it.pgbouncer().orElse(List.of()).isEmpty())) {
+      return Optional.empty();
+    }
+    err()
+        .println(
+            "Port 5002 routes to port 6432. If PgBouncer uses another one, add --pgbouncer PORT.");
+    return Optional.of(6432);
   }
 
   private static String prometheus(List<ClusterReport.Member> members) {
@@ -97,7 +109,6 @@ public final class PrintConfigCommand extends ClusterCommand {
   }
 
   private static Endpoint api(ClusterReport.Member member) {
-
     return Connection.endpoint(Connection.address(member.apiUrl().orElseThrow()));
   }
 }

@@ -459,7 +459,7 @@ class SetupCommandsTest {
         .contains(
             "server on db2.example.com:5432 check port 8008",
             "server on db2.example.com:5432\n",
-            "/on; } { srv_is_up(agents/on) }")
+            "srv_is_up(agents/on) if { path_end /on }")
         .doesNotContain("w.example.com", "node3");
     succeeds("certificate renew ./c on");
     assertThat(new MemberFolder(folder.resolve("c/on")).member().host())
@@ -505,7 +505,7 @@ class SetupCommandsTest {
     assertThat(folder.resolve("c/w/userlist.txt")).doesNotExist();
     assertThat(text("c/w/haproxy.cfg"))
         .contains("bind *:5000", "bind *:5002", "server node1 192.0.2.1:6432 check port 8008")
-        .endsWith("server db2 db2.example.com:6432 check port 8008\n")
+        .contains("server db2 db2.example.com:6432 check port 8008\n")
         .doesNotContain("10.0.0.", "Append");
     assertThat(printed).contains("packages: pgbouncer", "firewall").doesNotContain(password);
   }

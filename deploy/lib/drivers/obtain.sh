@@ -17,6 +17,7 @@ digest() { sha256sum <"$1" | cut -c 1-12; }
 python_from_debian() {
   local loader
   unpack_debian "$(echo python3-{psycopg,psycopg-c,psycopg-pool,psycopg2,asyncpg,django,sqlalchemy} mypy flake8)" "$debian_release"
+  # shellcheck disable=SC2119 # Only the libraries.
   unpack_link
   mkdir -p "$work"/new/usr/{bin,lib}
   cp -L "$work/tree/usr/bin/python3" "$work/new/usr/bin"

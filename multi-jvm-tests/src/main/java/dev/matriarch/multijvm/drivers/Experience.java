@@ -21,13 +21,13 @@ public record Experience(
 
   @Override
   public String toString() {
-    return "%-24s pause %5d ms, %4d acknowledged, %3d errors %s"
+    return "%-28s pause %5d ms, %4d acknowledged, %3d errors %s"
         .formatted(
             application,
             pause.toMillis(),
             acknowledged,
             errors.size(),
-            errors.stream().distinct().limit(3).toList())
+            errors.stream().map("%.150s"::formatted).distinct().limit(3).toList())
         .replace(" []", "");
   }
 }

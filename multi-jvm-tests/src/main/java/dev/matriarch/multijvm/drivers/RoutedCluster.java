@@ -13,10 +13,10 @@ import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The recommended setup: three members from {@code init --secure --pgbouncer}, and HAProxy on the
@@ -29,7 +29,7 @@ public final class RoutedCluster implements AutoCloseable {
   private final TestCluster hosts;
   private final PgBouncers poolers;
   private final Router router;
-  private final Map<List<String>, String> printed = new HashMap<>();
+  private final Map<List<String>, String> printed = new ConcurrentHashMap<>();
   private final Optional<VirtualIp> address;
 
   private RoutedCluster(TestCluster hosts, String pgbouncer, boolean withVirtualIp) {
@@ -116,7 +116,7 @@ public final class RoutedCluster implements AutoCloseable {
     return Application.reading(name, driver, dsn(driver.form(), options));
   }
 
-  /** The standard output of {@code dsn}. The command runs once for the same options. */
+  /** The standard output of {@code dsn}, which runs once for the same options. Thread-safe. */
   public String dsn(String form, String... options) {
     var words = new ArrayList<>(List.of(options));
     words.addAll(
@@ -125,14 +125,16 @@ public final class RoutedCluster implements AutoCloseable {
             "--dbname=postgres",
             "--user=" + ROLE,
             "--sslrootcert=" + clientFile("ca.crt")));
-    return printed.computeIfAbsent(words, this::print);
+    var text = Optional.ofNullable(printed.get(words)).orElseGet(() -> print(form, words));
+    printed.put(words, text);
+    return text;
   }
 
-  private String print(List<String> options) {
-    var hints = hosts.logs().resolve("dsn.log");
-    var command = hosts.leader().terminal("dsn", options.toArray(String[]::new));
+  private String print(String form, List<String> options) {
+    var hints = hosts.logs().resolve("dsn-%s.log".formatted(form));
+    var command = hosts.node(1).terminal("dsn", options.toArray(String[]::new));
     try {
-      return command.errorsTo(hints).require().strip();
+      return command.asService().errorsTo(hints).require().strip();
     } catch (IllegalStateException e) {
       throw new IllegalStateException(e.getMessage() + new LogFile(hints).tail(20), e);
     }

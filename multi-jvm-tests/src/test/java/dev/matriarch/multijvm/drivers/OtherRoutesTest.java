@@ -1,0 +1,70 @@
+package dev.matriarch.multijvm.drivers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The strings that {@code dsn} prints for the routes without HAProxy. */
+@Tag("drivers")
+class OtherRoutesTest extends WithApplications {
+  /** The hint of {@code dsn} asks for this option, whose value only the application knows. */
+  private static final String SOCKET_TIMEOUT = "&socketTimeout=10";
+
+  private static final Map<String, Driver> LIST_FORMS =
+      Map.of(
+          "libpq", Driver.PSYCOPG2,
+          "url", Driver.PSYCOPG2,
+          "sqlalchemy", Driver.SQLALCHEMY,
+          "django", Driver.DJANGO,
+          "jdbc", Driver.HIKARI);
+
+  @Override
+  protected RoutedCluster createCluster() {
+    return RoutedCluster.startWithVirtualIp("drivers-other-routes", "1.18");
+  }
+
+  /** An application for each form that can have a host list. */
+  private List<Application> listing(String route, boolean reads, String... options) {
+    return each(
+        List.copyOf(LIST_FORMS.entrySet()),
+        it -> {
+          var driver = it.getValue();
+          var dsn =
+              cluster.dsn(it.getKey(), options) + (driver == Driver.HIKARI ? SOCKET_TIMEOUT : "");
+          var name = name(it.getKey().equals("url") ? route + "-url" : route, driver);
+          return reads
+              ? Application.reading(name, driver, dsn)
+              : Application.writing(name, driver, dsn);
+        });
+  }
+
+  @Test
+  void hostListsFollowASwitchoverAndGetPastADeadFirstHost() {
+    var first = firstAsStandby();
+    run(listing("servers", false));
+    run(listing("pgbouncers", false, "--pgbouncer=6432"));
+
+    assertNoError(on("pgbouncers", during("switchover", this::firstAsLeader)));
+
+    assertThat(during("dead leader", () -> powerOff(first)))
+        .as("sessions end, and no application keeps writing to a standby")
+        .flatMap(Experience::errors)
+        .isNotEmpty()
+        .noneMatch(it -> it.contains("read-only"));
+  }
+
+  @Test
+  void aHostListForStandbysLeavesADeadOne() {
+    var first = firstAsStandby();
+    var primary = hosts.leader().place().host();
+    run(listing("standbys", true, "--role=replica"));
+
+    assertThat(during("dead standby", () -> powerOff(first)))
+        .flatMap(Experience::servers)
+        .isNotEmpty()
+        .doesNotContain(primary);
+  }
+}

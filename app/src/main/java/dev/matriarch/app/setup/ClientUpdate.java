@@ -1,5 +1,6 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.setup.HaproxyConfiguration.Server;
 import dev.matriarch.config.yaml.ListenAddress;
@@ -26,9 +27,26 @@ import java.util.stream.Collectors;
 public record ClientUpdate(
     Path directory,
     ClusterReport cluster,
+    Optional<Integer> pgBouncerPort,
     Kind kind,
     String changed,
     Map<String, Endpoint> members) {
+
+  /** Reads the cluster, which must not have changed yet. */
+  public static ClientUpdate before(
+      Kind kind,
+      String changed,
+      Map<String, Endpoint> members,
+      AgentClient agents,
+      Path directory) {
+    var cluster = agents.cluster();
+    var port =
+        agents
+            .config()
+            .flatMap(HaproxyConfiguration::pgBouncerPort)
+            .or(() -> HaproxyConfiguration.assumedPgBouncerPort(cluster.members()));
+    return new ClientUpdate(directory, cluster, port, kind, changed, members);
+  }
 
   /** The cluster has already changed, so a file that cannot be rewritten is only a warning. */
   public void run(PrintWriter out, PrintWriter err) {
@@ -54,7 +72,6 @@ public record ClientUpdate(
   private String rewrite(Path file) {
     requireOwnDirectory();
     var servers = servers();
-    var pgBouncerPort = Optional.of(6432).filter(it -> PrivateFiles.read(file).contains(":" + it));
     new PrivateFiles().put(file, new HaproxyConfiguration(servers).text(pgBouncerPort)).write();
     return """
     Wrote %s for %s. Copy it to each HAProxy. The reload ends no session:

@@ -65,6 +65,13 @@ record HaproxyConfiguration(List<Server> servers) {
     return port.find() ? Optional.of(Integer.valueOf(port.group())) : Optional.empty();
   }
 
+  /** A socket that only the members' files name is not reported, so this is the usual port. */
+  static Optional<Integer> assumedPgBouncerPort(List<ClusterReport.Member> members) {
+    return members.stream().allMatch(it -> it.pgbouncer().orElse(List.of()).isEmpty())
+        ? Optional.empty()
+        : Optional.of(6432);
+  }
+
   /** With a section for the members' PgBouncers, if their port is given. */
   String text(Optional<Integer> pgBouncerPort) {
     var main =

@@ -67,15 +67,15 @@ public final class PrintConfigCommand extends ClusterCommand {
     return new HaproxyConfiguration(servers.toList()).text(port);
   }
 
-  /** A socket that only the members' files name is not reported. */
   private Optional<Integer> assumedPgBouncerPort(List<ClusterReport.Member> members) {
-    if (members.stream().allMatch(it -> it.pgbouncer().orElse(List.of()).isEmpty())) {
-      return Optional.empty();
-    }
-    err()
-        .println(
-            "Port 5002 routes to port 6432. If PgBouncer uses another one, add --pgbouncer PORT.");
-    return Optional.of(6432);
+    var port = HaproxyConfiguration.assumedPgBouncerPort(members);
+    port.ifPresent(it ->
+        err()
+            .printf(
+                "Port 5002 routes to port %d. If PgBouncer uses another one, add --pgbouncer"
+                    + " PORT.%n",
+                it));
+    return port;
   }
 
   private static String prometheus(List<ClusterReport.Member> members) {

@@ -129,9 +129,8 @@ final class MemberAdviceTest {
 
   @Test
   void aNewAddressReplacesTheOldOne() throws IOException {
-    var initial = Files.readString(file());
     for (var command : List.of("replace", "set-address")) {
-      Files.writeString(file(), initial);
+      Files.writeString(file(), "");
 
       assertThat(member(command + " node3 192.0.2.9", "", 1, 2, 9).out()).contains(RELOAD);
       assertThat(file()).content().contains("node3 192.0.2.9:6432").doesNotContain("192.0.2.3");

@@ -85,7 +85,7 @@ abstract class JoinCommand extends HostCommand {
             .path()
             .flatMap(it -> folder.addCompose(own.name().value(), it))
             .orElseGet(() -> stepsOnHost(member, folder, needs, !installed.isEmpty()));
-    var clients = new ClientUpdate(directory(own), agents.cluster(), kind, member.name(), members);
+    var clients = ClientUpdate.before(kind, member.name(), members, agents, directory(own));
     apply(change, folder, own);
     out()
         .print(

@@ -49,7 +49,8 @@ final class RemoveMemberCommand extends ChangeCommand {
       var change = new MemberChange(agents, Kind.REMOVE, name, Optional.empty());
       var members = change.check();
       var remaining = members.keySet();
-      var cluster = agents.cluster();
+      var written = directory.orElseGet(() -> Path.of(agents.cluster().scope()));
+      var clients = ClientUpdate.before(Kind.REMOVE, name, members, agents, written);
       var usesEtcd = MemberChange.usesEtcd(agents);
       if (remaining.size() == 2 && !usesEtcd) {
         err().println("warning: " + SettingsWarnings.TWO_MEMBERS);
@@ -68,9 +69,7 @@ final class RemoveMemberCommand extends ChangeCommand {
       if (usesEtcd) {
         out().println("It can still log in to etcd, and its agent would rejoin if it started.");
       }
-      new ClientUpdate(
-              directory.orElse(Path.of(cluster.scope())), cluster, Kind.REMOVE, name, members)
-          .run(out(), err());
+      clients.run(out(), err());
       former.lockOutRemoved(name, new CertificateClient(agents, out(), err()), consent);
     }
     return 0;

@@ -29,7 +29,7 @@ final class SetAddressCommand extends HostCommand {
     var address = address(member, own);
     var change = new MemberChange(agents, Kind.SET_ADDRESS, name, Optional.of(address));
     var clients =
-        new ClientUpdate(directory(own), agents.cluster(), Kind.SET_ADDRESS, name, change.check());
+        ClientUpdate.before(Kind.SET_ADDRESS, name, change.check(), agents, directory(own));
     var folder = folder(member, agents, own);
     apply(change, folder, own);
     out().println("The cluster now expects %s at %s.".formatted(name, address));

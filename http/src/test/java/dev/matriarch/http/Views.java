@@ -75,6 +75,7 @@ public final class Views {
   private Optional<Lsn> replayed = Optional.of(LEADER_LSN);
   private Optional<String> replicationState = Optional.of("streaming");
   private Ability ability = Ability.FREE;
+  private Ability ofThird = Ability.FREE;
   private InstanceDetail detail = InstanceDetail.NONE;
   private WritePathStatus writePath = WritePathStatus.HEALTHY;
   private boolean holdsLease;
@@ -493,7 +494,8 @@ public final class Views {
                 .filter(_ -> node.equals(self))
                 .or(() -> Optional.of(Long.valueOf(node.value().substring(2))))
                 .filter(_ -> sync.isPresent()))
-        .ability(Optional.of(node.equals(self) ? ability : Ability.FREE))
+        .ability(
+            Optional.of(node.equals(self) ? ability : node.equals(DB3) ? ofThird : Ability.FREE))
         .trouble(trouble.filter(_ -> node.equals(self)))
         .leaderEnd(leaderEnd.filter(_ -> node.equals(self)))
         .pendingParameters(
@@ -508,18 +510,31 @@ public final class Views {
   }
 
   public Views missing(NodeId server) {
-    var access = Optional.of(new Access(Set.of(), Set.of(server), true, false));
-    ability =
-        new Ability(
-            Set.of(),
-            Optional.empty(),
-            true,
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            access,
-            Optional.empty());
+    ability = ability(new Access(Set.of(), Set.of(server), true, false));
     return this;
+  }
+
+  /** This node's connections to the leader's PostgreSQL have been failing for seconds. */
+  public Views missingPrimary() {
+    return detail(detail.with(detail.service(), true));
+  }
+
+  /** The last connection of db3 to the leader's PostgreSQL succeeded. */
+  public Views thirdReachesPrimary() {
+    ofThird = ability(new Access(Set.of(DB1), Set.of(), true, false));
+    return this;
+  }
+
+  private static Ability ability(Access access) {
+    return new Ability(
+        Set.of(),
+        Optional.empty(),
+        true,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.of(access),
+        Optional.empty());
   }
 }

@@ -33,6 +33,7 @@ import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.PrimaryContact;
 import dev.matriarch.protocol.status.Service;
 import dev.matriarch.protocol.status.Silence;
 import dev.matriarch.protocol.status.Warmth;
@@ -73,6 +74,7 @@ public final class StatusPublisher {
   private final Latest<Optional<NodeView>> published;
   private final Latest<Optional<ScheduledRestart>> scheduled;
   private final Problems problems = new Problems();
+  private final PrimaryWatch primary = new PrimaryWatch(problems);
   private final Problems ofProcess;
   private final Latest<Optional<Warmth>> warmth = new Latest<>(Optional.empty());
   private final ConditionLog conditions = new ConditionLog();
@@ -193,11 +195,12 @@ public final class StatusPublisher {
     }
     var all = new TreeMap<>(node.members().all());
     all.put(agent.name(), status);
+    var inDoubt = published.get().map(PrimaryContact::new).flatMap(PrimaryContact::inDoubt);
     var view =
         new NodeView(
             agent.scope(),
             status,
-            detail(node).with(LoginRules.service(node, now)),
+            detail(node).with(LoginRules.service(node, now), primary.misses(inDoubt, now)),
             node.holdsLease(),
             leaseUntil(node),
             node.leader(),
@@ -251,7 +254,8 @@ public final class StatusPublisher {
                 ArchiveRetention.otherSlots(status.slots()),
                 fencedAt,
                 node.tasks().restarting(),
-                Service.AS_OBSERVED))
+                Service.AS_OBSERVED,
+                false))
         .orElse(
             node.tasks().restarting()
                 ? InstanceDetail.RESTARTING

@@ -15,7 +15,8 @@ enum HealthCheck {
   ASYNC,
   READ_ONLY_QUORUM,
   READ_ONLY_SYNC,
-  PGBOUNCER;
+  PGBOUNCER,
+  CUT_OFF;
 
   /** The check that a path names; empty for every other path. */
   static Optional<HealthCheck> of(String path) {
@@ -48,6 +49,7 @@ enum HealthCheck {
     return switch (path) {
       case "/sync", "/synchronous" -> Optional.of(SYNC);
       case "/pgbouncer" -> Optional.of(PGBOUNCER);
+      case "/cut-off" -> Optional.of(CUT_OFF);
       case "/quorum" -> Optional.of(QUORUM);
       case "/async", "/asynchronous" -> Optional.of(ASYNC);
       case "/read-only-quorum" -> Optional.of(READ_ONLY_QUORUM);

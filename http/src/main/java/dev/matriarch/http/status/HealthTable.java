@@ -9,6 +9,7 @@ import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.PrimaryContact;
 import dev.matriarch.protocol.status.Service;
 import java.time.Duration;
 import java.util.List;
@@ -38,12 +39,27 @@ final class HealthTable {
   /** The HTTP status of a health check. */
   static int status(String path, Query query, Optional<NodeSnapshot> snapshot) {
     var healthy = isHealthy(path, query, snapshot);
-    if (query.first("drain").filter("true"::equals).isPresent()) {
+    if (isSet(query, "drain")) {
+      if (snapshot.filter(it -> drainsReaders(path, query, it)).isPresent()) {
+        return DRAIN;
+      }
       var drains = snapshot.filter(it -> it.mayBeReplaced(Duration.ZERO)).isPresent();
       return healthy && drains ? DRAIN : Answer.code(healthy);
     }
     var isUnconfirmed = snapshot.filter(it -> it.mayBeReplaced(UNCONFIRMED_MIN)).isPresent();
     return Answer.code(healthy && !isUnconfirmed);
+  }
+
+  /** A standby in maintenance fails its check, but may keep its sessions. */
+  private static boolean drainsReaders(String path, Query query, NodeSnapshot snapshot) {
+    return HealthCheck.of(path).equals(Optional.of(HealthCheck.REPLICA))
+        && isSet(query, "current")
+        && isInMaintenance(snapshot.view())
+        && isStandby(query, snapshot);
+  }
+
+  private static boolean isSet(Query query, String name) {
+    return query.first(name).equals(Optional.of("true"));
   }
 
   /** Whether a health check passes; any path, known or not. */
@@ -87,7 +103,9 @@ final class HealthTable {
           servesAsLeader(snapshot) && snapshot.view().self().role() == PgRole.STANDBY_LEADER;
       case LEADER -> leads(snapshot);
       case PRIMARY ->
-          servesAsLeader(snapshot) && snapshot.view().settings().standbyCluster().isEmpty();
+          servesAsLeader(snapshot)
+              && snapshot.view().settings().standbyCluster().isEmpty()
+              && (!isSet(query, "promoted") || isPromoted(snapshot));
       case REPLICA -> isReplica(query, snapshot) && tagsMatch(query, snapshot);
       case READ_ONLY ->
           (servesAsLeader(snapshot) || isReplica(query, snapshot)) && tagsMatch(query, snapshot);
@@ -100,8 +118,29 @@ final class HealthTable {
       case PGBOUNCER ->
           poolersRoute(snapshot.view())
               && !isCutOffFromLeader(snapshot.view())
+              && !new PrimaryContact(snapshot.view()).isCutOff()
               && tagsMatch(query, snapshot);
+      case CUT_OFF -> hasLostPrimary(snapshot);
     };
+  }
+
+  /** During a restart it keeps passing, so that HAProxy retries its new connections. */
+  private static boolean isPromoted(NodeSnapshot snapshot) {
+    return isPrimary(snapshot)
+        || (snapshot.view().self().role() == PgRole.DEMOTED
+            && snapshot.view().detail().restarting());
+  }
+
+  /** Whether its sessions would be better off on any member that has the primary. */
+  private static boolean hasLostPrimary(NodeSnapshot snapshot) {
+    var contact = new PrimaryContact(snapshot.view());
+    return contact.isCutOff()
+        || (contact.isStuck() && !isInMaintenance(snapshot.view()))
+        || snapshot.mayBeReplaced(UNCONFIRMED_MIN);
+  }
+
+  private static boolean isInMaintenance(NodeView view) {
+    return view.settings().maintenance().contains(view.self().node());
   }
 
   /** Whether a new connection can read. */
@@ -137,7 +176,7 @@ final class HealthTable {
             .poolers()
             .filter(it -> it.stream().allMatch(PoolerReport::routes))
             .isPresent()
-        && !view.settings().maintenance().contains(view.self().node())
+        && !isInMaintenance(view)
         && view.settings().standbyCluster().isEmpty();
   }
 
@@ -178,16 +217,31 @@ final class HealthTable {
   }
 
   private static boolean isReplica(Query query, NodeSnapshot snapshot) {
-    var self = snapshot.view().self();
-    return self.role() == PgRole.REPLICA
+    return isStandby(query, snapshot) && !snapshot.view().self().tags().noLoadBalance();
+  }
+
+  private static boolean isStandby(Query query, NodeSnapshot snapshot) {
+    return snapshot.view().self().role() == PgRole.REPLICA
         && serves(snapshot)
         && !isForeign(snapshot)
-        && !self.tags().noLoadBalance()
         && !isLagging(query, snapshot)
-        && query
-            .first("replication_state")
-            .map(wanted -> replicationState(snapshot).filter(wanted::equals).isPresent())
-            .orElse(true);
+        && replicatesAsWanted(query, snapshot);
+  }
+
+  /**
+   * PostgreSQL reports {@code streaming} for a minute after a partition, and not at all during a
+   * failover. {@code current=true} corrects both.
+   */
+  private static boolean replicatesAsWanted(Query query, NodeSnapshot snapshot) {
+    var wanted = query.first("replication_state");
+    var matches = wanted.isEmpty() || wanted.equals(replicationState(snapshot));
+    if (!isSet(query, "current")) {
+      return matches;
+    }
+    var contact = new PrimaryContact(snapshot.view());
+    var tags = snapshot.view().self().tags();
+    var wouldStream = contact.awaitsFailover() && !tags.isDelayed() && !tags.noStream();
+    return !contact.isCutOff() && (matches || wouldStream);
   }
 
   /** A standby of another cluster, or with data that has been replaced, must not be read from. */

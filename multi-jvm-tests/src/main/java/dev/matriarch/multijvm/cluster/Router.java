@@ -6,19 +6,22 @@ import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * HAProxy on the clients' host, with the shipped configuration. One port routes to the primary and
- * one to the replicas, according to the agents' health checks.
+ * HAProxy on the clients' host, with the shipped configuration. It routes according to the agents'
+ * health checks.
  */
 public final class Router implements AutoCloseable {
   private static final int PRIMARY = 5000;
   private static final int REPLICAS = 5001;
   private static final int STATISTICS = 7000;
+  private static final Map<Integer, String> LISTENERS =
+      Map.of(PRIMARY, "primary", REPLICAS, "replicas", 5002, "pgbouncer", 5003, "read");
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   // HAProxy's documentation, management.txt, "CSV format".
@@ -29,6 +32,8 @@ public final class Router implements AutoCloseable {
 
   /** The lines for the members in one section; the first one is the pattern for the nodes. */
   private static final Pattern SERVERS = Pattern.compile("(.*node1.*\n)(.*node[23].*\n)*");
+
+  private static final Pattern WORKER = Pattern.compile("Statistics Report for pid (\\d+)");
 
   private final ChildProcess process;
   private final String namespace;
@@ -59,7 +64,7 @@ public final class Router implements AutoCloseable {
     var configuration = cluster.folder().resolve("haproxy.cfg");
     UncheckedFiles.write(configuration, text);
     var process =
-        new Launch(List.of("haproxy", "-db", "-f", "" + configuration))
+        new Launch(List.of("haproxy", "-W", "-db", "-f", "" + configuration))
             .inside(Optional.of(namespace))
             .start(cluster.logs().resolve("haproxy.log"));
     return new Router(process, namespace, cluster.network().clientsHost());
@@ -110,6 +115,34 @@ public final class Router implements AutoCloseable {
         .equals(List.of("UP"));
   }
 
+  /** The members to which this port sends new connections. */
+  public Set<String> serving(int port) {
+    var section = LISTENERS.get(port);
+    return statistics()
+        .lines()
+        .map(it -> it.split(",", -1))
+        .filter(it -> it.length > STATUS && it[0].equals(section) && !it[1].equals("BACKEND"))
+        .filter(it -> it[STATUS].startsWith("UP"))
+        .map(it -> it[1])
+        .collect(Collectors.toSet());
+  }
+
+  /** Reloads as systemd does. The old process keeps its sessions, and runs no more checks. */
+  public void reload() {
+    var before = worker();
+    process.signal("USR2");
+    Await.until(
+        "a new HAProxy process to have asked all agents",
+        TIMEOUT,
+        () -> worker().filter(it -> !before.equals(Optional.of(it))).isPresent() && hasAsked());
+  }
+
+  /** The ID of the process that answers. */
+  private Optional<String> worker() {
+    var pid = WORKER.matcher(page("/"));
+    return pid.find() ? Optional.of(pid.group(1)) : Optional.empty();
+  }
+
   private static boolean isServer(String[] row) {
     return row.length > CHECK
         && SECTIONS.contains(row[0])
@@ -119,8 +152,12 @@ public final class Router implements AutoCloseable {
 
   /** The statistics page as CSV; empty until HAProxy responds. */
   private String statistics() {
+    return page("/;csv");
+  }
+
+  private String page(String path) {
     return new Rest(new Place("127.0.0.1", 0, STATISTICS, 0, Optional.of(namespace)))
-        .get("/;csv")
+        .get(path)
         .body();
   }
 

@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param replayTimestampEpochSeconds the same, for metrics
  * @param fencedAt the end of its WAL while it is fenced; otherwise empty
  * @param restarting whether it is being stopped, or is down, for a restart
+ * @param missesPrimary whether connections from this host to the last known primary keep failing
  */
 public record InstanceDetail(
     Optional<String> postmasterStart,
@@ -26,7 +27,8 @@ public record InstanceDetail(
     List<ReplicationSlot> slots,
     Optional<Position> fencedAt,
     boolean restarting,
-    Service service) {
+    Service service,
+    boolean missesPrimary) {
 
   public static final InstanceDetail NONE =
       new InstanceDetail(
@@ -49,7 +51,8 @@ public record InstanceDetail(
           List.of(),
           Optional.empty(),
           true,
-          Service.AS_OBSERVED);
+          Service.AS_OBSERVED,
+          false);
 
   /** The details of a server that is neither fenced nor restarting. */
   public InstanceDetail(
@@ -70,7 +73,8 @@ public record InstanceDetail(
         slots,
         Optional.empty(),
         false,
-        Service.AS_OBSERVED);
+        Service.AS_OBSERVED,
+        false);
   }
 
   /** The details of a server that accepts no connections. */
@@ -85,7 +89,8 @@ public record InstanceDetail(
         List.of(),
         fencedAt,
         false,
-        Service.AS_OBSERVED);
+        Service.AS_OBSERVED,
+        false);
   }
 
   public InstanceDetail {
@@ -94,6 +99,10 @@ public record InstanceDetail(
   }
 
   public InstanceDetail with(Service next) {
+    return with(next, missesPrimary);
+  }
+
+  public InstanceDetail with(Service next, boolean misses) {
     return new InstanceDetail(
         postmasterStart,
         postmasterStartEpochSeconds,
@@ -104,6 +113,7 @@ public record InstanceDetail(
         slots,
         fencedAt,
         restarting,
-        next);
+        next,
+        misses);
   }
 }

@@ -1,0 +1,128 @@
+package dev.matriarch.http.status;
+
+import static dev.matriarch.http.Views.DB1;
+import static dev.matriarch.http.Views.DB2;
+import static dev.matriarch.http.Views.DB3;
+import static dev.matriarch.protocol.status.PoolerReport.State.OPEN;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.http.Views;
+import dev.matriarch.http.exchange.Query;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.InstanceDetail;
+import dev.matriarch.protocol.status.PrimaryContact;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** The health checks that the shipped HAProxy configuration adds to Patroni's. */
+class RouteChecksTest {
+  private static final String CURRENT = "replication_state=streaming&current=true&drain=true";
+
+  private static int status(Views views, String path, String query) {
+    return HealthTable.status(path, Query.parse(query), views.picture());
+  }
+
+  private static String routes(Views views) {
+    views.poolers(OPEN);
+    return "pgbouncer %d, replica %d, cut-off %d"
+        .formatted(
+            status(views, "/pgbouncer", ""),
+            status(views, "/replica", CURRENT),
+            status(views, "/cut-off", "drain=true"));
+  }
+
+  private static Views withoutLeader() {
+    return Views.replica().silent(DB1).missingPrimary();
+  }
+
+  @Test
+  void aLeaderPassesAsPromotedOnlyAfterItsPromotion() {
+    var elected = Views.leader().role(PgRole.REPLICA);
+    var stopped = Views.leader().role(PgRole.DEMOTED).state(PgState.STOPPED);
+
+    assertThat(status(elected, "/primary", "drain=true")).isEqualTo(200);
+    assertThat(status(elected, "/primary", "drain=true&promoted=true")).isEqualTo(503);
+    assertThat(status(Views.leader(), "/primary", "promoted=true")).isEqualTo(200);
+    assertThat(status(stopped, "/primary", "promoted=true")).isEqualTo(503);
+    assertThat(status(stopped.detail(InstanceDetail.RESTARTING), "/primary", "promoted=true"))
+        .isEqualTo(200);
+  }
+
+  @Test
+  void aMemberIsCutOffInAMinorityOrIfAnotherOneReachesThePrimary() {
+    assertThat(routes(withoutLeader().silent(DB3)))
+        .isEqualTo(routes(withoutLeader().thirdReachesPrimary()))
+        .isEqualTo("pgbouncer 503, replica 503, cut-off 200");
+  }
+
+  @Test
+  void aFailoverInProgressCutsNoMemberOff() {
+    assertThat(routes(withoutLeader().replicationState("")))
+        .isEqualTo(routes(withoutLeader().leaderless().replicationState("")))
+        .isEqualTo("pgbouncer 200, replica 200, cut-off 503");
+  }
+
+  @Test
+  void silentAgentsCutNoMemberOffWhileThePrimaryAcceptsItsConnections() {
+    assertThat(routes(Views.replica().silent(DB1).silent(DB3)))
+        .isEqualTo("pgbouncer 200, replica 200, cut-off 503");
+  }
+
+  @Test
+  void maintenanceDrainsAMember() {
+    var tags = Map.<String, Object>of("noloadbalance", true);
+
+    assertThat(routes(Views.replica().tags(tags).maintenance(DB2)))
+        .isEqualTo("pgbouncer 503, replica 404, cut-off 503");
+    assertThat(routes(Views.replica().tags(tags)))
+        .isEqualTo("pgbouncer 200, replica 503, cut-off 503");
+  }
+
+  @Test
+  void aStandbyThatCannotStreamGivesUpOnlyItsReaders() {
+    var standby = Views.replica().replicationState("");
+
+    assertThat(routes(standby)).isEqualTo("pgbouncer 200, replica 503, cut-off 503");
+    assertThat(routes(standby.trouble("replication is making no progress")))
+        .isEqualTo("pgbouncer 200, replica 503, cut-off 200");
+  }
+
+  @Test
+  void aFailoverAdmitsNoReadersToAStandbyThatLagsOnPurposeOrIsAlone() {
+    var archiveOnly = withoutLeader().replicationState("").tags(Map.of("nostream", true));
+    var alone = Views.replica().leaderless().silent(DB1).silent(DB3).replicationState("");
+
+    assertThat(status(archiveOnly, "/replica", CURRENT)).isEqualTo(503);
+    assertThat(status(alone, "/replica", CURRENT)).isEqualTo(503);
+  }
+
+  @Test
+  void aLeaderWithoutAQuorumIsCutOffOnceItMayHaveBeenReplaced() {
+    var leader = Views.leader().sync("quorum").silent(DB2).silent(DB3);
+    var query = Query.parse("drain=true");
+
+    assertThat(
+            HealthTable.status(
+                "/cut-off", query, leader.pictureAt(Views.LEASE_END.minusMillis(4900))))
+        .isEqualTo(503);
+    assertThat(
+            HealthTable.status(
+                "/cut-off", query, leader.pictureAt(Views.LEASE_END.minusSeconds(2))))
+        .isEqualTo(404);
+    assertThat(status(leader.holdsLease(false), "/cut-off", "drain=true")).isEqualTo(200);
+  }
+
+  @Test
+  void thePrimaryIsTestedOnlyWhileItIsInDoubt() {
+    var primary = Optional.of(new Endpoint("10.0.0.1", 5432));
+
+    assertThat(new PrimaryContact(Views.replica().view()).inDoubt()).isEmpty();
+    assertThat(new PrimaryContact(Views.leader().silent(DB2).view()).inDoubt()).isEmpty();
+    assertThat(new PrimaryContact(Views.replica().silent(DB1).view()).inDoubt()).isEqualTo(primary);
+    assertThat(new PrimaryContact(Views.replica().missing(DB1).view()).inDoubt())
+        .isEqualTo(primary);
+  }
+}

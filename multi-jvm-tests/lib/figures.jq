@@ -66,10 +66,36 @@ def switchover:
     row("three members"; "common"), row("five members"; "five"), row("seven members"; "seven"),
     row("32 writers"; "writers"), row("1,500 idle sessions"; "sessions"));
 
+def pauses: "\(map(.pause_ms) | median | round) (\(map(.errors) | median | round))";
+def slowest: group_by(.run) | map(map(.pause_ms) | max) | median;
+
+def drivers:
+  def cells($wanted; format):
+    (["matriarch", "dead-leader"], ["matriarch", "dead-standby"], ["matriarch", "switchover"],
+      ["patroni", "dead-leader"], ["patroni", "dead-standby"], ["patroni", "switchover"]) as [$system, $event]
+    | cell(where({kind: "driver", $system, $event} + $wanted) | format);
+  def row($text; $driver): [$text, cells({$driver}; pauses)];
+  table(["driver", "dead leader", "dead standby", "switchover", "Patroni: dead leader", "dead standby", "switchover"];
+    row("psycopg 3"; "psycopg"), row("psycopg2"; "psycopg2"), row("SQLAlchemy"; "sqlalchemy"), row("Django"; "django"),
+    row("asyncpg"; "asyncpg"), row("node-postgres"; "node-postgres"), row("pgx 5"; "pgx"), row("pgx 4"; "pgx4"),
+    row("pgjdbc in HikariCP"; "hikari"),
+    ["**the slowest of each run**", cells({}; slowest | round)]);
+
+def overhead:
+  def rate($target; $workload; format): cell(where({kind: "rate", $target, $workload}) | map(.per_second) | median | format);
+  def latency: "\(1000000 / . | round) µs";
+  def throughput: "\(round)/s";
+  def row($text; $target):
+    [$text, rate($target; "one-reader"; latency), rate($target; "one-writer"; latency),
+      rate($target; "readers"; throughput), rate($target; "writers"; throughput)];
+  table(["server and route", "one reader", "one writer", "16 readers", "16 writers"];
+    row("a plain server"; "plain"), row("the primary in mode `quorum`"; "quorum"),
+    row("the same through HAProxy, port 5000"; "direct"), row("the same through HAProxy and PgBouncer, port 5002"; "pooled"));
+
 def routes:
   def row($text; $system; $event):
     [$text, (("libpq", "pgjdbc", "haproxy", "pgbouncer", "virtual-ip") as $route
-      | cell(where({$system, $event, $route}) | "\(map(.pause_ms) | median | round) (\(map(.errors) | median | round))"))];
+      | cell(where({$system, $event, $route}) | pauses))];
   table(["event", "libpq host list", "pgjdbc host list", "HAProxy", "PgBouncer", "virtual IP"];
     row("dead host"; "matriarch"; "dead-host"), row("dead host with Patroni"; "patroni"; "dead-host"),
     row("switchover"; "matriarch"; "switchover"), row("switchover with Patroni"; "patroni"; "switchover"),
@@ -111,10 +137,11 @@ def idleCost:
   compared("bootstrap of three members"; "bootstrap, s"; seconds);
 
 def headlines:
+  def application($text; $event): [$text, (systems as $system | cell(where({kind: "driver", $system, $event}) | slowest / 1000 | seconds))];
   table(["", "Matriarch", "Patroni with etcd"];
-    compared("**the primary's host dies:** writes resume after"; "dead host: first commit, s"; seconds),
+    application("**the primary's host dies:** the slowest of nine drivers writes again after"; "dead-leader"),
     compared("reads of 750 MB on a cloud volume are back at 90% after"; "dead host: 90% of throughput, s"; seconds),
-    compared("**switchover:** writes resume after"; "switchover: first commit, s"; seconds),
+    application("**switchover:** the longest pause of these drivers"; "switchover"),
     compared("the same reads are back at 90% after"; "switchover: 90% of throughput, s"; seconds),
     ["PostgreSQL crashes with 1,500 sessions: writes resume after",
       cell(figure("sessions-crash"; "postgres-crash"; "client_outage_ms") | median / 1000 | seconds), "not measured"],
@@ -125,7 +152,8 @@ if any(.system != "patroni" and .part != "mode-off" and (.lost // .figures.lost 
 then error("a run lost a row, or had two primaries") else . end
 | {
   throughput: throughput, recovery: recovery, backup: backup,
-  failover: failover, standby: standby, switchover: switchover, routes: routes, series: series, busy: busy, headlines: headlines,
+  failover: failover, standby: standby, switchover: switchover, drivers: drivers, overhead: overhead,
+  routes: routes, series: series, busy: busy, headlines: headlines,
   cost: table(["", "Matriarch", "Patroni with its etcd member"]; idleCost, compared("`list`"; "list, s"; "\(. * 1000 | round) ms"))
 } as $tables
 | $page

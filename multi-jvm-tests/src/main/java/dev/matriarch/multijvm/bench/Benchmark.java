@@ -6,6 +6,8 @@ import dev.matriarch.multijvm.bench.busy.BusyBench;
 import dev.matriarch.multijvm.bench.busy.Comparison;
 import dev.matriarch.multijvm.bench.busy.Product;
 import dev.matriarch.multijvm.bench.clients.ClientsBench;
+import dev.matriarch.multijvm.bench.drivers.DriversBench;
+import dev.matriarch.multijvm.bench.drivers.DriversResults;
 import dev.matriarch.multijvm.bench.result.Bench;
 import dev.matriarch.multijvm.bench.result.JsonLines;
 import dev.matriarch.multijvm.bench.result.Machine;
@@ -61,6 +63,7 @@ final class Benchmark extends Program {
   private static final String BACKUP = "backup";
   private static final String BUSY = "busy";
   private static final String CLIENTS = "clients";
+  private static final String DRIVERS = "drivers";
   private static final String FOOTPRINT = "footprint";
   private static final String THROUGHPUT = "throughput";
 
@@ -69,7 +72,7 @@ final class Benchmark extends Program {
     public Iterator<String> iterator() {
       return Stream.concat(
               Stream.of(Scenario.values()).map(Scenario::option),
-              Stream.of(BACKUP, BUSY, CLIENTS, FOOTPRINT, THROUGHPUT, ALL))
+              Stream.of(BACKUP, BUSY, CLIENTS, DRIVERS, FOOTPRINT, THROUGHPUT, ALL))
           .iterator();
     }
   }
@@ -202,6 +205,9 @@ final class Benchmark extends Program {
     if (scenarios.contains(CLIENTS)) {
       return measureClients() ? 0 : 1;
     }
+    if (scenarios.contains(DRIVERS)) {
+      return measureDrivers() ? 0 : 1;
+    }
     if (scenarios.contains(FOOTPRINT)) {
       compare(
           FOOTPRINT,
@@ -299,6 +305,20 @@ final class Benchmark extends Program {
       var results = ClientsBench.run(plan, new JsonLines(lines));
       say("%n%s%n%n%s".formatted(machine, results.text()));
       return results.good();
+    }
+  }
+
+  private boolean measureDrivers() {
+    if (!set.isEmpty()) {
+      throw wrong("--scenario drivers measures the settings of matriarch init, without --set");
+    }
+    var counts = busy.runs(this, runs);
+    var machine = comparison(DRIVERS, counts.keySet());
+    try (var lines = lines()) {
+      var results = new DriversResults(new JsonLines(lines));
+      counts.forEach((product, count) -> DriversBench.run(product, count, results));
+      say("%n%s%n%n%s".formatted(machine, results.text()));
+      return results.missedGoals().isEmpty();
     }
   }
 

@@ -36,13 +36,15 @@ final class BusyOptions {
       split = ",",
       paramLabel = "NAME",
       description =
-          "busy, clients, footprint, throughput: matriarch, patroni or both (default: both)")
+          "busy, clients, drivers, footprint, throughput: matriarch, patroni or both (default:"
+              + " both)")
   private List<String> systems = List.of();
 
   @Option(
       names = "--patroni-runs",
       paramLabel = "N",
-      description = "busy, clients, footprint, throughput: runs with Patroni (default: --runs)")
+      description =
+          "busy, clients, drivers, footprint, throughput: runs with Patroni (default: --runs)")
   private Optional<Integer> patroniRuns = Optional.empty();
 
   @Option(

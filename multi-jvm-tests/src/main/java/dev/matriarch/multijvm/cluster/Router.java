@@ -71,7 +71,7 @@ public final class Router implements AutoCloseable {
   }
 
   /** The shipped configuration, with this cluster's nodes as servers. */
-  private static String configuration(TestCluster cluster) {
+  public static String configuration(TestCluster cluster) {
     var text =
         SERVERS
             .matcher(Example.haproxy())

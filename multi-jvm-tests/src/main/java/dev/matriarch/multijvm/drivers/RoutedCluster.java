@@ -23,8 +23,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * clients' host with the file of the client folder.
  */
 public final class RoutedCluster implements AutoCloseable {
-  private static final String ROLE = "shop";
-  private static final String PASSWORD = "counter";
+  public static final String ROLE = "shop";
+  public static final String PASSWORD = "counter";
 
   private final TestCluster hosts;
   private final PgBouncers poolers;

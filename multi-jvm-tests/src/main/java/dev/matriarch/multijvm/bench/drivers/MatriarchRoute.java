@@ -1,0 +1,44 @@
+package dev.matriarch.multijvm.bench.drivers;
+
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.drivers.Driver;
+import dev.matriarch.multijvm.drivers.DriverLoad;
+import dev.matriarch.multijvm.drivers.RoutedCluster;
+import java.util.stream.Stream;
+
+/** The recommended route, with the files of {@code init} and the strings of {@code dsn}. */
+record MatriarchRoute(RoutedCluster cluster) implements PooledRoute {
+  @Override
+  public TestCluster hosts() {
+    return cluster.hosts();
+  }
+
+  @Override
+  public JvmNode awaitReady() {
+    return cluster.awaitReady();
+  }
+
+  @Override
+  public DriverLoad startApplications(int run) {
+    return cluster.run(
+        Stream.of(Driver.values())
+            .map(it -> cluster.writing(it.option() + "-" + run, it, "--route=pooled"))
+            .toList());
+  }
+
+  @Override
+  public void powerOff(JvmNode host) {
+    cluster.powerOff(host);
+  }
+
+  @Override
+  public void powerOn(JvmNode host) {
+    cluster.powerOn(host);
+  }
+
+  @Override
+  public void close() {
+    cluster.close();
+  }
+}

@@ -9,6 +9,7 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Before a switchover, moves the other standbys to the successor while it is still a standby. Its
@@ -18,21 +19,20 @@ import java.util.stream.Collectors;
  * and then they move.
  */
 public final class EarlyFollowing {
-  private static final int MEMBERS_MAX = 3;
-
   /** This much WAL arrives in the time that the successor needs to learn of the released lease. */
   private static final long LITTLE_BYTES = 1 << 20;
 
   private EarlyFollowing() {}
 
   /**
-   * Returns the standbys that move. Empty if the leader's commits need them, or if one of them
-   * could later acknowledge WAL that it does not have.
+   * Returns the standbys that move: in synchronous mode the members of the set, and none if the
+   * leader's commits need more than the successor.
    *
    * <p>A standby first reports its replay position to its upstream, so an unfenced standby with WAL
-   * that the new primary lacks would acknowledge falsely. A synchronous set of three rules that
-   * out. If the leader dies meanwhile, the successor needs a promise from one of the other two:
-   * from the old leader, which has all WAL, or from that standby, which is then fenced.
+   * that the new primary lacks would acknowledge falsely. Two copies of each commit rule that out
+   * for the members of the set. If the leader dies meanwhile, the winner needs promises from all of
+   * them but one: from the old leader, which has all WAL, or from every standby, which is then
+   * fenced.
    *
    * @param members the reachable members
    * @param sync the record's synchronous set
@@ -49,10 +49,9 @@ public final class EarlyFollowing {
             .filter(it -> it.streams() && !it.tags().isDelayed() && !isBehindStandby(it, members))
             .map(MemberStatus::node)
             .filter(it -> !it.equals(successor))
+            .filter(it -> sync.isEmpty() || allows(sync.get(), successor, it))
             .collect(Collectors.toUnmodifiableSet());
-    return others.isEmpty() || sync.filter(it -> !allows(it, successor, others)).isPresent()
-        ? Optional.empty()
-        : Optional.of(new EarlyFollowers(successor, others));
+    return others.isEmpty() ? Optional.empty() : Optional.of(new EarlyFollowers(successor, others));
   }
 
   private static boolean isBehindStandby(MemberStatus member, Collection<MemberStatus> members) {
@@ -62,12 +61,8 @@ public final class EarlyFollowing {
         .anyMatch(it -> parent.equals(Optional.of(it.node())) && !it.role().leads());
   }
 
-  private static boolean allows(SyncSet set, NodeId successor, Set<NodeId> others) {
-    var members = set.members().stream().map(Incarnation::node).collect(Collectors.toSet());
-    return set.copies() <= 2
-        && members.size() <= MEMBERS_MAX
-        && members.contains(successor)
-        && members.containsAll(others);
+  private static boolean allows(SyncSet set, NodeId successor, NodeId standby) {
+    return set.copies() <= 2 && set.names(successor) && set.names(standby);
   }
 
   /**
@@ -89,6 +84,11 @@ public final class EarlyFollowing {
         && Optional.ofNullable(leader.others().get(successor))
             .filter(it -> leader.lagBytes(it) <= LITTLE_BYTES)
             .isPresent();
+  }
+
+  /** Whether standbys have been told to move to a successor that is not the primary yet. */
+  public static boolean isUnderWay(Stream<MemberStatus> members) {
+    return members.anyMatch(it -> it.earlyFollowers().isPresent());
   }
 
   /** Whether the leader has told other standbys to move to {@code self}. */

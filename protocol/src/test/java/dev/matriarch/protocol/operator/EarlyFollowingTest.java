@@ -47,14 +47,19 @@ class EarlyFollowingTest {
     assertThat(standbys(set(3, A, B, C), streaming(B), streaming(C))).isEmpty();
   }
 
-  /**
-   * Such a standby could have more WAL than the successor, and the election would not have to ask
-   * it.
-   */
   @Test
-  void whoCouldHoldMoreThanTheSuccessorStays() {
-    assertThat(standbys(set(2, A, B, C, D), streaming(B), streaming(C), streaming(D))).isEmpty();
+  void allMembersOfALargerSetMoveIfAnElectionOmitsOnlyOne() {
+    assertThat(standbys(set(2, A, B, C, D), streaming(B), streaming(C), streaming(D)))
+        .containsExactlyInAnyOrder(C, D);
+    assertThat(standbys(set(3, A, B, C, D), streaming(B), streaming(C), streaming(D))).isEmpty();
+  }
+
+  /** It could have more WAL than the successor, and an election would not have to fence it. */
+  @Test
+  void aStandbyOutsideTheSetStays() {
     assertThat(standbys(set(2, A, B), streaming(B), streaming(C))).isEmpty();
+    assertThat(standbys(set(2, A, B, C), streaming(B), streaming(C), streaming(D)))
+        .containsExactly(C);
   }
 
   @Test
@@ -75,6 +80,9 @@ class EarlyFollowingTest {
     assertThat(isClose(set(2, A, B, C), gone, MEGABYTE)).isTrue();
     assertThat(isClose(set(2, A, B, C), gone, MEGABYTE + 1)).isFalse();
     assertThat(isClose(set(2, A, B, C), Optional.empty(), 0)).as("c may have more").isFalse();
+    assertThat(isClose(set(2, A, B, C, D), gone, 0)).as("d may have more").isFalse();
+    assertThat(isClose(set(2, A, B, C, D), Optional.of(new EarlyFollowers(B, Set.of(C, D))), 0))
+        .isTrue();
     assertThat(isClose(set(2, A, B), Optional.empty(), 0)).isTrue();
     assertThat(isClose(set(2, A, C), Optional.empty(), 0)).isFalse();
     assertThat(isClose(Optional.empty(), Optional.empty(), 0)).as("nobody waits").isFalse();

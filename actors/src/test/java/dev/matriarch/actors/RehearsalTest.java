@@ -3,6 +3,8 @@ package dev.matriarch.actors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.matriarch.actors.upkeep.JobReport;
+import dev.matriarch.actors.upkeep.RehearsalWatch;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.postgres.FailoverRehearsal;
@@ -14,9 +16,13 @@ import dev.matriarch.postgres.data.Promote;
 import dev.matriarch.postgres.fence.StandbyFence;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.Samples;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.Rehearsal;
+import dev.matriarch.protocol.status.StatusBuilder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -24,6 +30,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
@@ -101,10 +110,13 @@ class RehearsalTest {
   }
 
   private static Rehearsal rehearse(PostgresHost host) {
+    return new FailoverRehearsal(host, fences(host), hostB.dynamic(), Map.of()).run();
+  }
+
+  private static Function<Tools, StandbyFence> fences(PostgresHost host) {
     var dynamic = hostB.dynamic();
-    Function<Tools, StandbyFence> fences =
-        it -> new StandbyFence(host.fencePlace(it), () -> host.fencedStart(it, dynamic), _ -> {});
-    return new FailoverRehearsal(host, fences, dynamic, Map.of()).run();
+    return it ->
+        new StandbyFence(host.fencePlace(it), () -> host.fencedStart(it, dynamic), _ -> {});
   }
 
   private static void replicate(String sql) throws Exception {
@@ -140,6 +152,25 @@ class RehearsalTest {
 
     replicate("ALTER ROLE repl LOGIN");
     TestHost.eventually("the failure is cleared", () -> reported().equals(Rehearsal.PASSED));
+  }
+
+  @Test
+  void aRehearsalThatIsDueWaitsForTheEndOfASwitchover() throws Exception {
+    var node = TestSystem.node(hostB.name(), Set.of(A, hostB.name(), hostC.name()), Map.of());
+    node.see(Samples.standby());
+    var moves = new EarlyFollowers(hostC.name(), Set.of(hostB.name()));
+    node.members(new StatusBuilder(A).earlyFollowers(Optional.of(moves)).build());
+    var reports = new LinkedBlockingQueue<JobReport>();
+    var watch = new RehearsalWatch(hostB.postgres, reports::add, fences(hostB.postgres));
+    watch.look(node.state, node.now);
+    watch.look(node.state, node.now.plusSeconds(1));
+    // The watch never gets a report here, so a rehearsal that had begun would count as hung.
+    var later = node.now.plusMinutes(1);
+    assertThat(watch.look(node.state, later)).isEqualTo(Rehearsal.PENDING);
+
+    node.members(Statuses.of(A));
+    watch.look(node.state, later);
+    assertThat(reports.poll(1, TimeUnit.MINUTES)).isInstanceOf(JobReport.Rehearsed.class);
   }
 
   @Test

@@ -55,6 +55,7 @@ public final class ConfigurationWatch {
   /** Called after each decision. */
   public void look(NodeState node, Duration now) {
     if (node.work().busy().isEmpty()
+        && !node.isSwitchingOver()
         && node.postgres().observed().map(Observation::seen).orElse(null)
             instanceof Observation.Seen.Up(var status, _)) {
       var pending = !status.pendingRestart().isEmpty();

@@ -81,6 +81,7 @@ public final class RehearsalWatch {
     } else if (running.isEmpty()
         && schedule.isDue(now)
         && isStandby(instance)
+        && !node.isSwitchingOver()
         && node.reported().state() != PgState.STARTING
         && !node.isForeign(instance)) {
       start(node, standbys, now);

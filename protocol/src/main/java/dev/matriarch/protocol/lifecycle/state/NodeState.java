@@ -267,6 +267,11 @@ public record NodeState(
         self(), leader().or(election::predecessor).flatMap(members::of));
   }
 
+  /** Clients wait for a switchover, or soon will, so checks that only advise are put off. */
+  public boolean isSwitchingOver() {
+    return EarlyFollowing.isUnderWay(members.all().values().stream());
+  }
+
   /** Whether {@code node} has left this leader's heartbeats unanswered for more than a moment. */
   public boolean isLost(NodeId node, Duration now) {
     return election.present().isLost(node, ABSENT_UNTIL_LOST, now);

@@ -7,6 +7,7 @@ import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.EarlyFollowing;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Silence;
@@ -33,7 +34,10 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  *
  * <p>During a failover the status changes every few milliseconds, and each message costs every
  * member a decision while clients are waiting. Only a change that others wait for is therefore sent
- * at once, and the rest is batched.
+ * at once, and the rest is batched. In a switchover, the rest waits for the regular message.
+ *
+ * <p>Under write load, the WAL positions differ in every status. Such a change is sent, and passed
+ * to the watcher, only once in each {@link #CHECK_INTERVAL}, however many members there are.
  */
 public final class Members extends AbstractBehavior<Members.Command> {
   private static final Duration SEND_INTERVAL = Duration.ofSeconds(1);
@@ -101,6 +105,12 @@ public final class Members extends AbstractBehavior<Members.Command> {
 
   /** Whether changes of this member's status are currently batched. */
   private boolean batching;
+
+  /** Whether this member's WAL positions alone have caused a message since the last check. */
+  private boolean hasSentPositions;
+
+  /** Whether there are WAL positions that the watcher has not got. */
+  private boolean hasUnshownPositions;
 
   private Members(
       ActorContext<Command> context,
@@ -184,22 +194,12 @@ public final class Members extends AbstractBehavior<Members.Command> {
         }
       }
       case Publish(var status) -> {
-        var before = ownStatus;
         ownStatus = Optional.of(status);
-        if (!ownStatus.equals(before)
-            && (!batching || before.filter(it -> !status.hasUrgentChangeSince(it)).isEmpty())) {
-          sendOwn();
-          batching = true;
-          timers.startSingleTimer(
-              new BatchEnded(),
-              BATCH_INTERVAL_PER_PEER.multipliedBy(Math.max(2, peers.nodes().size())));
-        }
+        sendChange();
       }
       case BatchEnded() -> {
         batching = false;
-        if (!ownStatus.equals(sent)) {
-          sendOwn();
-        }
+        sendChange();
       }
       case ForgetAfter(var longest) -> silence = longest;
       case Resend() -> {
@@ -210,9 +210,36 @@ public final class Members extends AbstractBehavior<Members.Command> {
       case CheckOverdue() -> {
         followBook();
         markOverdue();
+        hasSentPositions = false;
+        if (hasUnshownPositions) {
+          show();
+        }
       }
     }
     return this;
+  }
+
+  /** What is held back here leaves with the next message. */
+  private void sendChange() {
+    var status = ownStatus.orElseThrow();
+    if (sent.isPresent() && !isDue(status, sent.get())) {
+      return;
+    }
+    hasSentPositions |= sent.filter(status::hasOnlyAdvancedSince).isPresent();
+    batching = true;
+    timers.startSingleTimer(
+        new BatchEnded(), BATCH_INTERVAL_PER_PEER.multipliedBy(Math.max(2, peers.nodes().size())));
+    sendOwn();
+  }
+
+  private boolean isDue(MemberStatus status, MemberStatus before) {
+    if (EarlyFollowing.isUnderWay(entries.values().stream().map(Entry::status))) {
+      return status.hasAwaitedChangeSince(before);
+    }
+    if (batching) {
+      return status.hasUrgentChangeSince(before);
+    }
+    return !status.equals(before) && !(hasSentPositions && status.hasOnlyAdvancedSince(before));
   }
 
   private void sendOwn() {
@@ -231,8 +258,10 @@ public final class Members extends AbstractBehavior<Members.Command> {
       others.remove(status.node());
       silent.set(Collections.unmodifiableSortedMap(others));
     }
-    if (wasSilent || before == null || !before.status().equals(status)) {
+    if (wasSilent || before == null || !status.hasOnlyAdvancedSince(before.status())) {
       show();
+    } else if (!status.equals(before.status())) {
+      hasUnshownPositions = true;
     }
   }
 
@@ -288,6 +317,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
   }
 
   private void show() {
+    hasUnshownPositions = false;
     var heard = new TreeMap<NodeId, MemberStatus>();
     entries.forEach((node, entry) -> heard.put(node, entry.status()));
     watcher.accept(new Heard(Collections.unmodifiableSortedMap(heard)));

@@ -8,10 +8,15 @@ import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.KnownMembers;
 import dev.matriarch.protocol.record.MemberList;
+import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Silence;
+import dev.matriarch.protocol.status.StatusBuilder;
+import dev.matriarch.protocol.status.Warmth;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -31,6 +36,7 @@ class MembersTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");
   private static final Duration SECOND = Duration.ofSeconds(1);
+  private static final Duration HALF_SECOND = Duration.ofMillis(500);
   private static final Duration GATHERED = Duration.ofMillis(50);
 
   private final AtomicReference<Duration> clock = new AtomicReference<>(Duration.ofHours(1));
@@ -83,13 +89,54 @@ class MembersTest {
 
   @Test
   void changesThatFollowEachOtherAreToldInOne() {
-    publish("0/1", "0/2", "0/3", "0/4");
+    publish(warm(1), warm(2), warm(3), warm(4));
+    peer.expectMessage(told(warm(1)));
+    pass(GATHERED);
+    peer.expectMessage(told(warm(4)));
+    pass(GATHERED);
+    publish(warm(5));
+    peer.expectMessage(told(warm(5)));
+  }
+
+  @Test
+  void walPositionsAloneAreSentOnceInHalfASecond() {
+    publish("0/1", "0/2");
     peer.expectMessage(told(Statuses.at(A, "0/1")));
     pass(GATHERED);
-    peer.expectMessage(told(Statuses.at(A, "0/4")));
+    peer.expectMessage(told(Statuses.at(A, "0/2")));
     pass(GATHERED);
-    publish("0/5");
-    peer.expectMessage(told(Statuses.at(A, "0/5")));
+    publish("0/3");
+    pass(HALF_SECOND);
+    publish("0/4");
+    peer.expectMessage(told(Statuses.at(A, "0/4")));
+  }
+
+  @Test
+  void theWatcherGetsTheWalPositionsOfAllMembersTogether() {
+    tell(Statuses.at(A, "0/1"), Statuses.at(B, "0/1"));
+    members.tell(told(Statuses.at(B, "0/2")));
+    members.tell(told(Statuses.at(B, "0/3")));
+    pass(HALF_SECOND);
+    assertThat(watcher.receiveMessage().members()).containsEntry(B, Statuses.at(B, "0/3"));
+  }
+
+  @Test
+  void inASwitchoverOnlyAwaitedChangesPrecedeTheRegularMessage() {
+    var moves = Optional.of(new EarlyFollowers(new NodeId("c"), Set.of(A)));
+    tell(warm(1), StatusBuilder.standby(B, 1).earlyFollowers(moves).build());
+    pass(GATHERED);
+    var unobserved = MemberStatus.builder(A).state(PgState.RUNNING).role(PgRole.REPLICA).build();
+    var moved = StatusBuilder.standby(A, 2).upstream(new NodeId("c")).build();
+    publish(warm(2), unobserved, moved);
+    peer.expectMessage(told(moved));
+    var advanced = StatusBuilder.standby(A, 3).upstream(new NodeId("c")).build();
+    publish(advanced);
+    pass(SECOND);
+    peer.expectMessage(told(advanced));
+  }
+
+  private static MemberStatus warm(int cachedBytes) {
+    return StatusBuilder.standby(A, 1).warmth(new Warmth(10, cachedBytes, 0)).build();
   }
 
   @Test
@@ -128,6 +175,12 @@ class MembersTest {
                 address(status.node()), MemberList.NONE, Optional.empty())));
   }
 
+  private void publish(MemberStatus... statuses) {
+    for (var status : statuses) {
+      members.tell(new Members.Publish(status));
+    }
+  }
+
   private void publish(String... positions) {
     for (var position : positions) {
       members.tell(new Members.Publish(Statuses.at(A, position)));
@@ -148,7 +201,7 @@ class MembersTest {
     members.tell(told(status));
     assertThat(watcher.receiveMessage().members()).containsOnly(Map.entry(B, status));
     members.tell(told(status));
-    var changed = Statuses.at(B, "0/2");
+    var changed = Statuses.of(B);
     members.tell(told(changed));
     assertThat(watcher.receiveMessage().members()).containsOnly(Map.entry(B, changed));
     watcher.expectNoMessage(Duration.ZERO);

@@ -156,11 +156,22 @@ public record MemberStatus(
    * it.
    */
   public boolean hasUrgentChangeSince(MemberStatus before) {
-    return before.state() != state
-        || before.role() != role
+    return hasAwaitedChangeSince(before)
         || !before.timeline().equals(timeline)
         || before.ready() != ready
-        || !before.upstream().equals(upstream)
+        || !before.upstream().equals(upstream);
+  }
+
+  /**
+   * Whether another member may be waiting for the change. None waits for a timeline, an upstream or
+   * readiness to go, as they do for a moment while a server changes its upstream or is promoted.
+   */
+  public boolean hasAwaitedChangeSince(MemberStatus before) {
+    return before.state() != state
+        || before.role() != role
+        || (timeline.isPresent() && !before.timeline().equals(timeline))
+        || (ready && !before.ready())
+        || (upstream.isPresent() && !before.upstream().equals(upstream))
         || !before.earlyFollowers().equals(earlyFollowers)
         || !before.hold().equals(hold)
         || !before.procedure().equals(procedure)
@@ -169,6 +180,57 @@ public record MemberStatus(
 
   private List<PoolerReport> uncountedPoolers() {
     return poolers.orElse(List.of()).stream().map(it -> it.withClients(Optional.empty())).toList();
+  }
+
+  /** Whether nothing has changed but WAL positions and the list of slots, which has them too. */
+  public boolean hasOnlyAdvancedSince(MemberStatus before) {
+    return withoutPositions().equals(before.withoutPositions());
+  }
+
+  private MemberStatus withoutPositions() {
+    return new MemberStatus(
+        node,
+        version,
+        apiUrl,
+        postgres,
+        state,
+        role,
+        rebuilding,
+        timeline,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        replicationState,
+        systemIdentifier,
+        cluster,
+        serverVersion,
+        tags,
+        pendingRestart,
+        paused,
+        ready,
+        transport,
+        transportPeers,
+        incarnation,
+        ability,
+        trouble,
+        upstream,
+        earlyFollowers,
+        Optional.empty(),
+        pendingParameters,
+        scheduledRestart,
+        rehearsal,
+        replacedAlive,
+        problems,
+        archiveBacklog,
+        backup,
+        slots.map(it -> new SlotReport(List.of(), it.ready())),
+        hold,
+        poolers,
+        procedure,
+        conditions,
+        serverLog,
+        warmth,
+        archiveRepair);
   }
 
   /** Whether its PostgreSQL is running on this timeline. */

@@ -4,16 +4,24 @@ import static dev.matriarch.multijvm.cluster.TestCluster.TIMEOUT;
 import static dev.matriarch.multijvm.cluster.VirtualIp.IPV4;
 import static dev.matriarch.multijvm.cluster.VirtualIp.IPV6;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.cluster.VirtualIp;
 import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.os.ChildProcess;
+import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.multijvm.os.Sockets;
 import dev.matriarch.multijvm.os.UncheckedFiles;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -120,6 +128,56 @@ class AddressKeeperTest {
     ip.program(1, address).signal("TERM");
     assertThat(ip.program(1, address).awaitExit(TIMEOUT)).isZero();
     assertThat(ip.holders(address)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {IPV4, IPV6})
+  void resetsTheConnectionsToTheAddressOnDropButNotAtTheDeadline(String address)
+      throws IOException {
+    boot(address);
+    take();
+    try (var _ = serverThatNeverAnswers();
+        var waiting = request(address);
+        var other = request(network.place(1).host())) {
+      tell("deadline " + uptimeMillis());
+      awaitGone(TIMEOUT);
+      take();
+      assertIsOpen(waiting);
+
+      tell("drop");
+      awaitGone(TIMEOUT);
+      waiting.setSoTimeout(Math.toIntExact(TIMEOUT.toMillis() / 6));
+      assertThatThrownBy(() -> waiting.getInputStream().read()).hasMessage("Connection reset");
+      assertIsOpen(other);
+
+      take();
+      request(address).close();
+    }
+  }
+
+  /** The kernel completes its connections, as it does for a server that is stopping. */
+  private ChildProcess serverThatNeverAnswers() {
+    var script =
+        "$s = IO::Socket::IP->new(LocalHost => '::', LocalPort => 5432, Listen => 9, V6Only => 0)"
+            + " or die; warn 'listening'; sleep";
+    var server =
+        new Launch(List.of("perl", "-MIO::Socket::IP", "-e", script))
+            .inside(Optional.of(host()))
+            .start(folder.resolve("server.log"));
+    Await.until("the server", TIMEOUT, () -> server.log().tail(1).contains("listening"));
+    return server;
+  }
+
+  private Socket request(String address) throws IOException {
+    var socket = new Sockets(network.clients()).createSocket(address, 5432);
+    socket.getOutputStream().write(1);
+    return socket;
+  }
+
+  private static void assertIsOpen(Socket socket) throws IOException {
+    socket.setSoTimeout(50);
+    assertThatThrownBy(() -> socket.getInputStream().read())
+        .isInstanceOf(SocketTimeoutException.class);
   }
 
   @Test

@@ -9,18 +9,22 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.matriarch.multijvm.cluster.Distribution;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Network;
+import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.cluster.VirtualIp;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import dev.matriarch.multijvm.store.EtcdServers;
+import dev.matriarch.testkit.Target;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -53,6 +57,48 @@ class VirtualIpTest {
   @Test
   void followsASwitchoverAndADeadHost() {
     withKeepers(this::switchOverAndPowerOff);
+  }
+
+  @Test
+  void leavesNoLoginUnansweredInASwitchover() {
+    withKeepers(() -> {
+      var first = awaitLeader();
+      var successor = cluster.others(first).getFirst();
+      // A login takes longer than the shutdown, as it can with TLS.
+      first.execute("ALTER SYSTEM SET pre_auth_delay = 1");
+      first.execute("SELECT pg_reload_conf()");
+      var clients =
+          Stream.of(IPV4, IPV4, IPV4, IPV4, IPV6, IPV6, IPV6, IPV6)
+              .map(it -> Thread.ofPlatform().daemon().start(() -> logInUntil(successor, it)))
+              .toList();
+      try {
+        var request = "{\"leader\": \"%s\", \"candidate\": \"%s\"}".formatted(first, successor);
+        var answer = first.rest().post("/switchover", request, TIMEOUT);
+        assertThat(answer.ok()).as(answer.body()).isTrue();
+        cluster.await(
+            "a login of each client on " + successor,
+            TIMEOUT,
+            () -> clients.stream().noneMatch(Thread::isAlive));
+      } finally {
+        clients.forEach(Thread::interrupt);
+      }
+    });
+  }
+
+  /** Logs in again and again without any timeout, so that some login meets the shutdown. */
+  private void logInUntil(JvmNode server, String address) {
+    var place = new Place(address, 0, 0, server.place().postgresPort(), Optional.empty());
+    var from = Optional.of(cluster.network().clients());
+    var settings = "user=postgres&sslmode=disable&connectTimeout=0&socketTimeout=0";
+    while (!Thread.currentThread().isInterrupted()) {
+      try (var link = new Target.Link(address, place.connect(from, settings))) {
+        if (link.ask("SHOW data_directory").equals(server.dataDir().toString())) {
+          return;
+        }
+      } catch (SQLException _) {
+        // The old primary is stopping, or the address has moved.
+      }
+    }
   }
 
   @Test

@@ -2,10 +2,12 @@ package dev.matriarch.app.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.testkit.FreePorts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -96,6 +98,85 @@ final class DsnTest {
     assertThat(invoked.status()).isEqualTo(1);
     assertThat(invoked.out()).isEmpty();
     assertThat(invoked.err()).contains(message).doesNotContain("hint:");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          libpq --route pooled | host=127.0.0.1 port=5002 dbname=shop user=app
+          url --route direct --host [fd00::9] | postgresql://app@[fd00::9]:5000/shop
+          jdbc --route read --host lb | jdbc:postgresql://lb:5003/shop?user=app
+          jdbc --route pooled | jdbc:postgresql://127.0.0.1:5002/shop?user=app&prepareThreshold=0
+          jdbc --route virtual-ip | jdbc:postgresql://10.0.0.100:5432/shop?user=app&connectTimeout=2&socketTimeout=30
+          psycopg --route pooled | {"host": "127.0.0.1", "port": "5002", "dbname": "shop", "user": "app", "prepare_threshold": null}
+          sqlalchemy --route pooled | postgresql+psycopg2://app@127.0.0.1:5002/shop
+          django --route pooled | {"ENGINE": "django.db.backends.postgresql", "NAME": "shop", "USER": "app", "HOST": "127.0.0.1", "PORT": "5002", "DISABLE_SERVER_SIDE_CURSORS": 1, "OPTIONS": {}}
+          asyncpg --route direct | {"dsn": "postgresql://app@127.0.0.1:5000/shop"}
+          asyncpg --route virtual-ip | {"dsn": "postgresql://app@10.0.0.100:5432/shop", "timeout": 5, "command_timeout": 30}
+          node-postgres --route pooled | postgresql://app@127.0.0.1:5002/shop
+          node-postgres --route virtual-ip | postgresql://app@10.0.0.100:5432/shop?query_timeout=30000
+          pgx --route pooled | postgresql://app@127.0.0.1:5002/shop?default_query_exec_mode=cache_describe
+          pgx4 --route virtual-ip | postgresql://app@10.0.0.100:5432/shop?connect_timeout=5
+          """)
+  void aRouteHasOnlyTheSettingsThatItNeeds(String options, String printed) throws IOException {
+    var invoked =
+        dsn(CLUSTER.replace("5433", "5432"), ROUTES, "--dbname shop --user app --for " + options);
+
+    assertThat(invoked.out()).isEqualTo(printed + "\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true, false", "true, false, true", "true, , true"})
+  void namedStatementsStayOnOnlyIfAllPgBouncersAreKnownToKeepThem(
+      boolean first, @Nullable Boolean second, boolean isTurnedOff) throws IOException {
+    var cluster =
+        CLUSTER
+            .replace("5432,", "5432," + pgBouncer(first))
+            .replace("5433,", "5433," + (second == null ? "" : pgBouncer(second)));
+    var options =
+        Map.of(
+            "jdbc", "prepareThreshold=0",
+            "asyncpg", "\"statement_cache_size\": 0",
+            "pgx", "default_query_exec_mode=cache_describe");
+
+    for (var option : options.entrySet()) {
+      var printed = dsn(cluster, "{}", "--route pooled --for " + option.getKey()).out();
+      assertThat(printed).contains(":5002");
+      assertThat(printed.contains(option.getValue())).as(printed).isEqualTo(isTurnedOff);
+    }
+    assertThat(dsn(cluster, "{}", "--route pooled --for psycopg").out())
+        .contains("\"prepare_threshold\": null");
+    assertThat(dsn(cluster, "{}", "--route pooled --for pgx4").out())
+        .contains("statement_cache_mode=describe");
+  }
+
+  private static String pgBouncer(boolean keepsStatements) {
+    return """
+    "pgbouncer": ["open"], "pgbouncer_processes": [{"version": "1.24.1", "prepared_statements": %s}],
+    """
+        .formatted(keepsStatements);
+  }
+
+  @Test
+  void withoutAnAnswerOfAServerTheCertificatesOfInitAreAssumed() throws IOException {
+    var cluster =
+        """
+        {"scope": "main", "sslmode": "verify-full", "members": [
+          {"name": "db1", "role": "leader", "state": "stopped", "host": "127.0.0.1", "port": %d}]}\
+        """
+            .formatted(FreePorts.next());
+
+    assertThat(dsn(cluster, ROUTES, "--for libpq --route direct").out())
+        .isEqualTo(
+            "host=127.0.0.1 port=5000 sslmode=verify-full sslrootcert=/etc/haproxy/ca.crt\n");
+    var remote = dsn(cluster, ROUTES, "--for node-postgres --route direct --host lb");
+    assertThat(remote.out())
+        .endsWith("?sslmode=verify-ca&sslrootcert=/etc/haproxy/ca.crt&uselibpqcompat=true\n");
+    assertThat(remote.err()).contains("do not name lb");
+    assertThat(dsn(cluster, ROUTES, "--for node-postgres --route virtual-ip").err())
+        .contains("Use --sslrootcert");
   }
 
   @Test

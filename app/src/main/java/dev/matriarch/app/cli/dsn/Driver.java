@@ -25,6 +25,9 @@ enum Driver {
 
   private static final int CONNECT_SECONDS = 2;
 
+  /** For drivers whose timeout covers the logins of a whole pool, which share the client's CPU. */
+  private static final int LOGIN_SECONDS = 5;
+
   /** Keepalives cover a session that waits for an answer, tcp_user_timeout one that sends. */
   private static final Settings LIBPQ_TIMEOUTS =
       Settings.of("connect_timeout", CONNECT_SECONDS)
@@ -38,7 +41,7 @@ enum Driver {
     return switch (this) {
       case LIBPQ, URL, JDBC, SQLALCHEMY, DJANGO -> Optional.empty();
       case PSYCOPG -> Optional.of("before 3.1.13, it never gets past a dead first host");
-      case ASYNCPG, PGX4 -> Optional.of("it does not get past a dead first host");
+      case ASYNCPG, PGX4 -> Optional.of("some versions never get past a dead first host");
       case PGX -> Optional.of("no setting ends its sessions on a dead host");
       case NODE_POSTGRES -> Optional.of("it takes only one host");
     };
@@ -94,9 +97,9 @@ enum Driver {
               : Settings.of("connectTimeout", CONNECT_SECONDS)
                   .with("socketTimeout", STATEMENT_SECONDS);
       case ASYNCPG ->
-          Settings.of("timeout", CONNECT_SECONDS).with("command_timeout", STATEMENT_SECONDS);
+          Settings.of("timeout", LOGIN_SECONDS).with("command_timeout", STATEMENT_SECONDS);
       case NODE_POSTGRES -> Settings.of("query_timeout", STATEMENT_SECONDS * 1000);
-      case PGX, PGX4 -> Settings.of("connect_timeout", CONNECT_SECONDS);
+      case PGX, PGX4 -> Settings.of("connect_timeout", LOGIN_SECONDS);
     };
   }
 

@@ -6,6 +6,9 @@ import java.util.stream.Stream;
 
 /** What an application must set or know beyond its connection string. */
 final class Hints {
+  private static final String SESSION_STATE =
+      "for migrations, advisory locks and LISTEN, use --route direct.";
+
   private static final String HOST_LIST =
       "while the first host is dead, each new connection waits for the connect timeout, and Ruby"
           + " pg 1.4, psycopg before 3.1.13, asyncpg and pgx 4 do not connect at all.";
@@ -29,9 +32,7 @@ final class Hints {
   static List<String> of(Driver driver, Destination to, Route recommended) {
     var ofRoute =
         switch (to.kind()) {
-          case HAPROXY ->
-              Stream.of("for migrations, advisory locks and LISTEN, use --route direct.")
-                  .filter(_ -> to.isPooled());
+          case HAPROXY -> to.isPooled() ? Stream.of(SESSION_STATE) : Stream.<String>empty();
           case VIRTUAL_IP -> onVirtualIp(driver);
           case HOST_LIST ->
               Stream.of(
@@ -49,29 +50,33 @@ final class Hints {
       case ASYNCPG ->
           Stream.of(
               LIMIT.formatted("command_timeout"),
-              "call terminate() on a connection that has timed out, or its next use hangs.");
+              "take connections with pool.acquire(timeout=5), or the pool waits forever for one"
+                  + " that has timed out.");
       case NODE_POSTGRES ->
           Stream.of(
               LIMIT.formatted("query_timeout"),
               "a URL cannot carry these options, so pass them to the pool: connectionTimeoutMillis:"
-                  + " 2000, keepAlive: true, keepAliveInitialDelayMillis: 2000.");
+                  + " 5000, keepAlive: true, keepAliveInitialDelayMillis: 2000.");
       case PGX, PGX4 ->
           Stream.of(
               "give each call a context with a deadline. A URL cannot carry one, and without it a"
-                  + " session waits up to 5 minutes for a dead host.");
+                  + " session can wait 5 minutes for a dead host.");
     };
   }
 
   private static Optional<String> onPgBouncer(Driver driver, Destination to) {
-    if (!to.losesNamedStatements()) {
+    if (!to.isPooled()) {
       return Optional.empty();
     }
     return switch (driver) {
       case LIBPQ, URL ->
           Optional.of(
-              "with PgBouncer before 1.21, turn off the driver's named prepared statements, or they"
-                  + " fail: prepare_threshold=None in psycopg 3, PDO::ATTR_EMULATE_PREPARES in PHP."
-                  + " The forms for psycopg, asyncpg and pgx do that.");
+              to.losesNamedStatements()
+                  ? "with PgBouncer before 1.21, turn off the driver's named prepared statements,"
+                      + " or they fail. For psycopg 3, asyncpg and pgx, use their own forms of"
+                      + " --for, which do that."
+                  : "for psycopg 3 and pgx 4, use --for psycopg or --for pgx4, or their prepared"
+                      + " statements can fail.");
       case PGX -> Optional.of("this URL is for pgx 5. For version 4, use --for pgx4.");
       case JDBC, PSYCOPG, SQLALCHEMY, DJANGO, ASYNCPG, NODE_POSTGRES, PGX4 -> Optional.empty();
     };

@@ -93,7 +93,17 @@ record Routes(ClusterReport cluster, JsonNode configuration) {
           "no member of cluster %s has a PgBouncer. Use --route direct, or set PgBouncer up as described in docs/production/pgbouncer.md."
               .formatted(cluster.scope()));
     }
-    return Pooling.WITHOUT_NAMED_STATEMENTS;
+    return cluster.members().stream().allMatch(Routes::keepsNamedStatements)
+        ? Pooling.WITH_NAMED_STATEMENTS
+        : Pooling.WITHOUT_NAMED_STATEMENTS;
+  }
+
+  /** An unreachable member, and an agent up to 0.5, report no process. */
+  private static boolean keepsNamedStatements(Member member) {
+    var processes = member.pgbouncerProcesses();
+    return member.isWitness()
+        || (!processes.isEmpty()
+            && processes.stream().allMatch(ClusterReport.PgBouncer::preparedStatements));
   }
 
   private Destination virtualIp(Optional<String> host) {

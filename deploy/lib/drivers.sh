@@ -7,6 +7,7 @@
 #   ok SESSION NUMBER BEGAN ENDED [ADDRESS OF THE SERVER THAT ANSWERED A READ]
 #   error SESSION NUMBER BEGAN ENDED MESSAGE
 # Even sessions insert (NAME, SESSION, NUMBER) into credits, and odd ones into debits. No number is used twice.
+# With AS_HINTED=1, it adds the settings that dsn's hints name for the virtual IP, because no string can carry them.
 set -euo pipefail
 # shellcheck source=deploy/lib/drivers/obtain.sh
 source "$(dirname -- "${BASH_SOURCE[0]}")/drivers/obtain.sh"

@@ -16,12 +16,10 @@ const (
 	retry    = 50 * time.Millisecond
 )
 
-var ctx = context.Background()
-
 // A database is a pool of one version of pgx.
 type database struct {
-	exec func(sql string, values ...any) error
-	scan func(sql string, values []any, columns ...any) error
+	exec func(ctx context.Context, sql string, values ...any) error
+	scan func(ctx context.Context, sql string, values []any, columns ...any) error
 }
 
 func must[T any](value T, err error) T {
@@ -38,14 +36,20 @@ func limitAge(lifetime *time.Duration) {
 }
 
 func (db database) execute(session, number int64) (server string, err error) {
+	ctx := context.Background()
+	if os.Getenv("AS_HINTED") != "" {
+		limited, cancel := context.WithTimeout(ctx, 30*time.Second)
+		defer cancel()
+		ctx = limited
+	}
 	values := []any{os.Args[2], session, number}
 	if os.Args[1] == "read" {
 		const query = "SELECT host(inet_server_addr()), $1::text, $2 + 0, $3 + 0"
-		err = db.scan(query, values, &server, nil, nil, nil)
+		err = db.scan(ctx, query, values, &server, nil, nil, nil)
 		return server, err
 	}
 	table := []string{"credits", "debits"}[session%2]
-	return "", db.exec("INSERT INTO "+table+" VALUES ($1, $2, $3)", values...)
+	return "", db.exec(ctx, "INSERT INTO "+table+" VALUES ($1, $2, $3)", values...)
 }
 
 func (db database) work(session int64) {

@@ -7,7 +7,8 @@ const PACE = 200;
 const RETRY = 50;
 
 const [mode, name, connectionString, age] = process.argv.slice(2);
-const pool = new Pool({ connectionString, ...(age ? { maxLifetimeSeconds: Number(age) } : {}) });
+const hinted = process.env.AS_HINTED ? { connectionTimeoutMillis: 5000, keepAlive: true, keepAliveInitialDelayMillis: 2000 } : {};
+const pool = new Pool({ connectionString, ...hinted, ...(age ? { maxLifetimeSeconds: Number(age) } : {}) });
 // Without a listener, the loss of an idle connection ends the process.
 pool.on('error', (error) => console.error(`an idle connection was lost: ${error.message}`));
 

@@ -3,6 +3,7 @@
 import asyncio
 import itertools
 import json
+import os
 import time
 
 import asyncpg
@@ -16,7 +17,8 @@ async def work(pool: asyncpg.Pool, session: int) -> None:
         began = time.time()
         result: str | Exception
         try:
-            result = await pool.fetchval(statement, sessions.NAME, session, number) or ""
+            async with pool.acquire(timeout=5 if "AS_HINTED" in os.environ else None) as connection:
+                result = await connection.fetchval(statement, sessions.NAME, session, number) or ""
         except Exception as error:
             result = error
         await asyncio.sleep(sessions.report(session, number, began, result))

@@ -2,6 +2,7 @@
 package main
 
 import (
+	"context"
 	"os"
 
 	"github.com/jackc/pgx/v4/pgxpool"
@@ -10,13 +11,13 @@ import (
 func main() {
 	config := must(pgxpool.ParseConfig(os.Args[3]))
 	limitAge(&config.MaxConnLifetime)
-	pool := must(pgxpool.ConnectConfig(ctx, config))
+	pool := must(pgxpool.ConnectConfig(context.Background(), config))
 	database{
-		exec: func(sql string, values ...any) error {
+		exec: func(ctx context.Context, sql string, values ...any) error {
 			_, err := pool.Exec(ctx, sql, values...)
 			return err
 		},
-		scan: func(sql string, values []any, columns ...any) error {
+		scan: func(ctx context.Context, sql string, values []any, columns ...any) error {
 			return pool.QueryRow(ctx, sql, values...).Scan(columns...)
 		},
 	}.run()

@@ -10,22 +10,32 @@ import java.util.List;
  * @param name marks its rows, so it is used only once in a cluster
  * @param dsn as {@code dsn --for} prints it for the driver, with a user and the database postgres
  * @param limitsAge whether it replaces its connections after {@link #CONNECTION_AGE}
+ * @param followsHints whether it adds the settings that {@code dsn} names for the virtual IP
  */
 public record Application(
-    String name, Driver driver, String dsn, boolean reads, boolean limitsAge) {
+    String name,
+    Driver driver,
+    String dsn,
+    boolean reads,
+    boolean limitsAge,
+    boolean followsHints) {
   /** The shortest that HikariCP accepts. */
   public static final Duration CONNECTION_AGE = Duration.ofSeconds(30);
 
   public static Application writing(String name, Driver driver, String dsn) {
-    return new Application(name, driver, dsn, false, false);
+    return new Application(name, driver, dsn, false, false, false);
   }
 
   public static Application reading(String name, Driver driver, String dsn) {
-    return new Application(name, driver, dsn, true, false);
+    return new Application(name, driver, dsn, true, false, false);
   }
 
   public Application withConnectionAge() {
-    return new Application(name, driver, dsn, reads, true);
+    return new Application(name, driver, dsn, reads, true, followsHints);
+  }
+
+  public Application withHintedSettings() {
+    return new Application(name, driver, dsn, reads, limitsAge, true);
   }
 
   List<String> command() {
@@ -33,6 +43,9 @@ public record Application(
         new ArrayList<>(List.of(driver.program().toString(), reads ? "read" : "write", name, dsn));
     if (limitsAge) {
       words.add(Long.toString(CONNECTION_AGE.toSeconds()));
+    }
+    if (followsHints) {
+      words.addAll(0, List.of("env", "AS_HINTED=1"));
     }
     return words;
   }

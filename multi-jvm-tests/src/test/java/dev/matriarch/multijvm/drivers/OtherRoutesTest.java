@@ -2,6 +2,8 @@ package dev.matriarch.multijvm.drivers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.multijvm.cluster.TestCluster;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -54,6 +56,39 @@ class OtherRoutesTest extends WithApplications {
         .flatMap(Experience::errors)
         .isNotEmpty()
         .noneMatch(it -> it.contains("read-only"));
+  }
+
+  @Test
+  void onTheVirtualIpEachSessionEndsThatWaitsForADeadHost() throws SQLException {
+    var drivers = List.of(Driver.values());
+    run(
+        each(
+            drivers,
+            it ->
+                cluster
+                    .writing(name("virtual-ip", it), it, "--route=virtual-ip")
+                    .withHintedSettings()));
+    during("switchover", this::switchOver);
+
+    var leader = hosts.leader();
+    try (var blocker = leader.connect();
+        var statement = blocker.createStatement()) {
+      statement.execute("BEGIN; LOCK credits, debits");
+      // Such a session has nothing to send, so the next holder of the address cannot reset it.
+      var waiting = List.of(Integer.toString(4 * drivers.size()));
+      hosts.await(
+          "all sessions to wait for the lock",
+          TestCluster.TIMEOUT,
+          () ->
+              leader
+                  .query(
+                      "SELECT count(*) FROM pg_locks WHERE NOT granted AND mode ="
+                          + " 'RowExclusiveLock'")
+                  .equals(waiting));
+
+      assertThat(during("dead leader", () -> powerOff(leader)))
+          .allSatisfy(it -> assertThat(it.errors()).isNotEmpty());
+    }
   }
 
   @Test

@@ -172,6 +172,31 @@ class PooledLoginsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"1.18", "newest"})
+  void aClosedDatabaseAnUnknownRoleAndAWrongPasswordGetTheSameRefusal(String version)
+      throws Exception {
+    try (var server = new PooledServer(version, List.of(OWN_HOST), it -> it)) {
+      var host = server.host;
+      host.execute("CREATE ROLE app LOGIN PASSWORD 'secret'; CREATE ROLE other LOGIN PASSWORD 'x'");
+      for (var database : List.of("barred", "full")) {
+        host.execute("CREATE DATABASE \"%s\"".formatted(database));
+        logIn(server, "app", database);
+      }
+      host.execute("ALTER DATABASE barred ALLOW_CONNECTIONS false");
+      host.execute("ALTER DATABASE \"full\" CONNECTION LIMIT 0");
+
+      assertThat(List.of("other postgres", "nobody postgres", "app barred", "app full"))
+          .allSatisfy(login ->
+              assertThatThrownBy(
+                      () -> logIn(server, login.split(" ", -1)[0], login.split(" ", -1)[1]))
+                  .hasMessageEndingWith("SASL authentication failed"));
+
+      host.execute("ALTER DATABASE barred ALLOW_CONNECTIONS true");
+      logIn(server, "app", "barred");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "newest"})
   void aFailedLoginBlocksNoDatabaseAndANewDatabaseWorksAtOnce(String version) throws Exception {
     try (var server = new PooledServer(version, List.of(OWN_HOST), it -> it)) {
       server.host.execute("CREATE ROLE app LOGIN PASSWORD 'secret'");
@@ -225,7 +250,7 @@ class PooledLoginsTest {
         () -> {
           assertThatThrownBy(() -> nobody.checkLoginThrough(server.socket, Duration.ofSeconds(1)))
               .message()
-              .doesNotContain("no such user", "login rejected");
+              .doesNotContain("authentication failed", "login rejected");
           return server.log().contains(logged);
         });
   }

@@ -17,11 +17,15 @@ import java.util.stream.Collectors;
  * The function that gives PgBouncer a role's password, if that role may log in to the current
  * database. Each database has it, because PgBouncer 1.18 looks passwords up nowhere else.
  *
+ * <p>For any other name it returns a verifier that no password matches, with the role's own salt or
+ * a constant one for that name. With no row, PgBouncer would tell anyone that the role does not
+ * exist.
+ *
  * <p>It is in {@code information_schema}, where a database's owner can create nothing, and which
  * {@code pg_dump} leaves out.
  *
  * @param role the lookup role
- * @param barred roles for which it returns nothing; with any, it also bars all superusers
+ * @param barred roles that it refuses; with any, it also bars all superusers
  */
 public record LookupFunction(String role, List<String> barred) {
   private static final String BARE_NAME = "matriarch_password";
@@ -32,6 +36,12 @@ public record LookupFunction(String role, List<String> barred) {
    * How the leader's problem begins. Other agents look for it before they first use the function.
    */
   public static final String FAILURE = "could not create PgBouncer's lookup function";
+
+  /** One name for all, because PgBouncer never frees the user and the pool of a name. */
+  private static final String REFUSED = "(unknown or refused role)";
+
+  /** A stored key is a SHA-256 hash, so no password has one of zeros. */
+  private static final String IMPOSSIBLE_KEYS = "$%1$s=:%1$s=".formatted("A".repeat(43));
 
   public static LookupFunction of(String role, PostgresSettings settings, Security security) {
     return new LookupFunction(role, security.pgbouncerHba() ? settings.clusterRoles() : List.of());
@@ -82,16 +92,28 @@ public record LookupFunction(String role, List<String> barred) {
   /** It checks its caller, because default privileges can grant {@code EXECUTE} to other roles. */
   private String body() {
     return """
-    SELECT rolname, rolpassword FROM pg_authid
-    WHERE session_user IN (%s) AND rolname = $1 AND rolcanlogin AND (rolconnlimit <> 0 OR rolsuper)
-      AND rolpassword IS NOT NULL AND (rolvaliduntil IS NULL OR rolvaliduntil >= now())
-      AND has_database_privilege(oid, current_database(), 'connect')%s
+    SELECT coalesce(admitted.rolname, %s), coalesce(admitted.rolpassword,
+      coalesce(substring(named.rolpassword, '^SCRAM-SHA-256[$][^$]+'), 'SCRAM-SHA-256$4096:'
+        || encode(substr(sha256(textsend(concat($1, ':', own.rolpassword))), 1, 16), 'base64'))
+      || %s)
+    FROM pg_database db
+    LEFT JOIN pg_authid own ON own.rolname = %s
+    LEFT JOIN pg_authid named ON named.rolname = $1
+    LEFT JOIN LATERAL (SELECT named.rolname, named.rolpassword
+      WHERE named.rolcanlogin AND named.rolpassword IS NOT NULL
+        AND (named.rolvaliduntil IS NULL OR named.rolvaliduntil >= now())
+        AND db.datallowconn AND (named.rolsuper OR (named.rolconnlimit <> 0 AND db.datconnlimit <> 0))
+        AND has_database_privilege(named.oid, db.oid, 'connect')%s) admitted ON true
+    WHERE db.datname = current_database() AND session_user IN (%s)
     """
         .formatted(
-            listed(List.of(role, LookupLogins.spareOf(role))),
+            Sql.literal(REFUSED),
+            Sql.literal(IMPOSSIBLE_KEYS),
+            Sql.literal(role),
             barred.isEmpty()
                 ? ""
-                : " AND NOT rolsuper AND rolname NOT IN (%s)".formatted(listed(barred)));
+                : " AND NOT named.rolsuper AND named.rolname NOT IN (%s)".formatted(listed(barred)),
+            listed(List.of(role, LookupLogins.spareOf(role))));
   }
 
   private static String listed(List<String> names) {

@@ -16,6 +16,7 @@ import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
@@ -117,6 +118,22 @@ class LookupRoleTest {
                 + "(name) RETURNS int LANGUAGE sql AS 'SELECT 1'")) {
       assertThatThrownBy(() -> run(OWNER, change))
           .hasMessageFindingMatch("must be owner|permission denied");
+    }
+  }
+
+  @Test
+  void aRefusedRoleHasAConstantSaltAndKeysThatMatchNoPassword() throws SQLException {
+    server.execute(
+        "SET password_encryption = 'scram-sha-256'; CREATE ROLE outsider LOGIN PASSWORD 'secret'");
+    var own = server.query("SELECT rolpassword FROM pg_authid WHERE rolname = 'outsider'");
+    try (var lookup = connect(role)) {
+      var secrets = new ArrayList<String>();
+      for (var name : List.of("outsider", "nobody", "nobody", "somebody")) {
+        secrets.add(Sql.row(lookup, CALL.replace("owner", name), Sql::columns).getLast());
+      }
+      assertThat(secrets).allMatch(it -> it.matches("SCRAM-SHA-256[$]4096:.{24}[$]A{43}=:A{43}="));
+      assertThat(secrets.getFirst()).startsWith(own.substring(0, own.lastIndexOf('$')));
+      assertThat(secrets.get(1)).isEqualTo(secrets.get(2)).isNotEqualTo(secrets.get(3));
     }
   }
 

@@ -12,6 +12,7 @@ import dev.matriarch.postgres.conf.HbaDefaults;
 import dev.matriarch.postgres.conf.HostSizing;
 import dev.matriarch.postgres.conf.MemberAddresses;
 import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.conf.PoolerAccess;
 import dev.matriarch.postgres.conf.RepositoryFeed;
 import dev.matriarch.postgres.conf.RestoreCommand;
 import dev.matriarch.postgres.conf.RuntimeDirectories;
@@ -386,6 +387,8 @@ public record ServerFiles(
         && Quantity.truth(parameters.getOrDefault("sync_replication_slots", "")).orElse(false)) {
       logins.add(AgentAccess.Login.sql(roles.replication()));
     }
+    logins.addAll(
+        new PoolerAccess(String.join("\n", configuredHba(dynamic)), settings).reservedLogins());
     var sockets =
         new SettingLookup(tools.binaries(), tools.user(), conf, "unix_socket_directories");
     var tls = new SettingLookup(tools.binaries(), tools.user(), conf, "ssl");

@@ -31,10 +31,14 @@ record AdoptedHba(
         defaults.stream()
             .filter(it -> !it.contains(" all all "))
             .map(line ->
-                Stream.of(line.split(" "))
-                    .map(it -> renamedRoles.getOrDefault(it, it))
-                    .collect(Collectors.joining(" ")))
+                Stream.of(line.split(" ")).map(this::renamed).collect(Collectors.joining(" ")))
             .toList());
     return lines;
+  }
+
+  /** The lookup role is listed together with its spare. */
+  private String renamed(String field) {
+    var role = field.replaceFirst(",.*", "");
+    return field.replace(role, renamedRoles.getOrDefault(role, role));
   }
 }

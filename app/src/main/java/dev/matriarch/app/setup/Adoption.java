@@ -4,9 +4,12 @@ import dev.matriarch.actors.recovery.SelectedRepository;
 import dev.matriarch.app.generate.RunningServer;
 import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.config.dynamic.SettingsRisks;
+import dev.matriarch.postgres.conf.PoolerHba;
+import dev.matriarch.postgres.conf.Subnet;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotNames;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -193,6 +196,9 @@ final class Adoption implements DataOrigin {
           "PgBouncer refuses roles with MD5 passwords: %s. Set them again with password_encryption"
               + " = scram-sha-256.",
           md5Roles);
+      if (options.isSecure()) {
+        noteRefusedByPgBouncer();
+      }
     }
     notes.addAll(SettingsRisks.trust("pg_hba.conf", server.running().hba()));
     if (!server.running().listenAddresses().equals("*")) {
@@ -205,6 +211,15 @@ final class Adoption implements DataOrigin {
           "--strict is not applied yet, because commits would hang during the first clone. Once a"
               + " standby is streaming, run: matriarch edit-config -s"
               + " synchronous_mode_strict=true");
+    }
+  }
+
+  private void noteRefusedByPgBouncer() {
+    // Any address shows that samehost and samenet can be evaluated.
+    var interfaces = List.of(Subnet.only(InetAddress.getLoopbackAddress()));
+    var hba = String.join("\n", server.running().hba());
+    for (var gap : PoolerHba.of(hba, interfaces, List.of(), new TreeMap<>()).gaps()) {
+      notes.add(gap.text() + ". Connect these clients to PostgreSQL, as on HAProxy's port 5000.");
     }
   }
 

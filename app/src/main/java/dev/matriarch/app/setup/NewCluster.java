@@ -251,7 +251,12 @@ final class NewCluster {
             .replaceFirst("^host", options.withTls() ? "hostssl" : "host");
     var addresses =
         line.contains(" all all ") ? clients.stream() : withPostgres().map(NewCluster::hbaAddress);
-    return addresses.map(it -> rule.replace(EXAMPLE_NETWORK, it));
+    var lines = addresses.map(it -> rule.replace(EXAMPLE_NETWORK, it));
+    return line.contains(" all all ") && options.withPgBouncer()
+        ? Stream.concat(
+            NewPgBouncer.lookupHba(lookup.username(), withPostgres().toList(), options.withTls()),
+            lines)
+        : lines;
   }
 
   /** PostgreSQL matches a host name only if the reverse lookup returns exactly that name. */

@@ -4,6 +4,7 @@ import dev.matriarch.actors.pgbouncer.LoginFiles;
 import dev.matriarch.actors.pgbouncer.OperatorFile;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.config.yaml.Quantity;
+import dev.matriarch.protocol.password.LookupLogins;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -77,6 +78,22 @@ final class NewPgBouncer {
         "%s; The agent's login settings override those above.\n%%include %s\n"
             .formatted(lines.get(end).endsWith("\n") ? "" : "\n", files.settings()));
     return String.join("", lines);
+  }
+
+  /**
+   * The lines of {@code pg_hba} that admit the lookup role only from the members. They must precede
+   * those of the clients. A member with a host name may have any address, so there are none then.
+   */
+  static Stream<String> lookupHba(String role, List<Member> members, boolean withTls) {
+    if (members.stream().anyMatch(it -> it.address().isEmpty())) {
+      return Stream.empty();
+    }
+    var subject = "all %s,%s".formatted(role, LookupLogins.spareOf(role));
+    return Stream.concat(
+        Stream.concat(Stream.of("samehost"), members.stream().map(NewCluster::hbaAddress))
+            .map(it ->
+                "%s %s %s scram-sha-256".formatted(withTls ? "hostssl" : "host", subject, it)),
+        Stream.of("host %s all reject".formatted(subject)));
   }
 
   static boolean requiresTls(List<String> hba) {

@@ -212,6 +212,25 @@ final class AdoptedServerTest {
     assertThatThrownBy(this::adoption).hasMessageContaining("it is a standby");
   }
 
+  @Test
+  void theClientsThatPgBouncerWillRefuseAreNamedAndItsRoleIsRenamedInItsLines() {
+    login("").value("CREATE ROLE pgbouncer_lookup");
+    shell(
+        """
+        sed -i -e '1a host all +staff 10.3.0.0/16 md5' -e '1a host all all samenet md5' \\
+          -e '1a host all all 10.4.0.0/16 ldap ldapserver=directory ldapprefix=cn' etc/15/main/pg_hba.conf
+        """);
+    var adoption = adoption("--secure", "--pgbouncer");
+
+    assertThat(adoption.summary())
+        .contains("cannot evaluate +staff", "refuses the clients of", "10.4.0.0/16 ldap")
+        .doesNotContain("samenet");
+    assertThat(adoption("--secure").summary()).doesNotContain("+staff");
+    var lines = NewPgBouncer.lookupHba("pgbouncer_lookup", MEMBERS, true).toList();
+    assertThat(adoption.dynamic(lines).toString())
+        .contains("all matriarch_pgbouncer_lookup,matriarch_pgbouncer_lookup_spare all reject");
+  }
+
   private ServerLogin login(String words) {
     return ServerLogin.of(
         Dsn.of("host=%s port=%d %s".formatted(folder, port, words), Map.of()), Optional.of(bin));

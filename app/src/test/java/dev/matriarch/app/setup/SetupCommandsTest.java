@@ -18,6 +18,8 @@ import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.conf.AgentAccess;
+import dev.matriarch.postgres.conf.PoolerAccess;
 import dev.matriarch.protocol.backup.PgBackRestVersion;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.Security;
@@ -26,6 +28,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -511,6 +514,41 @@ class SetupCommandsTest {
   }
 
   @Test
+  void theLookupRoleIsAdmittedOnlyFromMembersIncludingLaterOnes() {
+    succeeds(
+        "init main --dir ./c --secure --pgbouncer --clients 10.1.0.0/16 192.0.2.1 192.0.2.2"
+            + " --witness w=192.0.2.3");
+
+    var settings = written("node1");
+    var hba = dynamic(settings).pgHba();
+    var roles = " all pgbouncer_lookup,pgbouncer_lookup_spare ";
+    assertThat(hba)
+        .containsSequence(
+            "hostssl" + roles + "samehost scram-sha-256",
+            "hostssl" + roles + "192.0.2.1/32 scram-sha-256",
+            "hostssl" + roles + "192.0.2.2/32 scram-sha-256",
+            "host" + roles + "all reject",
+            "hostssl all all 10.1.0.0/16 scram-sha-256");
+
+    var postgres = settings.postgresql().orElseThrow();
+    var access = new PoolerAccess(String.join("\n", hba), postgres);
+    var needs =
+        new AgentAccess.Needs(
+            postgres.superuser(),
+            "postgres",
+            List.of(InetAddress.getLoopbackAddress()),
+            access.reservedLogins(),
+            List.of(InetAddress.ofLiteral("192.0.2.2"), InetAddress.ofLiteral("10.1.0.7")),
+            () -> true,
+            () -> true);
+    assertThat(access.refusedRole("10.1.0.7")).isEmpty();
+    assertThat(AgentAccess.of(hba, needs).lines())
+        .containsExactly(
+            "hostssl all \"pgbouncer_lookup\" 10.1.0.7/32 scram-sha-256",
+            "hostssl all \"pgbouncer_lookup_spare\" 10.1.0.7/32 scram-sha-256");
+  }
+
+  @Test
   void pgBouncerIsOptionalAndWorksWithIpv6() {
     assertThat(init()).doesNotContainIgnoringCase("pgbouncer");
     assertThat(written("node1").pgBouncer().sockets()).isEmpty();
@@ -573,7 +611,7 @@ class SetupCommandsTest {
     assertThat(dynamic(settings).parameters()).containsEntry("archive_mode", "on");
     assertThat(dynamic(settings).backup().orElseThrow().restoresReplicas()).isTrue();
     assertThat(dynamic(settings).pgHba())
-        .allMatch(it -> it.matches("local .*|hostssl .*|.* (127.0.0.1/32|::1/128) .*"));
+        .allMatch(it -> it.matches("local .*|hostssl .*|.* reject|.* (127.0.0.1/32|::1/128) .*"));
     assertThat(settings.virtualIps()).containsExactly("2001:db8::9");
     assertThat(settings.postgresql().orElseThrow().listenAddresses()).isEqualTo("*");
     assertThat(text("c/node1/pgbouncer.ini")).contains("client_tls_sslmode = require");
@@ -604,7 +642,7 @@ class SetupCommandsTest {
     assertThat(dynamic.security()).isEqualTo(new Security(isOn, isOn, isOn));
     assertThat(dynamic).isEqualTo(dynamic(written("w")));
     assertThat(dynamic.pgHba())
-        .allMatch(it -> it.matches("local .*|hostssl .*|.* 127.0.0.1/32 .*"));
+        .allMatch(it -> it.matches("local .*|hostssl .*|.* reject|.* 127.0.0.1/32 .*"));
     assertThat(text("c/node1/matriarch.yml")).contains("ssl: 'on'");
     assertThat(printed.contains("from any address")).isEqualTo(!isOn);
   }

@@ -1,6 +1,8 @@
 package dev.matriarch.postgres.conf;
 
 import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.protocol.password.LookupLogins;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
@@ -10,8 +12,8 @@ import java.util.stream.Stream;
 
 /**
  * Whether {@code pg_hba} lines admit a member's PgBouncer. PostgreSQL sees the member's address,
- * for the lookup role and for every pooled client. The agent adds no lines for them, because only
- * the operator can decide which applications may log in.
+ * for the lookup role and for every pooled client. The agent adds no lines for the clients, because
+ * only the operator can decide which applications may log in.
  */
 public final class PoolerAccess {
   /** Stands for the roles and databases that no line names. */
@@ -41,8 +43,31 @@ public final class PoolerAccess {
             .filter(it -> !settings.clusterRoles().contains(it))
             .anyMatch(it -> mayAdmit(it, addresses));
     return admitsApplication
-        ? settings.lookup().map(it -> it.username()).filter(it -> !mayAdmit(it, addresses))
+        ? settings
+            .lookup()
+            .map(Credentials::username)
+            .filter(it -> !isReserved(it) && !mayAdmit(it, addresses))
         : Optional.of(ANY);
+  }
+
+  /**
+   * The lookups that the agent admits from every member, including later ones. There are none
+   * unless a line rejects the role by name, as {@code init} writes it.
+   */
+  public List<AgentAccess.Login> reservedLogins() {
+    return settings.lookup().stream()
+        .flatMap(role ->
+            Stream.of(role.username(), LookupLogins.spareOf(role.username()))
+                .filter(this::isReserved)
+                .map(it -> new Credentials(it, role.password())))
+        .map(it -> new AgentAccess.Login(Optional.of("all"), it))
+        .toList();
+  }
+
+  private boolean isReserved(String role) {
+    return rules.stream()
+        .filter(it -> it.isReject() && it.databases().equals(List.of("all")))
+        .anyMatch(it -> it.users().stream().map(HbaRule::unquoted).anyMatch(role::equals));
   }
 
   /** For the result of {@link #refusedRole}. */

@@ -30,7 +30,7 @@ public record Subnet(InetAddress address, BigInteger mask) {
         .toList();
   }
 
-  static Subnet only(InetAddress address) {
+  public static Subnet only(InetAddress address) {
     return new Subnet(address, BigInteger.ONE.negate());
   }
 

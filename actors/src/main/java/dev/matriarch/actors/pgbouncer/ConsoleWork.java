@@ -11,15 +11,12 @@ import dev.matriarch.protocol.pooler.PoolerRules;
 import dev.matriarch.protocol.pooler.PoolerState;
 import dev.matriarch.protocol.status.PoolerReport;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,14 +30,17 @@ final class ConsoleWork implements AutoCloseable {
    */
   private static final Duration POSTPONED_MAX = Duration.ofSeconds(5);
 
+  private static final String POOL_SIZE = "default_pool_size";
+
   private final PostgresHost host;
   private final Path socket;
-  private final HoldFile holdFile;
+  private final PendingUndo undo;
   private final DatabasesFile file;
   private final LoginFiles loginFiles;
   private final LoginUpkeep logins;
   private final OperatorHolds holds = new OperatorHolds();
   private final DatabaseList databases;
+  private final RefusedLookups refusedLookups;
   private Optional<Console> console = Optional.empty();
 
   /** Whether the console waits for the answer to PAUSE. It accepts nothing else meanwhile. */
@@ -52,6 +52,7 @@ final class ConsoleWork implements AutoCloseable {
   private boolean isNewLogin;
   private boolean isOutdated;
   private boolean includesLogins;
+  private Map<String, String> config = Map.of();
   private StatementIsolation isolation = StatementIsolation.NONE;
 
   /** Whether idle server connections can have statements from before the isolation began. */
@@ -62,9 +63,6 @@ final class ConsoleWork implements AutoCloseable {
   private Optional<Duration> reloadBy = Optional.empty();
   private Optional<Endpoint> routedTo = Optional.empty();
 
-  /** Also in the hold file, but the script may have removed that before a late PAUSE. */
-  private List<String> resumeCommands = List.of();
-
   ConsoleWork(
       PostgresHost host,
       Path socket,
@@ -74,16 +72,15 @@ final class ConsoleWork implements AutoCloseable {
     this.databases = databases;
     this.host = host;
     this.socket = socket;
-    this.holdFile = holdFile;
+    undo = new PendingUndo(holdFile, () -> Console.command(tools(), socket));
     file = DatabasesFile.of(host.agent());
     loginFiles = LoginFiles.of(host.agent());
     this.logins = logins;
+    refusedLookups = new RefusedLookups(host);
   }
 
   PoolerState initialState() {
-    var found = holdFile.read();
-    resumeCommands = found.map(HoldFile.Content::commands).orElse(List.of());
-    return found
+    return undo.takeOver()
         .map(it -> PoolerState.takingOver(it.hold(), it.deadline(), HostClock.now()))
         .orElse(PoolerState.INITIAL);
   }
@@ -109,7 +106,11 @@ final class ConsoleWork implements AutoCloseable {
 
   private Optional<Endpoint> route(Optional<Endpoint> primary) throws IOException {
     var isUnchanged = primary.equals(routedTo);
-    load(primary, isUnchanged);
+    if (isUnchanged || primary.isEmpty()) {
+      load(primary, isUnchanged);
+    } else {
+      reroute(primary.get());
+    }
     routedTo = primary;
     var open = console();
     if (primary.isPresent() && (isNewLogin || isUnchanged)) { // otherwise clients are waiting
@@ -131,13 +132,27 @@ final class ConsoleWork implements AutoCloseable {
     if (reloadBy.isEmpty() && primary.isPresent() && found.target().equals(primary)) {
       isOutdated = loaded.filter(found::isOf).isEmpty();
     }
-    if (isUnchanged && resumeCommands.isEmpty()) {
+    if (isUnchanged && undo.isEmpty()) {
       holds.look(open, HostClock.now());
+      if (primary.isPresent()) {
+        endRefusedLookups(primary.get());
+      }
     }
     if (isUnchanged) {
       clients = Optional.of(open.countClients());
     }
     return found.target();
+  }
+
+  private void endRefusedLookups(Endpoint primary) throws IOException {
+    var refused = refusedLookups.find(console(), config, primary);
+    if (!refused.isEmpty()) {
+      try {
+        evictions().kill(refused);
+      } finally {
+        resume();
+      }
+    }
   }
 
   /** As last seen. */
@@ -164,35 +179,41 @@ final class ConsoleWork implements AutoCloseable {
     return !found.isPartial() && found.isOf(text);
   }
 
-  private void load(Optional<Endpoint> primary, boolean canWait) throws IOException {
+  /** It needs no console, so a PgBouncer that is down starts with this primary. */
+  private String write(Optional<Endpoint> primary) throws IOException {
     var user = tools().user();
     loginFiles.create(user);
-    var written = loginFiles.written();
     var before = file.read(user);
     var text =
         primary.isPresent()
-            ? DatabasesFile.text(primary.get(), databases.replacing(before), written)
+            ? DatabasesFile.text(primary.get(), databases.replacing(before), loginFiles.written())
             : before;
     if (!text.equals(before)) {
       file.write(text, user);
     }
     loaded = loaded.or(() -> Optional.of(before));
+    return text;
+  }
+
+  private void load(Optional<Endpoint> primary, boolean canWait) throws IOException {
+    reload(write(primary), primary, canWait);
+  }
+
+  private void reload(String text, Optional<Endpoint> primary, boolean canWait) throws IOException {
     var open = console();
     var isKnown = loaded.equals(Optional.of(text));
     if (!isKnown
         || reloadBy.isPresent()
         || (isNewLogin && primary.isPresent() && !hasLoaded(open, text))) {
       var deadline = reloadBy.orElse(HostClock.now().plus(POSTPONED_MAX));
-      if (canWait
-          && HostClock.now().compareTo(deadline) < 0
-          && Console.await(PoolerRules.QUIET, () -> countLogins() > 0)) {
+      if (canWait && HostClock.now().compareTo(deadline) < 0 && !isQuiet()) {
         reloadBy = Optional.of(deadline);
         return;
       }
       reloadBy = Optional.empty();
       open.ask("RELOAD").error().ifPresent(it -> LOG.warn("PgBouncer could not reload: {}", it));
       loaded = Optional.of(text);
-      if (!isolation.isIn(includesLogins ? written.values() : Map.of())) {
+      if (!isolation.isIn(includesLogins ? loginFiles.written().values() : Map.of())) {
         isolation.set(open);
         hasSharedStatements |= canWait; // another primary has only new connections
       }
@@ -208,6 +229,7 @@ final class ConsoleWork implements AutoCloseable {
     var isNew = isNewLogin || !includesLogins;
     includesLogins = seen.file().includesLogins();
     isolation = seen.isolation();
+    config = seen.config();
     program =
         Optional.of(
             new PoolerReport.Program(
@@ -230,7 +252,7 @@ final class ConsoleWork implements AutoCloseable {
       }
     }
     // Like RELOAD, it fails the logins to the server that it interrupts.
-    if (hasSharedStatements && countLogins() == 0) {
+    if (hasSharedStatements && isQuiet()) {
       var _ = console().run("RECONNECT");
       hasSharedStatements = false;
     }
@@ -240,80 +262,33 @@ final class ConsoleWork implements AutoCloseable {
     return console().run("SHOW POOLS", it -> !"0".equals(it.get("sv_login"))).size();
   }
 
-  private static Optional<Endpoint> target(Console open) throws IOException {
-    return DatabasesFile.loadedTarget(open);
+  /** Whether no login to the server has been seen for a moment. */
+  private boolean isQuiet() throws IOException {
+    return !Console.await(PoolerRules.QUIET, () -> countLogins() > 0);
   }
 
-  /** Connections to a dead host would fill the pool until TCP gives up. */
-  private PoolerResult evict() throws IOException {
-    var open = console();
-    var stale = staleServers(open);
-    if (stale.isEmpty()) {
-      return new PoolerResult.Done();
-    }
-    LOG.info("closing {} connections of PgBouncer to the previous primary", stale.size());
-    if (!stale.getFirst().containsKey("id")) {
-      return killDatabases(stale.stream().map(it -> it.getOrDefault("database", "")).toList());
-    }
-    var links = stale.stream().map(it -> it.get("link")).collect(Collectors.toSet());
-    for (var client : open.run("SHOW CLIENTS", it -> links.contains(it.get("ptr")))) {
-      var _ = open.ask("KILL_CLIENT " + Long.parseLong(client.getOrDefault("id", "")));
-    }
-    return new PoolerResult.Done();
-  }
-
-  /**
-   * The connections in use that should lead to the primary, but do not. RECONNECT and RELOAD set
-   * {@code close_needed} on others too.
-   */
-  private static List<Map<String, String>> staleServers(Console open) throws IOException {
-    var marked =
-        open.run(
-            "SHOW SERVERS",
-            it -> "1".equals(it.get("close_needed")) && !it.getOrDefault("link", "").isEmpty());
-    var primary = target(open);
-    if (marked.isEmpty() || primary.isEmpty()) {
-      return List.of();
-    }
-    var used = marked.stream().map(it -> it.get("database")).collect(Collectors.toSet());
-    var routed =
-        open.run("SHOW DATABASES", it -> used.contains(it.get("name"))).stream()
-            .filter(it -> DatabasesFile.targetOf(it).equals(primary))
-            .map(it -> it.get("name"))
-            .collect(Collectors.toSet());
-    var addresses = addresses(primary.get().host());
-    var port = Integer.toString(primary.get().port());
-    return marked.stream()
-        .filter(it -> routed.contains(it.get("database")))
-        .filter(it ->
-            !port.equals(it.get("port"))
-                || Collections.disjoint(addresses, addresses(it.getOrDefault("addr", ""))))
-        .toList();
-  }
-
-  private static List<InetAddress> addresses(String host) {
+  private void reroute(Endpoint primary) throws IOException {
+    var text = write(Optional.of(primary));
+    var isHeld = !undo.isEmpty();
     try {
-      return List.of(InetAddress.getAllByName(host));
-    } catch (UnknownHostException e) {
-      return List.of();
+      if (!isHeld) {
+        evictions().beforeReload(primary, text, loginFiles);
+      }
+      reload(text, Optional.of(primary), false);
+    } finally {
+      if (!isHeld) {
+        resume();
+      }
     }
   }
 
-  /** Before 1.24 there is no KILL_CLIENT. KILL ends idle clients too, and pauses the database. */
-  private PoolerResult killDatabases(List<String> stale) throws IOException {
-    var names =
-        console().run("SHOW DATABASES", it -> stale.contains(it.getOrDefault("name", ""))).stream()
-            .filter(it -> "0".equals(it.get("paused")))
-            .map(it -> it.getOrDefault("name", ""))
-            .filter(it -> it.chars().noneMatch(Character::isISOControl))
-            .map(DatabasesFile::quoted)
-            .toList();
-    var deadline = HostClock.now().plus(PoolerRules.PAUSE_MAX);
-    record(new HoldFile.Content(0, deadline, names.stream().map("RESUME "::concat).toList()));
-    for (var name : names) {
-      var _ = console().ask("KILL " + name);
-    }
+  private PoolerResult evict() throws IOException {
+    evictions().afterReload();
     return resume();
+  }
+
+  private Evictions evictions() throws IOException {
+    return new Evictions(console(), undo);
   }
 
   private PoolerResult prepare(long hold, Duration deadline) throws IOException {
@@ -321,17 +296,22 @@ final class ConsoleWork implements AutoCloseable {
     if (console().ask("PAUSE pgbouncer").failedWith(OperatorHolds.PAUSED_ALREADY)) {
       return new PoolerResult.PausedByOperator();
     }
-    record(new HoldFile.Content(hold, deadline, List.of("RESUME")));
+    var commands = List.of("RESUME", PendingUndo.restoring(console(), POOL_SIZE));
+    undo.record(new HoldFile.Content(hold, deadline, commands));
     return new PoolerResult.Done();
   }
 
-  private void record(HoldFile.Content content) throws IOException {
-    holdFile.write(content, Console.command(tools(), socket));
-    resumeCommands = content.commands();
-  }
-
+  /**
+   * No login may begin between the last count and PAUSE (see {@link PoolerRules#QUIET}). With the
+   * smallest size, a pool that has a connection begins none.
+   */
   private PoolerResult pause() throws IOException {
     if (!isPausing) {
+      var _ = console().run("SET %s = 1".formatted(POOL_SIZE));
+      if (countLogins() > 0) {
+        LockSupport.parkNanos(PoolerRules.COUNT_EVERY.toNanos());
+        return new PoolerResult.Pending();
+      }
       console().send("PAUSE");
       isPausing = true;
     }
@@ -341,7 +321,8 @@ final class ConsoleWork implements AutoCloseable {
     }
     isPausing = false;
     if (reply.get().failedWith(OperatorHolds.PAUSED_ALREADY)) {
-      forget();
+      undo.omit("RESUME");
+      resume();
       return new PoolerResult.PausedByOperator();
     }
     return reply
@@ -352,15 +333,14 @@ final class ConsoleWork implements AutoCloseable {
   }
 
   private PoolerResult resume() throws IOException {
-    for (var command : resumeCommands) {
-      var _ = console().ask(command); // "not paused" is as good
+    if (!undo.isEmpty()) {
+      undo.run(console());
     }
     return forget();
   }
 
   private PoolerResult forget() throws IOException {
-    resumeCommands = List.of();
-    holdFile.remove();
+    undo.forget();
     return new PoolerResult.Done();
   }
 

@@ -4,9 +4,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -17,9 +19,13 @@ import java.util.stream.Stream;
  * @param settings those of the section {@code [pgbouncer]}
  * @param includesLogins whether it includes {@link LoginFiles#settings}
  * @param hasSessionPools whether a database or user of its other sections is in session mode
+ * @param databases the names in {@code [databases]}, including those of the {@link DatabasesFile}
  */
 public record OperatorFile(
-    Map<String, String> settings, boolean includesLogins, boolean hasSessionPools) {
+    Map<String, String> settings,
+    boolean includesLogins,
+    boolean hasSessionPools,
+    Set<String> databases) {
   /** PgBouncer's limit. */
   private static final int DEPTH_MAX = 10;
 
@@ -36,24 +42,35 @@ public record OperatorFile(
     var settings = new HashMap<String, String>();
     var includesLogins = false;
     var hasSessionPools = false;
+    var databases = new HashSet<String>();
     var isMain = false;
+    var isDatabases = false;
     for (var line : lines.stream().map(String::strip).toList()) {
       var setting = SETTING.matcher(line);
       if (line.startsWith("[")) {
         isMain = line.startsWith("[pgbouncer]");
+        isDatabases = line.startsWith("[databases]");
       } else if (isMain && setting.matches()) {
         settings.put(setting.group(1), setting.group(2));
       } else {
         includesLogins |= isMain && included(line).filter(it -> isLogins(it, agents)).isPresent();
         hasSessionPools |= !line.matches("[;#].*") && setsSessionMode(line);
+        if (isDatabases && line.matches("[^;#].*=.*")) {
+          databases.add(line.replaceFirst("^\"?(.*?)\"?\\s*=.*", "$1").replace("\"\"", "\""));
+        }
       }
     }
-    return new OperatorFile(Map.copyOf(settings), includesLogins, hasSessionPools);
+    return new OperatorFile(
+        Map.copyOf(settings), includesLogins, hasSessionPools, Set.copyOf(databases));
   }
 
   /** For the options of a database or user. */
   static boolean setsSessionMode(String options) {
     return SESSION_MODE.matcher(options).find();
+  }
+
+  boolean isUnread() {
+    return settings.isEmpty();
   }
 
   public String get(String key) {

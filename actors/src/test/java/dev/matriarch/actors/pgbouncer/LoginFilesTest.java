@@ -11,6 +11,7 @@ import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -52,7 +53,7 @@ class LoginFilesTest {
             agent,
             dynamic,
             true,
-            new OperatorFile(Map.of(), true, false),
+            new OperatorFile(Map.of(), true, false, Set.of()),
             StatementIsolation.NONE,
             found.tools().user());
     return files.written();

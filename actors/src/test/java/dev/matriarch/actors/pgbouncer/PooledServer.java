@@ -17,6 +17,7 @@ import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.sql.LookupFunction;
 import dev.matriarch.postgres.sql.LookupRole;
 import dev.matriarch.postgres.sql.LookupUpkeep;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.pooler.CatalogAccess;
 import dev.matriarch.protocol.pooler.PoolerAction;
 import dev.matriarch.protocol.pooler.PoolerResult;
@@ -44,13 +45,14 @@ final class PooledServer implements AutoCloseable {
   final Path socket = root.resolve(".s.PGSQL." + port);
   final TestHost host;
   final LoginUpkeep logins;
+  final ConsoleWork work;
 
   private final LookupUpkeep upkeep = new LookupUpkeep();
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-  private final ConsoleWork work;
   private final Connection session;
   private final Process process;
   private volatile DynamicSettings dynamic;
+  private Endpoint target;
 
   PooledServer(String version, List<String> hba, UnaryOperator<String> edit) throws Exception {
     PgFixture.own(root);
@@ -69,6 +71,7 @@ final class PooledServer implements AutoCloseable {
             """
                 .formatted(String.join("', '", hba), socket));
     dynamic = host.dynamic();
+    target = host.endpoint();
     assertThat(host.postgres.initialise(dynamic, () -> HostClock.bootMillis() + 3_600_000, _ -> {}))
         .isInstanceOf(Outcome.Done.class);
     session = host.connect();
@@ -164,9 +167,25 @@ final class PooledServer implements AutoCloseable {
       throw new AssertionError(e);
     }
     logins.refresh();
-    var primary = Optional.of(host.endpoint());
+    var primary = Optional.of(target);
     assertThat(work.perform(new PoolerAction.Route(primary)))
         .isEqualTo(new PoolerResult.Routed(primary));
+  }
+
+  /** Does what the agent does when it learns of another primary. */
+  synchronized void routeTo(Endpoint primary) {
+    target = primary;
+    round();
+    assertThat(perform(new PoolerAction.Evict())).isEqualTo(new PoolerResult.Done());
+  }
+
+  synchronized PoolerResult perform(PoolerAction.Work action) {
+    return work.perform(action);
+  }
+
+  Console console() throws IOException {
+    var tools = host.postgres.resources().tools().found().orElseThrow();
+    return new Console(Console.command(tools, socket));
   }
 
   Connection connect(

@@ -86,6 +86,25 @@ class PreparedStatementsTest {
     }
   }
 
+  @ParameterizedTest
+  @MethodSource("versions")
+  void theOptionalResetKeepsSessionStateFromOtherClients(String version) throws Exception {
+    try (var pooled = start(version, it -> it.replace(";server_reset", "server_reset"));
+        var first = connect(pooled);
+        var next = connect(pooled)) {
+      Sql.execute(
+          first, "SET work_mem = '77MB'; SELECT pg_advisory_lock(1); CREATE TEMP TABLE mine ()");
+
+      assertThat(
+              Sql.value(
+                  next,
+                  "SELECT concat(current_setting('work_mem'), to_regclass('mine'), (SELECT objid"
+                      + " FROM pg_locks WHERE locktype = 'advisory'))"))
+          .contains("4MB");
+      var _ = insertInTurn(pooled);
+    }
+  }
+
   private static PooledServer start(String version, UnaryOperator<String> edit) throws Exception {
     var pooled =
         new PooledServer(
@@ -108,20 +127,15 @@ class PreparedStatementsTest {
         "secret");
   }
 
-  private static Console console(PooledServer pooled) throws IOException {
-    var tools = pooled.host.postgres.resources().tools().found().orElseThrow();
-    return new Console(Console.command(tools, pooled.socket));
-  }
-
   private static void console(PooledServer pooled, String command) throws IOException {
-    try (var console = console(pooled)) {
+    try (var console = pooled.console()) {
       var _ = console.run(command);
     }
   }
 
   private static boolean isPersistent(PooledServer pooled) throws IOException {
     var files = LoginFiles.of(pooled.host.agent);
-    try (var console = console(pooled)) {
+    try (var console = pooled.console()) {
       var own = OperatorFile.read(console.setting("conffile"), files);
       return StatementIsolation.of(console, own, List.of()).isIn(files.written().values());
     }

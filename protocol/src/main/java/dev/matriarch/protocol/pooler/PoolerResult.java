@@ -13,7 +13,7 @@ public sealed interface PoolerResult {
   /** The number of logins to PostgreSQL in progress. */
   record Logins(int count) implements PoolerResult {}
 
-  /** {@code PAUSE} is waiting for transactions to end. */
+  /** The pause is waiting for logins or transactions to end. */
   record Pending() implements PoolerResult {}
 
   /** An operator has paused PgBouncer. There is no hold file. */

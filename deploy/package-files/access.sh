@@ -48,7 +48,7 @@ expect_accesses() {
 # remove_with_rotation HOST: its folder must have the current passwords.
 remove_with_rotation() {
   expect_accesses "$1" '7400 8008:admin 5432:postgres 5432:replicator 5432:rewinder 5432:pgbouncer_lookup'
-  remove_member "$1" --rotate-passwords
+  remove_member "$1" node1 --rotate-passwords
   note_passwords
   expect_accesses "$1" ''
 }

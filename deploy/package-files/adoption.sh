@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # Sourced by trial: a Debian server becomes a cluster, loses all its hosts, and returns from S3, with the commands of the manual.
-# shellcheck disable=SC2154
+# shellcheck disable=SC2034,SC2154
 
 as_postgres() { on "$1" runuser -u postgres -- "$pg_bin/psql" -XqAt -v ON_ERROR_STOP=1 "${@:2}"; }
 
-connect_to_server() { connect_application "host=${address[node1]} port=5432 dbname=app tcp_user_timeout=5000 keepalives_idle=2 keepalives_interval=1"; }
+connect_to_server() { connect_application "host=${address[node1]} port=5432 dbname=app connect_timeout=30 tcp_user_timeout=5000 keepalives_idle=2 keepalives_interval=1"; }
 
 # It has a setting in each place that can hold one, and a superuser without a password.
 set_up_standalone_server() {
@@ -49,8 +49,10 @@ expect_same_database() {
 }
 
 # The commands of a page, with this network's S3 as the repository. A recovery within minutes of the loss requires --original-is-gone.
+# The adopted cluster also gets a virtual IP, which the recovered one must inherit.
 commands_with_s3() {
   page_commands "$1" | sed -E "s/ --s3-[a-z-]+ [^ ]+//g; s/postgresql-15/postgresql-$major/; s/--from-backup/& --original-is-gone/
+    s/--adopt/& --virtual-ip $virtual_ip/
     s|--backup [^ ]+|--backup s3://bucket/main --s3-endpoint $s3_endpoint --s3-region eu-west-1 --s3-key-file keys|"
 }
 
@@ -103,8 +105,10 @@ adopt_wrongly() {
 # The application changes to the string that the manual recommends.
 connect_to_cluster() {
   cp "$written/ca.crt" "$work/client/root/root/"
+  has_virtual_ip=yes
   await_production
-  connect_application "$(printed_connection) sslrootcert=/root/ca.crt"
+  set_up_haproxy
+  connect_application "${dsn[pooled]}"
 }
 
 adopt_server() {

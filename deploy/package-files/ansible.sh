@@ -24,6 +24,7 @@ write_inventory() {
   local node server='postgresql, pgbackrest, pgbouncer' options
   options=$(printed getting-started/production.md 'matriarch init')
   options=--${options#* --}
+  [[ $options == *--virtual-ip* ]] || options+=" --virtual-ip $virtual_ip"
   [[ $format == deb ]] || server=postgresql$major-server
   cat >"$controller/inventory.yml" <<YAML
 matriarch:

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Sourced by trial: upgrades the production cluster of 0.4.0, and secures it under load with only the commands that doctor prints.
-# shellcheck disable=SC2154
+# shellcheck disable=SC2034,SC2154
 readonly differences=$work/differences
 
 # Writes "MEMBER|HINT" for each difference from a cluster of init --secure. The CA is on node1.
@@ -26,11 +26,22 @@ follow_doctor() {
   done
 }
 
+# The old directory has no folder for the clients.
+add_haproxy() {
+  type_on node1 "matriarch print-config haproxy | ssh ${address[client]} tee /etc/haproxy/haproxy.cfg"
+  type_on client 'systemctl restart haproxy'
+  read_strings
+}
+
 # check_hardening OLD.deb NEW.deb
 check_hardening() {
-  local servers leader
-  set_up_production "$1" --tls
-  start_load "${nodes[@]}"
+  local servers leader node poolers=()
+  has_virtual_ip=yes
+  set_up_production "$1" "--tls --virtual-ip $virtual_ip"
+  on client install -m 644 /root/ca.crt /etc/haproxy/
+  for node in "${nodes[@]}"; do poolers+=("$(pooler "$node") dbname=app sslrootcert=/etc/haproxy/ca.crt"); done
+  create_tables "${poolers[0]}"
+  start_load "${poolers[@]}"
   servers=$(for_all postmaster && for_all pooler_process) leader=$(leader)
   note_generated_secrets
   start_capture
@@ -48,7 +59,9 @@ check_hardening() {
   type_on node1 "$(printed production/security.md 'matriarch password rotate all')"
   note_passwords
   note_generated_secrets
+  add_haproxy
   expect_secure_cluster
+  expect_certified_virtual_ip
   stop_load
   expect 'no PostgreSQL and no PgBouncer was restarted' same "$servers" "$(for_all postmaster && for_all pooler_process)"
   expect 'the leader is the same' same "$leader" "$(leader)"

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Sourced by trial: sets up the cluster of docs/getting-started/production.md, and changes its members and passwords under load.
-# shellcheck disable=SC2154
-readonly virtual_ip=10.0.0.100 commands_max=15
-loads=()
+# shellcheck disable=SC2034,SC2154
+readonly virtual_ip=10.0.0.100 commands_max=17
+loads=() load_start='' has_virtual_ip=no
 
 # printed PAGE START: the first command of a page of the manual that begins like this, without its comment.
 printed() {
@@ -17,15 +17,25 @@ host_at() {
 
 in_home() { on "$1" env -C /root bash -c "$2"; }
 
-# type_on HOST COMMAND: confirms its questions, and stands in for scp and ssh, because the hosts have no keys.
+# copy_between_hosts HOST 'scp -p SOURCE... ADDRESS:[PATH]': stands in for scp, because the hosts have no keys.
+copy_between_hosts() {
+  local copy='^scp -r?p (.*) ([0-9.]+):([^ ]*)$' target
+  [[ $2 =~ $copy ]] || die "this copy is not supported: $2"
+  target=$(host_at "${BASH_REMATCH[2]}")
+  in_home "$1" "d=\$(mktemp -d) && cp -a ${BASH_REMATCH[1]} \$d && tar -C \$d -c ." |
+    in_home "$target" "d=\$(mktemp -d) && tar -C \$d -xp && mv \$d/* ${BASH_REMATCH[3]:-.}"
+}
+
+# type_on HOST COMMAND: confirms its questions, and stands in for scp and ssh.
 type_on() {
-  local copy='^scp -r?p (.*) ([0-9.]+):([^ ]*)$' pipe='^(.*) \| ssh ([0-9.]+) (.*)$' target
+  local remote='^ssh ([0-9.]+) (.*)$' pipe='^(.*) \| ssh ([0-9.]+) (.*)$' target
   [[ -n $2 ]] || die "there is no command for $1"
   say "  $1\$ $2"
-  if [[ $2 =~ $copy ]]; then
-    target=$(host_at "${BASH_REMATCH[2]}")
-    in_home "$1" "d=\$(mktemp -d) && cp -a ${BASH_REMATCH[1]} \$d && tar -C \$d -c ." |
-      in_home "$target" "d=\$(mktemp -d) && tar -C \$d -xp && mv \$d/* ${BASH_REMATCH[3]:-.}"
+  if [[ $2 == 'scp '* ]]; then
+    copy_between_hosts "$1" "$2"
+  elif [[ $2 =~ $remote ]]; then
+    target=$(host_at "${BASH_REMATCH[1]}")
+    in_home "$target" "${BASH_REMATCH[2]}" 2>&1 | indent
   elif [[ $2 =~ $pipe ]]; then
     target=$(host_at "${BASH_REMATCH[2]}")
     in_home "$1" "${BASH_REMATCH[1]}" | in_home "$target" "${BASH_REMATCH[3]}" | indent
@@ -34,7 +44,7 @@ type_on() {
   fi
 }
 
-# run_production STEP [OPTION]: the option replaces --secure.
+# run_production STEP [OPTIONS]: the options replace --secure.
 run_production() {
   local lines line host
   mapfile -t lines < <(page_commands getting-started/production "$1")
@@ -66,17 +76,16 @@ has_backup() { grep -q '^matriarch_backup_last_success_timestamp_seconds.* [1-9]
 is_scraped() { on client curl -sf 'http://127.0.0.1:9090/api/v1/query?query=sum(up)' | grep -q '"3"'; }
 
 # The writer uses this connection string from its next session on.
-connect_application() { echo "$1 user=app password=$app_password" >"$work/connection"; }
-printed_connection() { in_home node1 "$(printed getting-started/production.md 'matriarch dsn')" 2>/dev/null; }
+connect_application() { echo "$1" >"$work/connection"; }
 
 await_production() {
   local node
   await_healthy
   for node in "${nodes[@]}"; do await 60 answers "$(pooler "$node")"; done
-  await 60 answers "host=$virtual_ip sslmode=verify-ca"
+  [[ $has_virtual_ip == no ]] || await 60 answers "host=$virtual_ip sslmode=verify-ca"
 }
 
-# set_up_production PACKAGE.deb OPTION
+# set_up_production PACKAGE.deb OPTIONS: all but HAProxy.
 set_up_production() {
   step 'setting up the production cluster'
   expect "the manual needs at most $commands_max commands" test "$(page_commands getting-started/production | wc -l)" -le "$commands_max"
@@ -86,7 +95,6 @@ set_up_production() {
   await_healthy
   # 0.4.0 does not take the first backup by itself.
   [[ $production != hardening ]] || type_on node2 'matriarch backup'
-  run_production 3
   await 180 has_backup
   cp "$written/ca.crt" "$work/client/root/root/"
   on "$(leader)" runuser -u postgres -- "$pg_bin/psql" -Xq -c "CREATE USER app PASSWORD '$app_password'" -c 'CREATE DATABASE app OWNER app'
@@ -105,33 +113,51 @@ expect_secure_cluster() {
   local node superuser
   superuser=$(on node1 matriarch password show superuser)
   expect "doctor --strict objects to nothing but PgBouncer's version" passes_doctor
-  expect 'the manual has the connection string that dsn prints' same "$(printed_connection)" "$(printed getting-started/production.md host=)"
-  expect 'the certificate names the virtual IP' answers "host=$virtual_ip sslmode=verify-full"
+  expect_verified_routes
   expect 'the standbys verify the primary' grep -q verify-full <(on "$(standby)" runuser -u postgres -- psql -XAtc 'TABLE pg_stat_wal_receiver')
   expect 'the configuration needs a login' not rest node1 config
   expect 'the backups are encrypted' grep -rq '^Salted__' "$work/backup" --include backup.manifest
-  expect 'PostgreSQL admits the superuser' answers "host=$virtual_ip user=postgres password=$superuser"
+  expect 'PostgreSQL admits the superuser' answers "${dsn[direct]} user=postgres password=$superuser"
   expect "the lookup role cannot read the application's tables" \
-    same f "$(login "host=$virtual_ip" psql -XAtc "SELECT has_table_privilege('pgbouncer_lookup', 'pgbench_history', 'SELECT')")"
+    same f "$(ask "${dsn[direct]}" "SELECT has_table_privilege('pgbouncer_lookup', 'pgbench_history', 'SELECT')")"
   for node in "${nodes[@]}"; do
     expect "the PgBouncer of $node refuses the superuser" not answers "$(pooler "$node") user=postgres password=$superuser"
   done
 }
 
-# join_host HOST MEMBER
+# The production page has no virtual IP, so the running cluster gets one.
+add_virtual_ip() {
+  local node
+  step 'adding a virtual IP'
+  type_on node1 "$(printed production/virtual-ip.md 'matriarch edit-config')"
+  for node in "${nodes[@]}"; do type_on "$node" "$(printed production/virtual-ip.md 'matriarch install')"; done
+  has_virtual_ip=yes
+  await_production
+}
+
+expect_certified_virtual_ip() { expect 'the certificate names the virtual IP' answers "host=$virtual_ip sslmode=verify-full"; }
+
+# The host "spare" replaces node3.
+host_of() { if [[ $1 == node3 && ${nodes[*]} == *spare* ]]; then echo spare; else echo "$1"; fi; }
+member_on() { echo "${1/spare/node3}"; }
+
+# join_host HOST MEMBER: after a kept member command.
 join_host() {
   local line
+  update_haproxy node1
   # A starting agent has the highest priority, and would take all CPUs of a small machine from the other hosts for seconds.
   taskset -pc "$(awk -F '[\t,-]' '/^Cpus_allowed_list/ { print $NF }' /proc/self/status)" "${init[$1]}" >/dev/null
   type_on client "scp -p matriarch_*.deb ${address[$1]}:"
   type_on "$1" "$(printed getting-started/production.md 'apt-get install')"
-  line=$(printed operation/members.md 'scp ')
+  line=$(printed operation/members.md 'scp -rp')
   line=${line/node4/$2}
   type_on node1 "${line/10.0.0.4/${address[$1]}}"
   line=$(printed operation/members.md 'matriarch install')
   type_on "$1" "${line/node4/$2}"
   nodes+=("$1")
   await_production
+  expect_current_haproxy
+  await_pooler_of "$1"
 }
 
 forget_host() { mapfile -t nodes < <(printf '%s\n' "${nodes[@]}" | grep -vx "$1"); }
@@ -139,51 +165,72 @@ forget_host() { mapfile -t nodes < <(printf '%s\n' "${nodes[@]}" | grep -vx "$1"
 add_member() {
   local line
   line=$(printed operation/members.md 'matriarch member add')
-  type_on node1 "${line//4/${1#node}}"
+  type_and_keep node1 "${line//4/${1#node}}"
   join_host "$1" "$1"
 }
 
-# remove_member HOST [OPTION]
+# remove_member HOST FROM [OPTION]: FROM is the host that runs the command.
 remove_member() {
+  local line
+  line=$(printed operation/members.md 'matriarch maintenance')
+  type_on "$2" "${line/node4/$1}"
   type_on "$1" "$(printed operation/members.md 'systemctl disable')"
-  type_on node1 "matriarch member remove $*"
+  line=$(printed operation/members.md 'runuser ')
+  type_on "$1" "${line/15/$major}"
+  type_and_keep "$2" "matriarch member remove $1${3:+ $3}"
+  update_haproxy "$2"
   forget_host "$1"
+  expect_current_haproxy
+  expect 'its maintenance mode has ended' not grep maintenance: <(on node1 matriarch show-config)
 }
 
-change_members_and_passwords() {
+production_members() {
   step 'growing to five members, and rotating all passwords'
+  start_load "${dsn[pooled]}"
+  hold_sessions
   add_member node4
   type_on node1 "$(printed production/security.md 'matriarch password rotate all')"
   note_passwords
   add_member node5
   # By now Prometheus has had its interval of a minute.
   await 180 is_scraped
+  stop_load
   step 'replacing a dead standby'
   [[ $(leader) != node3 ]] || type_on node1 'matriarch switchover --force --candidate node2'
   kill_host node3
   forget_host node3
-  type_on node1 "$(printed operation/members.md 'matriarch member replace node3 10')"
+  await_healthy
+  start_load "${dsn[pooled]}"
+  type_and_keep node1 "$(printed operation/members.md 'matriarch member replace node3 10')"
   join_host spare node3
   step 'shrinking to three members'
-  remove_member node4
+  # Only node1 has the directory of init, so the two commands give different advice.
+  remove_member node4 node2
   remove_with_rotation node5
   await_production
+  stop_load
 }
 
-# run_pooled_load HOST OPTION...: one run follows another, because only a run that ends by itself reports its errors.
-run_pooled_load() {
-  until [[ -e $work/enough ]]; do login "$(pooler "$1")" pgbench -n -T 10 "${@:2}" || return; done >>"$logs/pgbench.log" 2>&1
+# run_load STRING OPTION...: one run follows another, because only a run that ends by itself reports its errors.
+run_load() {
+  until [[ -e $work/enough ]]; do as_app "$1" pgbench -n -T 10 "${@:2}" || return; done >>"$logs/pgbench.log" 2>&1
 }
 
-# start_load HOST...: sessions that stay open, and at each of these hosts a new login for each transaction.
+# create_tables STRING
+create_tables() {
+  expect 'pgbench creates its tables' as_app "$1" pgbench -i
+  ask "$1" "ALTER TABLE pgbench_history ALTER filler SET DEFAULT '$row_text'"
+}
+
+# start_load STRING...: sessions that stay open, and with each string a new login for each transaction.
 start_load() {
-  local host
-  expect 'pgbench creates its tables' login "$(pooler "$1")" pgbench -i
-  login "$(pooler "$1")" psql -Xqc "ALTER TABLE pgbench_history ALTER filler SET DEFAULT '$row_text'"
-  run_pooled_load "$1" -c 4 -R 40 &
+  local string
+  rm -f "$work/enough"
+  load_start=$(ask "$1" 'SELECT localtimestamp')
+  run_load "$1" -c 4 -R 40 &
   loads=($!)
-  for host; do
-    run_pooled_load "$host" -C -R 2 &
+  for string; do
+    run_load "$string" -C -R 2 &
     loads+=($!)
   done
 }
@@ -191,28 +238,45 @@ start_load() {
 stop_load() {
   local load gap
   touch "$work/enough"
-  for load in "${loads[@]}"; do wait "$load" || die "a client got an error: $(grep -m 20 -iE 'error|fatal' "$logs/pgbench.log")"; done
-  gap=$(login "$(pooler node1)" psql -XAtc 'SELECT max(gap) FROM (SELECT mtime - lag(mtime) OVER (ORDER BY mtime) AS gap FROM pgbench_history) AS gaps')
+  for load in "${loads[@]}"; do wait "$load" || die "a client got an error: $(grep -m 20 -iE 'error|fatal|closed' "$logs/pgbench.log")"; done
+  gap=$(ask "${dsn[pooled]}" "SELECT max(gap) FROM (SELECT mtime - lag(mtime) OVER (ORDER BY mtime) AS gap FROM pgbench_history WHERE mtime > '$load_start') AS gaps")
   say "  ok: no client got an error; the longest gap between two transactions was $gap"
 }
 
-# The rows are read one by one, so that they cross the network.
+# The address of the PgBouncer that the writer uses, if its statement is running.
+writer_address() { ask "${dsn[direct]}" "SELECT host(client_addr) FROM pg_stat_activity WHERE query LIKE 'INSERT INTO rows %'" | sort -u | grep .; }
+
+# switch_over [OPTION...]
+switch_over() {
+  type_on node1 "matriarch switchover --force${1:+ $*}"
+  await_healthy
+  await_row
+}
+
+# The writer's PgBouncer dies with the leader, which is the worst case. The rows are read one by one, so that they cross the network.
 lose_leader() {
-  local lost rows connection
-  rows=$(awk '/actually processed/ { sum += $NF } END { print sum }' "$logs/pgbench.log")
-  lost=$(leader)
-  # The session must be on the host that dies, so that one comes first.
-  connection=$(printed_connection)
-  connection=${connection/host=/host=${address[$lost]},}
-  connect_application "${connection/port=/port=6432,} sslrootcert=/root/ca.crt"
+  local lost rows from
+  step 'switching over'
+  connect_application "${dsn[pooled]}"
   start_writer
+  await 30 writer_address >"$work/writer"
+  lost=$(host_at "$(<"$work/writer")")
+  start_load "${dsn[pooled]}"
+  [[ $(leader) != "$lost" ]] || switch_over
+  switch_over --candidate "$(member_on "$lost")"
+  stop_load
+  expect 'the writer has kept its session' not grep -v '^1...... ' "$logs/acknowledged"
+  say "  the writer's longest pause in a switchover was $(longest_gap 0) ms"
   step "killing the host of the leader, $lost"
+  from=$(now_ms)
   kill_host "$lost"
   forget_host "$lost"
   expect_no_lost_row
-  say "  the longest gap between two rows was $(longest_gap 0) ms"
+  say "  the writer's longest pause at the dead host was $(longest_gap "$from") ms"
   await_production
-  expect "all $rows transactions are there" same "$rows" "$(login "$(pooler "${nodes[0]}")" psql -XAtc 'TABLE pgbench_history' | grep -c "$row_text")"
+  await_routes
+  rows=$(awk '/actually processed/ { sum += $NF } END { print sum }' "$logs/pgbench.log")
+  expect "all $rows transactions are there" same "$rows" "$(ask "${dsn[pooled]}" 'TABLE pgbench_history' | grep -c "$row_text")"
   expect "the timer's service takes a backup" on "$(leader)" systemctl start matriarch-backup@diff
   expect 'the repository has it' grep -q . <(find "$work/backup" -path '*D/backup.manifest')
   boot "$lost"
@@ -230,21 +294,52 @@ expect_no_secret_in_logs() {
   expect 'no log has a password' not grep -aFf "$secrets" "$work/all.log"
 }
 
+production_security() {
+  step 'checking the security'
+  start_load "${dsn[pooled]}"
+  type_on node1 'matriarch doctor'
+  expect_secure_cluster
+  stop_load
+}
+
+production_certificates() {
+  start_load "${dsn[pooled]}"
+  renew_from_client "$(host_of node3)"
+  expect_certified_virtual_ip
+  await_routes
+  check_operator
+  stop_load
+}
+
+production_failover() {
+  drop_table
+  lose_leader
+  get_table_back
+}
+
+# run_step NAME: unless --steps leaves it out.
+run_step() {
+  [[ ,$steps, == *,$1,* ]] || return 0
+  failure_hint="To repeat only the setup and this step, add --steps $1 and the package's path."
+  "production_$1"
+  failure_hint=''
+}
+
 # check_production PACKAGE.deb
 check_production() {
   start_capture
   set_up_production "$1" --secure
+  set_up_haproxy
+  run_production 4
+  expect_current_haproxy
   note_generated_secrets
-  start_load node1
-  type_on node1 'matriarch doctor'
-  expect_secure_cluster
-  change_members_and_passwords
-  renew_from_client spare
-  check_operator
-  stop_load
-  drop_table
-  lose_leader
-  get_table_back
+  create_tables "${dsn[direct]}"
+  run_step security
+  add_virtual_ip
+  run_step members
+  run_step certificates
+  run_step failover
   expect_nothing_readable
   expect_no_secret_in_logs
+  expect_recorded_strings
 }

@@ -3,7 +3,7 @@
 # shellcheck disable=SC2154
 readonly table_page=operation/restore-table.md orders_digest="SELECT count(*), md5(string_agg(orders::text, '' ORDER BY id)) FROM orders"
 
-as_application() { login "host=$virtual_ip" psql -XqAt -v ON_ERROR_STOP=1 -c "$1"; }
+as_application() { ask "${dsn[direct]}" "$1"; }
 
 # The table is younger than the backup, so all of it comes from the WAL archive.
 drop_table() {
@@ -27,7 +27,7 @@ get_table_back() {
   line=$(kept_commands 'matriarch restore')
   type_and_keep node2 "$line"
   host=$(sed -n 's/.*run as root on \(.*\):$/\1/p' "$work/output")
-  host=${host/node3/spare}
+  host=$(host_of "$host")
   expect 'a standby has done the work' not same "$host" "$(leader)"
   schema=$(grep -m 1 -o 'restored_[0-9_]*' "$work/output")
   mapfile -t lines < <(kept_commands 'runuser ' && kept_commands 'rm ')

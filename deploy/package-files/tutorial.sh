@@ -12,19 +12,6 @@ page_commands() {
   ' "$files/../../docs/$1.md"
 }
 
-# copy_between_hosts HOST 'scp OPTIONS SOURCE ADDRESS: ...': stands in for scp, because the hosts have no SSH.
-copy_between_hosts() {
-  local path target host
-  read -r _ _ path target _ <<<"$2"
-  for host in "${!address[@]}"; do
-    if [[ $target == "${address[$host]}:" ]]; then
-      cp -a "$work/$1/root/root/$path" "$work/$host/root/root/"
-      return
-    fi
-  done
-  die "no host has the address in: $2"
-}
-
 # The installation page has the first step for Red Hat systems.
 rpm_command() { sed -n "s/^\(dnf install .*postgresql\)[0-9]*\(-server .*\)/\1$major\2    # on each member/p" "$files/../../docs/getting-started/installation.md"; }
 
@@ -44,9 +31,9 @@ run_tutorial() {
     elif [[ -z ${address[$host]:-} ]]; then
       die "the tutorial names no host for: $line"
     elif [[ $line == 'scp '* ]]; then
-      copy_between_hosts "$host" "$line"
-    elif [[ $line == *' -p 5000 '* ]]; then
-      # Until its first health checks, HAProxy also routes to replicas.
+      copy_between_hosts "$host" "${line%%  *}"
+    elif [[ $line == *' port=5000 '* ]]; then
+      # HAProxy needs its first health checks.
       await 30 on "$host" "${in_home[@]}" "$line" 2>&1 | indent
     else
       on "$host" "${in_home[@]}" "$line" 2>&1 | indent

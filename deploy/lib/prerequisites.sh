@@ -21,7 +21,7 @@ prerequisites_say_release() {
     debian-12 | debian-13) ;;
     *)
       say "This script is tested on Debian 12 and 13, but this system is $(prerequisites_release). If a package cannot be installed, install it" \
-        'manually: a JDK 25, Maven, PostgreSQL 13 to 19 (server, client and contrib), HAProxy, iproute2, procps.'
+        'manually: a JDK 25, Maven, PostgreSQL 13 to 19 (server, client and contrib), HAProxy, PgBouncer, iproute2, procps.'
       ;;
   esac
 }

@@ -8,15 +8,21 @@ demo_usage() {
   cat <<'TEXT'
 usage: demo [--check] [--rounds N] [--keep] [--pgbouncer] [--postgresql MAJOR] [--dir DIR]
 
-Starts a three-member cluster on this machine, with HAProxy on port 54320 (primary) and 54321 (replicas), and shows its
-status until Ctrl-C. Must run as root; PostgreSQL runs as user postgres.
+Starts a three-member cluster on this machine, and shows its status and its connection string until Ctrl-C. Must run as
+root; PostgreSQL runs as user postgres. HAProxy listens on these ports of 127.0.0.1:
 
-  --check      run non-interactively: kill the primary repeatedly while writing rows, check for lost rows, then stop
-               everything; the exit status is 0 only if the check passed
+  5002 and 54323  the members' PgBouncers, for applications
+  5000 and 54320  the primary, for migrations
+  5003 and 54324  the replicas, or else the primary, for reads
+  5001 and 54321  only the replicas
+
+If a port is in use, or PgBouncer or HAProxy is not installed, the demo says so and runs without it.
+
+  --check      run non-interactively: kill the primary repeatedly while writing rows, and check for lost rows; then run
+               pgbench through a switchover, in which no transaction may fail; the exit status is 0 only if both passed
   --rounds N   the number of times --check kills the primary (default: 2)
   --keep       keep the demo directory after a successful --check
-  --pgbouncer  also run a PgBouncer beside each member, behind HAProxy on port 54323; --check then runs pgbench through
-               N switchovers instead, and passes only if no transaction fails
+  --pgbouncer  require PgBouncer and HAProxy; --check then runs N switchovers, and kills nothing
   --postgresql MAJOR
                the PostgreSQL version, 13 to 19 (default: the newest installed)
   --dir DIR    the demo directory; that of an earlier demo is reused (default: a new directory in /tmp)

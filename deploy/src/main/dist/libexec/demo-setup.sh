@@ -26,6 +26,7 @@ make_folder() {
     say "reusing the demo in $folder"
     check_not_running
     check_version
+    write_tools
     return 0
   fi
   [[ -z $(ls -A -- "$folder") ]] || die "$folder is not empty and contains no demo" 2
@@ -53,16 +54,17 @@ check_version() {
 choose_ports() {
   local node next
   declare -gA postgres_port_of=() rest_port_of=() cluster_port_of=()
-  taken=" $(ss -Hltn | awk '{sub(/.*:/, "", $4); print $4}' | sort -u | tr '\n' ' ') "
-  take_port 54320 && primary_port=$next
-  take_port 54321 && replica_port=$next
-  take_port 54322 && stats_port=$next
+  note_ports_in_use
   for node in "${nodes[@]}"; do
     take_port 5433 && postgres_port_of[$node]=$next
     take_port 8008 && rest_port_of[$node]=$next
     take_port 7400 && cluster_port_of[$node]=$next
   done
-  ((primary_port == 54320)) || say "port 54320 is in use; using port $primary_port for the primary"
+}
+
+# Sets taken to the ports that are in use, and those that the demo has chosen before.
+note_ports_in_use() {
+  taken=" $({ ss -Hltn && cat "$folder"/{demo.properties,node1.yml} 2>/dev/null; } | grep -oE '[:=][0-9]+' | tr ':=\n' '   ' || true) "
 }
 
 # Sets next to the first port from $1 on that is free, and takes it.
@@ -84,36 +86,28 @@ write_files() {
     install -d -o postgres -g postgres -m 755 "$folder/$node"
     (umask 077 && example_member demo "$node" "${nodes[@]}" >"$folder/$node.yml")
   done
-  write_haproxy
-  write_tools
   (
     umask 077
     printf '127.0.0.1:*:*:postgres:%s\n' "$superuser_password" >"$folder/pgpass"
-    printf '%s\n' "nodes=${nodes[*]}" "password=$superuser_password" \
-      "haproxy.primary=$primary_port" "haproxy.replicas=$replica_port" >"$folder/demo.properties.new"
+    printf '%s\n' "nodes=${nodes[*]}" "password=$superuser_password" >"$folder/demo.properties.new"
   )
   for node in "${nodes[@]}"; do
     printf '%s\n' "$node.postgres=${postgres_port_of[$node]}" "$node.rest=${rest_port_of[$node]}"
   done >>"$folder/demo.properties.new"
   mv "$folder/demo.properties.new" "$folder/demo.properties"
+  write_tools
 }
 
-# The shipped haproxy.cfg with the addresses of the demo.
-write_haproxy() {
-  local node edits=(
-    -e "s/bind .*:5000/bind 127.0.0.1:$primary_port/"
-    -e "s/bind .*:5001/bind 127.0.0.1:$replica_port/"
-    -e "s/bind .*:7000/bind 127.0.0.1:$stats_port/"
-    -e "s/ port 7000 / port $stats_port /"
-  )
-  for node in "${nodes[@]}"; do
-    edits+=(-e "/server $node /{s/[0-9.]*:5432/127.0.0.1:${postgres_port_of[$node]}/; s/port 8008/port ${rest_port_of[$node]}/}")
-  done
-  sed "${edits[@]}" "$home/haproxy/haproxy.cfg" >"$folder/haproxy.cfg"
+demo_property() { sed -n "s/^$1=//p" "$folder/demo.properties"; }
+
+set_property() {
+  sed -i "/^$1=/d" "$folder/demo.properties"
+  printf '%s=%s\n' "$1" "$2" >>"$folder/demo.properties"
 }
 
-# The commands that the demo's screen names; start is also how the demo itself starts an agent.
+# The commands that the demo's screen names; start is also how the demo itself starts a member.
 write_tools() {
+  local node
   write_tool start <<TOOL
 node=\${1:?usage: start NODE}
 [[ -e $folder/\$node.yml ]] || { echo "member \$node does not exist" >&2; exit 2; }
@@ -121,6 +115,13 @@ pid=\$(cat $folder/\$node/agent.pid 2>/dev/null || true)
 if [[ -n \$pid ]] && tr '\\0' ' ' 2>/dev/null <"/proc/\$pid/cmdline" | grep -qF $folder/\$node.yml; then
   echo "the agent of \$node is already running, pid \$pid" >&2
   exit 1
+fi
+source $home/libexec/node-processes.sh
+folder=$folder
+if [[ -e $folder/\$node/pgbouncer.ini ]] && ! pgbouncer_pid "\$node" >/dev/null; then
+  PATH=\$PATH:/usr/sbin setsid setpriv --reuid=postgres --regid=postgres --clear-groups pgbouncer $folder/\$node/pgbouncer.ini \\
+    >>$folder/\$node-pgbouncer.log 2>&1 </dev/null &
+  echo "\$!" >$folder/\$node-pgbouncer.pid
 fi
 export MATRIARCH_JAVA_HOME='${MATRIARCH_JAVA_HOME:-}' MATRIARCH_CACHE_DIR='${MATRIARCH_CACHE_DIR:-}'
 setsid $home/bin/matriarch run $folder/\$node.yml >>$folder/\$node.log 2>&1 </dev/null &
@@ -135,12 +136,9 @@ pids=\$(node_processes "\$node")
 # shellcheck disable=SC2086
 kill -KILL \$pids 2>/dev/null || true
 TOOL
-  write_tool psql <<TOOL
-PGPASSFILE=$folder/pgpass exec psql -h 127.0.0.1 -p $primary_port -U postgres "\$@"
-TOOL
   write_tool matriarch <<TOOL
 export MATRIARCH_JAVA_HOME='${MATRIARCH_JAVA_HOME:-}'
-exec $home/bin/matriarch "\$@"$(for node in "${nodes[@]}"; do printf ' --url http://127.0.0.1:%s' "${rest_port_of[$node]}"; done)
+exec $home/bin/matriarch "\$@"$(for node in "${nodes[@]}"; do printf ' --url http://127.0.0.1:%s' "$(demo_property "$node.rest")"; done)
 TOOL
 }
 

@@ -40,6 +40,19 @@ stop_orphan() {
   fi
 }
 
+# Since version 1.23 SIGTERM waits for the clients, so it is repeated: the second one does not.
+stop_pgbouncers() {
+  local node pid attempt
+  for node in "${nodes[@]}"; do
+    for attempt in {1..50}; do
+      pid=$(pgbouncer_pid "$node") || break
+      kill "-$( ((attempt < 40)) && echo TERM || echo KILL)" "$pid" 2>/dev/null || true
+      sleep 0.1
+    done
+    rm -f "$folder/$node-pgbouncer.pid"
+  done
+}
+
 stop_haproxy() {
   local pid
   pid=$(cat "$folder/haproxy.pid" 2>/dev/null || true)

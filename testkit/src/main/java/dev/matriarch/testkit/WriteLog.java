@@ -23,12 +23,14 @@ public final class WriteLog {
 
   private final String table;
   private final Consumer<SQLException> onFailure;
+  private final Map<Integer, String> nodeOfPort;
   private final AtomicLong ids = new AtomicLong();
   private final AtomicLong sessions = new AtomicLong();
   private final List<AcknowledgedRow> rows = new ArrayList<>();
   private final Map<Long, Long> ends = new ConcurrentHashMap<>();
 
-  private WriteLog(String table, Consumer<SQLException> onFailure) {
+  private WriteLog(String table, Consumer<SQLException> onFailure, Map<Integer, String> nodeOfPort) {
+ this.nodeOfPort = nodeOfPort;
     this.table = table;
     this.onFailure = onFailure;
   }
@@ -45,11 +47,20 @@ public final class WriteLog {
    * @throws IllegalStateException if the server fails
    */
   public static WriteLog create(Target primary, String table, Consumer<SQLException> onFailure) {
+    return create(primary, table, onFailure, Map.of());
+  }
+
+  /**
+   * For a route on which a session can outlive its server, as through PgBouncer.
+   *
+   * @param nodeOfPort names the node that has written a row, by the port of its PostgreSQL
+   */
+  public static WriteLog create(Target primary, String table, Consumer<SQLException> onFailure, Map<Integer, String> nodeOfPort) {
     try (var link = primary.connect();
         var statement = link.connection().createStatement()) {
       statement.execute("DROP TABLE IF EXISTS " + table);
       statement.execute("CREATE TABLE %s (id bigint PRIMARY KEY)".formatted(table));
-      return new WriteLog(table, onFailure);
+      return new WriteLog(table, onFailure, nodeOfPort);
     } catch (SQLException e) {
       throw new IllegalStateException(
           "could not create %s: %s".formatted(table, e.getMessage()), e);
@@ -70,7 +81,7 @@ public final class WriteLog {
         """
         INSERT INTO %s (id) VALUES (?)
         RETURNING pg_current_wal_insert_lsn() - '0/0'::pg_lsn,
-          pg_walfile_name(pg_current_wal_insert_lsn())
+          pg_walfile_name(pg_current_wal_insert_lsn()), inet_server_port()
         """
             .formatted(table);
     return link.connection().prepareStatement(insert);
@@ -97,7 +108,8 @@ public final class WriteLog {
       var acknowledged = System.nanoTime();
       var lsn = answer.getLong(1);
       var timeline = Integer.parseInt(answer.getString(2).substring(0, 8), 16);
-      add(new AcknowledgedRow(writer, node, session, id, timeline, lsn, begun, acknowledged));
+      var server = nodeOfPort.getOrDefault(answer.getInt(3), node);
+ add(new AcknowledgedRow(writer, server, session, id, timeline, lsn, begun, acknowledged));
     }
   }
 

@@ -55,14 +55,14 @@ public final class DemoCheckCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     var out = spec.commandLine().getOut();
     var cluster = DemoCluster.read(directory.toAbsolutePath());
-    Target primary = cluster::connectToPrimary;
+    var primary = cluster.application();
     try (var agents = new DemoAgents(cluster.nodes());
         var errors =
             new PrintWriter(Files.newBufferedWriter(cluster.directory().resolve("writer.log")))) {
       FailoverRound.awaitWhole(cluster, agents);
-      FailoverRound.until(CATCH_UP, () -> "HAProxy to find the primary", () -> accepts(primary));
+      FailoverRound.until(CATCH_UP, () -> "a connection to the primary", () -> accepts(primary));
       var lagMaxBytes = agents.setting("maximum_lag_on_failover").asLong(LAG_MAX_BYTES);
-      var log = WriteLog.create(primary, "demo_check", it -> note(it, errors));
+      var log = WriteLog.create(primary, "demo_check", it -> note(it, errors), cluster.nodeOfPort());
       try (var _ = RowWriter.inTurn(List.of(primary), WRITER, log)) {
         runRounds(out, () -> new FailoverRound(cluster, agents, log));
       }
@@ -114,7 +114,7 @@ public final class DemoCheckCommand implements Callable<Integer> {
   private void runRounds(PrintWriter out, Supplier<FailoverRound> next)
       throws IOException, InterruptedException {
     for (var round = 1; round <= rounds; round++) {
-      say(out, "round %d: killing the primary with its agent and guardian".formatted(round));
+      say(out, "round %d: killing all processes of the leader".formatted(round));
       try {
         var phases = next.get().run();
         done.add(phases);

@@ -9,25 +9,38 @@ import java.nio.file.Path;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * The cluster that the demo started, as its file {@code demo.properties} describes it.
  *
  * @param directory holds everything: one folder a node, the logs, {@code pgpass}, {@code start}
- * @param primaryPort HAProxy's port that leads to the primary
- * @param replicaPort HAProxy's port that leads to the replicas
- * @param pgBouncerPort HAProxy's port that leads to PgBouncer, if the demo runs it
+ * @param dsn what {@code matriarch dsn --for libpq} has printed for the route
+ * @param jdbcUrl the same for JDBC; only a check asks for it
  */
 record DemoCluster(
     Path directory,
-    int primaryPort,
-    int replicaPort,
-    Optional<Integer> pgBouncerPort,
+    Route route,
+    String dsn,
+    Optional<String> jdbcUrl,
     String password,
     List<DemoNode> nodes) {
+
+  /** How applications reach the primary, which depends on the installed programs. */
+  sealed interface Route {
+    /** Through HAProxy and PgBouncer; HAProxy's other ports bypass PgBouncer. */
+    record Pooled(int directPort, int readPort) implements Route {}
+
+    /** Through HAProxy alone. */
+    record Direct(int readPort) implements Route {}
+
+    /** The driver tries each member. */
+    record HostList() implements Route {}
+  }
 
   /** One node; all its processes carry its folder in their command lines. */
   record DemoNode(String name, int postgresPort, int restPort, Path folder) {
@@ -64,11 +77,17 @@ record DemoCluster(
                     port(values, name + ".rest", file),
                     directory.resolve(name)))
             .toList();
+    var route =
+        switch (required(values, "route", file)) {
+          case "pooled" -> new Route.Pooled(port(values, "port.direct", file), port(values, "port.read", file));
+          case "direct" -> new Route.Direct(port(values, "port.read", file));
+          default -> new Route.HostList();
+        };
     return new DemoCluster(
         directory,
-        port(values, "haproxy.primary", file),
-        port(values, "haproxy.replicas", file),
-        Optional.ofNullable(values.getProperty("haproxy.pgbouncer")).map(Integer::valueOf),
+        route,
+        required(values, "dsn.libpq", file),
+        Optional.ofNullable(values.getProperty("dsn.jdbc")),
         required(values, "password", file),
         nodes);
   }
@@ -77,34 +96,23 @@ record DemoCluster(
     return nodes.stream().filter(other -> !other.equals(node)).toList();
   }
 
+  Map<Integer, String> nodeOfPort() {
+    return nodes.stream().collect(Collectors.toMap(DemoNode::postgresPort, DemoNode::name));
+  }
+
   Target target(DemoNode node) {
-    return () ->
-        new Target.Link(node.name(), DriverManager.getConnection(jdbcUrl(node.postgresPort())));
+    var url = "jdbc:postgresql://127.0.0.1:%d/postgres?socketTimeout=10".formatted(node.postgresPort());
+    return () -> connect(node.name(), url);
   }
 
-  /** Connects through HAProxy, and asks the server which node it is. */
-  Target.Link connectToPrimary() throws SQLException {
-    var proxied = new Target.Link("", DriverManager.getConnection(jdbcUrl(primaryPort)));
-    try {
-      var port = Integer.parseInt(proxied.ask("SELECT inet_server_port()"));
-      return nodes.stream()
-          .filter(node -> node.postgresPort() == port)
-          .map(node -> new Target.Link(node.name(), proxied.connection()))
-          .findFirst()
-          .orElseThrow(() -> new SQLException("HAProxy chose an unknown server, port " + port));
-    } catch (SQLException e) {
-      proxied.abort();
-      throw e;
-    }
+  /** Connects as an application does, with the printed URL. */
+  Target application() {
+    var url = jdbcUrl.orElseThrow(() -> new CliFailure("the demo was started without --check"));
+    return () -> connect("", url);
   }
 
-  /** The superuser's JDBC URL for a local port. */
-  private String jdbcUrl(int port) {
-    return "jdbc:postgresql://127.0.0.1:"
-        + port
-        + "/postgres?user=postgres&password="
-        + password
-        + "&connectTimeout=1&socketTimeout=3&loginTimeout=2&ApplicationName=demo";
+  private Target.Link connect(String node, String url) throws SQLException {
+    return new Target.Link(node, DriverManager.getConnection(url, "postgres", password));
   }
 
   private static int port(Properties values, String key, Path file) {

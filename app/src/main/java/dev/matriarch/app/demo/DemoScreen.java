@@ -4,6 +4,7 @@ import dev.matriarch.app.cli.table.TextTable;
 import dev.matriarch.app.cli.table.TextTable.Align;
 import dev.matriarch.app.cli.table.TextTable.Column;
 import dev.matriarch.app.demo.DemoCluster.DemoNode;
+import dev.matriarch.app.demo.DemoCluster.Route;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.status.DisplayText;
@@ -68,36 +69,43 @@ final class DemoScreen {
     var directory = cluster.directory();
     var page = page(cluster, report);
     return """
-
     Web UI: %s
+    %s
+      %s
     Try this in another terminal:
       cd %s
-      %-16s # the primary, through HAProxy; -p %d: a replica
-      %-16s # kill -9 the leader: agent, guardian and PostgreSQL
+      %-16s # a session on the primary; the passwords are in ./pgpass
+      %-16s # kill -9 all processes of the leader
       %-16s # start it again
       %-16s # monitor and control the cluster in the terminal
-    %sLogs: %s/*.log
-    Ctrl-C stops everything; the data is kept.\
+      %-16s # 30 s of load with that string
+      ./matriarch switchover --force   # %s
+    Ctrl-C stops everything; the data and the logs are kept.\
     """
         .formatted(
             page,
+            describe(cluster.route()),
+            cluster.dsn(),
             directory,
             "./psql",
-            cluster.replicaPort(),
             "./crash " + leader,
             "./start " + leader,
             "./matriarch top",
-            cluster.pgBouncerPort().map(DemoScreen::pgBouncerAdvice).orElse(""),
-            directory);
+            "./pgbench &",
+            cluster.route() instanceof Route.Pooled
+                ? "no transaction of pgbench fails"
+                : "without PgBouncer, pgbench fails");
   }
 
-  private static String pgBouncerAdvice(int port) {
-    return """
-    A switchover without a failed transaction, through PgBouncer on port %d:
-      ./pgbench &      # 30 s of load; the first run creates its tables
-      ./matriarch switchover --force   # once pgbench shows its progress
-    """
-        .formatted(port);
+  private static String describe(Route route) {
+    return switch (route) {
+      case Route.Pooled(var direct, var read) ->
+          "Applications use HAProxy and PgBouncer (migrations: port %d, reads: %d):"
+              .formatted(direct, read);
+      case Route.Direct(var read) ->
+          "PgBouncer is not installed. Applications use HAProxy alone (reads: %d):".formatted(read);
+      case Route.HostList() -> "HAProxy is not installed. Applications use a list of the members:";
+    };
   }
 
   /** The web UI of a reachable member. If that member fails, the page switches to another one. */

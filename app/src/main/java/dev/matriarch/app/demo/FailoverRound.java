@@ -39,7 +39,7 @@ final class FailoverRound {
    *
    * @param seenDownMs a survivor no longer reports the killed node as the running leader
    * @param newLeaderMs a survivor calls itself the primary
-   * @param firstWriteMs HAProxy's port accepted a row again
+   * @param firstWriteMs the applications' route accepted a row again
    */
   record Phases(
       LostRows.Crash kill,

@@ -16,13 +16,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The processes of one node and of no other: the agent, the guardian, the postmaster and everything
+ * The processes of one node and of no other: the agent, the guardian, the postmaster, PgBouncer and everything
  * below them. Found by the pid files and by the folder of the node in command lines, because the
  * postmaster and the guardian may outlive the agent that started them.
  */
 final class NodeProcesses {
   private static final Pattern PROGRAMS =
-      Pattern.compile("java|postgres|initdb|pg_.*|bash|dash|setpriv");
+      Pattern.compile("java|postgres|initdb|pg_.*|bash|dash|setpriv|pgbouncer");
 
   private NodeProcesses() {}
 

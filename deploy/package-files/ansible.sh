@@ -10,7 +10,7 @@ prepare_ssh() {
   printf '[defaults]\ninternal_poll_interval = 0.05\n' >"$controller/ansible.cfg"
   ip address add 10.0.0.254/24 dev switch
   ssh-keygen -q -t ed25519 -N '' -f "$controller/key"
-  for node in "${nodes[@]}"; do
+  for node in "${!address[@]}"; do
     on "$node" useradd -m -p '*' ansible
     install -D -m 644 "$controller/key.pub" "$work/$node/root/home/ansible/.ssh/authorized_keys"
     echo 'ansible ALL=(ALL) NOPASSWD: ALL' >"$work/$node/root/etc/sudoers.d/ansible"
@@ -25,6 +25,8 @@ write_inventory() {
   options=$(printed getting-started/production.md 'matriarch init')
   options=--${options#* --}
   [[ $options == *--virtual-ip* ]] || options+=" --virtual-ip $virtual_ip"
+  # The role adds it for a cluster with application hosts.
+  [[ $single == yes ]] || options=${options/ --pgbouncer/}
   [[ $format == deb ]] || server=postgresql$major-server
   cat >"$controller/inventory.yml" <<YAML
 matriarch:
@@ -41,6 +43,15 @@ $(for node in "${@:2}"; do echo "    $node: {ansible_host: ${address[$node]}}"; 
     matriarch_config:
       postgresql:
         parameters: {work_mem: 9MB}
+YAML
+  [[ $single == yes ]] || cat >>"$controller/inventory.yml" <<YAML
+matriarch_clients:
+  hosts:
+    client: {ansible_host: ${address[client]}}
+  vars:
+    ansible_user: ansible
+    ansible_python_interpreter: /usr/bin/python3
+    matriarch_dsn_options: [--for, libpq, --dbname, postgres, --user, app]
 YAML
 }
 
@@ -77,16 +88,20 @@ ansible_install() {
   expect 'the controller has its key' test -s "$controller/.matriarch/main/backup-key.conf"
 }
 
+# logs_in ROLE HOST PORT
+logs_in() { on "$client_host" env PGPASSWORD="$password" "$pg_bin/psql" -Xqc '' "user=$1 host=$2 port=$3 dbname=postgres connect_timeout=30" 2>>"$logs/client.log"; }
+
+create_application() { await 60 sql "CREATE USER app PASSWORD '$password'; GRANT CREATE ON SCHEMA public TO app"; }
+
 ansible_upgrade() {
   step 'running the role again'
   await 60 has_parameter
-  sql "CREATE USER app PASSWORD '$password'"
-  expect 'clients can connect through PgBouncer' sql 'SELECT 1' -h "${address[node1]}" -p 6432 -U app -d postgres
-  expect 'the superuser cannot' not sql 'SELECT 1' -h "${address[node1]}" -p 6432
+  expect 'clients can connect through PgBouncer' logs_in app "${address[node1]}" 6432
+  expect 'the superuser cannot' not logs_in postgres "${address[node1]}" 6432
   on node1 systemctl kill --signal=KILL pgbouncer
-  await 60 sql 'SELECT 1' -h "${address[node1]}" -p 6432 -U app -d postgres >/dev/null
+  await 60 logs_in app "${address[node1]}" 6432
   say '  ok: PgBouncer returns after a crash'
-  expect 'clients can connect to the virtual IP' sql 'SELECT 1' -h "$virtual_ip" -p 5432
+  expect 'clients can connect to the virtual IP' logs_in postgres "$virtual_ip" 5432
   expect 'a second run changes nothing' play_changes_nothing
   expect_no_ca_on_hosts
   step "upgrading to ${1##*/} with Ansible"
@@ -98,6 +113,7 @@ check_ansible_single() {
   prepare_ssh
   ansible_install "$1" node1
   await_healthy
+  create_application
   start_writer
   ansible_upgrade "$2"
   expect 'check mode finds no change' play_changes_nothing --check
@@ -105,9 +121,27 @@ check_ansible_single() {
   expect 'the role does not bootstrap the cluster a second time' play_fails 'installed on none of these hosts'
 }
 
-route_clients() {
-  on node1 matriarch print-config haproxy >"$work/client/root/etc/haproxy/haproxy.cfg"
-  on client systemctl restart haproxy
+haproxy_file() { on client cat /etc/haproxy/haproxy.cfg; }
+has_current_routes() { same "$(haproxy_file | tail -n +2)" "$(on node1 matriarch print-config haproxy)"; }
+haproxy_uses() { grep -q "^pgbouncer,$1,.*,UP," <(on client curl -sf 'http://127.0.0.1:7000/;csv'); }
+writer_has_one_session() { [[ $(tail -n 1 "$logs/acknowledged") == 1??????\ * ]]; }
+
+# The writer uses the string that the role has shown.
+use_shown_string() {
+  local string
+  string=$(grep -m 1 -o 'host=127[^"]*' "$controller/output") || die 'the role has shown no connection string'
+  expect 'the string has the pooled port, and verifies the server' grep 'port=5002 .*sslmode=verify-' <<<"$string"
+  create_application
+  echo "$string" >"$work/connection"
+}
+
+keep_other_haproxy() {
+  step "running the role for a host with another cluster's HAProxy"
+  on client sed -i '1s/main/other/' /etc/haproxy/haproxy.cfg
+  expect 'the role refuses the host' play_fails 'set matriarch_haproxy_force' --limit client
+  expect 'the file is unchanged' grep 'cluster other' <(haproxy_file)
+  expect 'matriarch_haproxy_force replaces it' play --limit client -e matriarch_haproxy_force=true
+  expect 'a copy is kept' on client sh -c 'grep "cluster other" /etc/haproxy/haproxy.cfg.*'
 }
 
 check_ansible() {
@@ -115,7 +149,7 @@ check_ansible() {
   prepare_ssh
   on client systemctl stop postgresql
   ansible_install "$1" node1 node2
-  route_clients
+  use_shown_string
   start_writer
   step 'adding node3 to the inventory'
   agents=$(agent_start node1 && agent_start node2)
@@ -124,8 +158,11 @@ check_ansible() {
   expect 'the role adds the host' play
   await_healthy
   expect 'no other agent was restarted' same "$agents" "$(agent_start node1 && agent_start node2)"
-  route_clients
-  await 60 sql 'SELECT 1' >/dev/null
+  expect "HAProxy's file is what the cluster prints" has_current_routes
+  await 60 haproxy_uses node3
+  keep_other_haproxy
+  await_row
+  expect "the reloads have not ended the writer's session" writer_has_one_session
   # The restarted agents must no longer warn that two members survive no failure.
   grown=$EPOCHSECONDS
   ansible_upgrade "$2"

@@ -8,6 +8,11 @@ matriarch_group: matriarch
 matriarch_cluster: main
 matriarch_directory: "{{ inventory_dir }}/.matriarch/{{ matriarch_cluster }}"
 matriarch_init_options: []
+matriarch_pgbouncer: "{{ groups[matriarch_client_group] | default([]) | length > 0 }}"
+
+matriarch_client_group: matriarch_clients
+matriarch_haproxy_force: false
+matriarch_dsn_options: [--for, libpq]
 
 matriarch_name: "{{ inventory_hostname_short }}"
 matriarch_address: "{{ ansible_host | default(inventory_hostname) }}"

@@ -2,7 +2,9 @@
 - name: Create the files of a new cluster
   ansible.builtin.include_tasks: generate.yml
   vars:
-    matriarch_arguments: "{{ ['init', matriarch_cluster] + matriarch_members | map(attribute='arguments') | flatten + matriarch_init_options }}"
+    matriarch_arguments: >-
+      {{ ['init', matriarch_cluster] + matriarch_members | map(attribute='arguments') | flatten + matriarch_init_options
+      + (['--pgbouncer'] if matriarch_pgbouncer | bool and '--pgbouncer' not in matriarch_init_options else []) }}
     matriarch_inputs: []
   when:
     - inventory_hostname == matriarch_command_host

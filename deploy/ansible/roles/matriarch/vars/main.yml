@@ -8,3 +8,6 @@ matriarch_command_host: "{{ ((matriarch_installed + matriarch_members) | rejecta
 matriarch_staging: /run/matriarch-ansible
 matriarch_package_copy: "/var/cache/matriarch-ansible/matriarch{{ matriarch_package | splitext | last }}"
 matriarch_folder: "{{ matriarch_directory }}/{{ matriarch_member.name }}"
+# The member that prints the files for the application hosts.
+matriarch_source_host: "{{ groups[matriarch_group] | first }}"
+matriarch_haproxy_mark: "# Written by Ansible for the Matriarch cluster {{ hostvars[matriarch_source_host].matriarch_cluster | default(matriarch_cluster) }}."

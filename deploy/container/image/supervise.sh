@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# Sourced by the entry point: does what the systemd unit does on a host. Every process of a container is killed when process 1 exits,
+# Sourced by the entry point: does what the systemd units do on a host. Every process of a container is killed when process 1 exits,
 # so this shell outlives both the agent and PostgreSQL. Bash also reaps the orphans that process 1 inherits.
-: "${config:?}" "${agent_dir:?}" "${data_dir?}"
+: "${etc:?}" "${config:?}" "${agent_dir:?}" "${data_dir?}"
 agent='' stopping=''
 
 # The file may be left from an earlier container, whose process IDs are in use again.
@@ -18,6 +18,21 @@ stop_postgresql() {
   say "stopping PostgreSQL (process $pid), because the container is stopping"
   kill -INT "$pid"
   while [[ -e /proc/$pid/cwd ]]; do sleep 0.1; done
+}
+
+# As "matriarch install" does, this creates the files that PgBouncer includes. PgBouncer has no state, and ends with the container.
+keep_pgbouncer() {
+  local program
+  program=$(PATH=$PATH:/usr/sbin command -v pgbouncer) || {
+    say "warning: $1 is ignored, because the image has no PgBouncer. Build it without --no-pgbouncer."
+    return
+  }
+  (umask 077 && mkdir -p "$agent_dir" && touch -a "$agent_dir"/pgbouncer{,-logins}.ini)
+  while true; do
+    setpriv --inh-caps -all --ambient-caps -all setsid env -i "$program" "$1"
+    say "PgBouncer exited with status $?; restarting it"
+    sleep 1
+  done
 }
 
 signal_agent() { [[ -z $agent ]] || kill "-$1" "$agent" 2>/dev/null; }
@@ -45,6 +60,7 @@ supervise() {
   marker=$!
   tail -q -n 0 -s 0.25 --pid "$marker" -F "$agent_dir"/control/{postgresql,guardian}.log 2>/dev/null &
   logs=$!
+  [[ ! -e $etc/pgbouncer.ini ]] || keep_pgbouncer "$etc/pgbouncer.ini" &
   until [[ -n $stopping ]]; do
     run_agent
     status=$?

@@ -1,13 +1,28 @@
 # shellcheck shell=bash
-# Sourced by trial: the project of "matriarch init --compose", with a client that writes numbered rows through HAProxy.
+# Sourced by trial: the project of "matriarch init --compose", with a client that writes numbered rows with the string of "matriarch dsn".
 : "${work:?}" "${logs:?}"
-declare -A address
+declare -A address process
 members=(pg1 pg2 pg3)
-password=''
+password='' application=''
 
-client_psql() {
-  inside client env PGPASSWORD="$password" psql -XqAt -v ON_ERROR_STOP=1 'host=haproxy port=5000 user=postgres connect_timeout=10' "$@"
+# psql_on PORT ARGUMENT...: as the superuser.
+psql_on() {
+  inside client env PGPASSWORD="$password" psql -XqAt -v ON_ERROR_STOP=1 "host=haproxy port=$1 user=postgres connect_timeout=10" "${@:2}"
 }
+client_psql() { psql_on 5000 "$@"; }
+
+application_psql() { inside client env PGPASSWORD=secret psql -XqAt -v ON_ERROR_STOP=1 "$application" "$@"; }
+
+# As another service of the project does, with the clients' folder at /etc/haproxy.
+connect_application() {
+  local command
+  command=$(block containers 'Connecting applications' 2)
+  inside client tee /etc/haproxy/ca.crt <client/ca.crt >/dev/null
+  application=$(eval "$command" 2>>"$logs/commands.log") || failed "could not run $command"
+  expect 'the string has the pooled port, and verifies the server' grep 'port=5002 .*sslmode=verify-' <<<"$application"
+}
+
+uses_pgbouncer_of() { grep "^pgbouncer,$1,.*,UP," <(nsenter -t "${process[haproxy]}" -n curl --noproxy '*' -sf 'http://127.0.0.1:7000/;csv'); }
 
 leader() {
   local member
@@ -26,7 +41,7 @@ has_all_standbys() {
 await_cluster() {
   local member
   await has_all_standbys
-  for member in "${members[@]}"; do await is_healthy "$member"; done
+  for member in "${members[@]}"; do await is_healthy "$member" && await uses_pgbouncer_of "$member"; done
 }
 
 # Session N inserts the rows N00001, N00002 and so on. psql prints a row's number when its commit is acknowledged.
@@ -34,7 +49,7 @@ write_rows() {
   local session
   for ((session = 1; ; session++)); do
     seq -f 'INSERT INTO rows SELECT %.0f FROM pg_sleep(0.05) RETURNING n;' "${session}00001" "${session}99999" |
-      client_psql --file - >>"$logs/acknowledged" 2>>"$logs/writer.log" || sleep 0.2
+      application_psql --file - >>"$logs/acknowledged" 2>>"$logs/writer.log" || sleep 0.2
   done
 }
 acknowledged() { wc -l <"$logs/acknowledged"; }
@@ -54,7 +69,8 @@ start_cluster() {
   local name project=$work/projects/main
   step 'bootstrapping the cluster of compose.yaml'
   init_project main --secure "${members[@]}"
-  echo 'CREATE TABLE rows (n bigint)' >"$project/initdb.d/rows.sql"
+  cd "$project" || exit
+  { block containers 'Connecting applications' 1 | sed s/change-me/secret/ && echo 'CREATE TABLE rows (n bigint); GRANT ALL ON rows TO app'; } >initdb.d/rows.sql
   password=$(cut -d : -f 5 "$project/superuser.pgpass")
   load_project "$project/compose.yaml"
   create haproxy
@@ -62,8 +78,29 @@ start_cluster() {
   say '  ok: HAProxy starts before any member has an address'
   for name in "${members[@]}"; do create "$name"; done
   await_cluster
+  connect_application
+  await application_psql -c 'SELECT 1'
   : >"$logs/acknowledged"
   write_rows &
+  expect_no_lost_row
+}
+
+switch_over() {
+  step 'switching over'
+  run inside pg1 matriarch switchover --force
+  await_cluster
+  expect_no_lost_row
+  expect 'the writer has had no error' prints '' cat "$logs/writer.log"
+  await prints t psql_on 5003 -c 'SELECT pg_is_in_recovery()'
+  say '  ok: the port for reads leads to a standby'
+}
+
+crash_pgbouncers() {
+  local member
+  step 'killing all PgBouncers'
+  for member in "${members[@]}"; do kill -KILL "$(processes "$member" -x pgbouncer)"; done
+  for member in "${members[@]}"; do await has_logged "$member" 'PgBouncer exited'; done
+  await_cluster
   expect_no_lost_row
 }
 
@@ -117,13 +154,12 @@ in_project() {
 }
 
 change_members() {
-  cd "$work/projects/main" || exit
   step 'adding pg4'
   in_project 1
   members+=(pg4)
   await_cluster
   expect "the new files belong to the project's owner" prints '' find . ! -uid 1000 ! -name rows.sql
-  expect 'HAProxy knows the new member' grep 'server pg4 ' haproxy.cfg
+  expect 'HAProxy uses the new member' uses_pgbouncer_of pg4
   expect 'HAProxy still follows changing addresses' grep '^resolvers' haproxy.cfg
   step 'replacing pg4'
   in_project 2
@@ -133,6 +169,8 @@ change_members() {
 
 check_cluster() {
   start_cluster
+  switch_over
+  crash_pgbouncers
   start_barman
   expect_no_alert
   fail_over

@@ -7,12 +7,8 @@ next_address=11
 readonly name_server=10.0.0.2
 readonly docker_capabilities=-all,+chown,+dac_override,+fowner,+fsetid,+kill,+setgid,+setuid,+setpcap,+net_bind_service,+sys_chroot
 
-# build_image SCRIPT ARCHIVE
-build_image() {
+load_images() {
   local path='"Env": ["PATH=/usr/lib/postgresql/17/bin:/usr/sbin:/usr/bin", "LANG=C.UTF-8"]'
-  run buildah rm --all
-  run "$1" --engine buildah --base localhost/postgres --tag localhost/matriarch "$2" -- --pull-never
-  run buildah rmi --prune
   image_root[matriarch]=$(buildah mount "$(buildah from --pull-never localhost/matriarch)")
   buildah inspect --type image localhost/matriarch | jq .Docker.config >"$work/matriarch.image"
   jq -n "{$path}" >"$work/tools.image"
@@ -178,6 +174,7 @@ docker() {
       ;;
     'compose up --detach --wait '*) create "$5" && await is_healthy "$5" ;;
     'compose exec -T '*) inside "${@:4}" ;;
+    'compose exec '*) inside "${@:3}" ;;
     'compose restart '*) signal "$3" TERM && remove "$3" && create "$3" "${address[$3]}" ;;
     'compose rm --stop --force '*) stop "$5" ;;
     "volume rm ${PWD##*/}_"*) rm -r "${work:?}/volumes/${3#*_}" ;;

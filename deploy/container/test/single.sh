@@ -73,6 +73,7 @@ check_supervision() {
   local postmaster
   postmaster=$(postmaster_of solo)
   expect 'PostgreSQL has inherited no password' not grep -a PASSWORD "/proc/$postmaster/environ"
+  expect 'without a pgbouncer.ini, no PgBouncer runs' not processes solo -x pgbouncer
   expect 'no process runs as root' not processes solo -u 0
   expect 'the agent uses the AOT cache' grep -q '\.aot$' "/proc/$(agent_of solo)/maps"
   expect 'the container is healthy' is_healthy solo
@@ -111,6 +112,8 @@ check_own_host() {
   await is_healthy node1
   expect 'the agent has the capabilities for its priority' grep -E 'CapAmb:\s0*804000' "/proc/$(agent_of node1)/status"
   expect 'PostgreSQL has none' grep -E 'CapEff:\s0*$' "/proc/$(postmaster_of node1)/status"
+  await is node1 pgbouncer
+  expect 'PgBouncer has none' grep -E 'CapEff:\s0*$' "/proc/$(processes node1 -x pgbouncer)/status"
   expect 'doctor finds no error' inside node1 matriarch doctor
   stop node1
 }

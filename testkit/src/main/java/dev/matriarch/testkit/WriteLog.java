@@ -29,8 +29,9 @@ public final class WriteLog {
   private final List<AcknowledgedRow> rows = new ArrayList<>();
   private final Map<Long, Long> ends = new ConcurrentHashMap<>();
 
-  private WriteLog(String table, Consumer<SQLException> onFailure, Map<Integer, String> nodeOfPort) {
- this.nodeOfPort = nodeOfPort;
+  private WriteLog(
+      String table, Consumer<SQLException> onFailure, Map<Integer, String> nodeOfPort) {
+    this.nodeOfPort = nodeOfPort;
     this.table = table;
     this.onFailure = onFailure;
   }
@@ -55,7 +56,11 @@ public final class WriteLog {
    *
    * @param nodeOfPort names the node that has written a row, by the port of its PostgreSQL
    */
-  public static WriteLog create(Target primary, String table, Consumer<SQLException> onFailure, Map<Integer, String> nodeOfPort) {
+  public static WriteLog create(
+      Target primary,
+      String table,
+      Consumer<SQLException> onFailure,
+      Map<Integer, String> nodeOfPort) {
     try (var link = primary.connect();
         var statement = link.connection().createStatement()) {
       statement.execute("DROP TABLE IF EXISTS " + table);
@@ -109,7 +114,7 @@ public final class WriteLog {
       var lsn = answer.getLong(1);
       var timeline = Integer.parseInt(answer.getString(2).substring(0, 8), 16);
       var server = nodeOfPort.getOrDefault(answer.getInt(3), node);
- add(new AcknowledgedRow(writer, server, session, id, timeline, lsn, begun, acknowledged));
+      add(new AcknowledgedRow(writer, server, session, id, timeline, lsn, begun, acknowledged));
     }
   }
 

@@ -62,7 +62,8 @@ public final class DemoCheckCommand implements Callable<Integer> {
       FailoverRound.awaitWhole(cluster, agents);
       FailoverRound.until(CATCH_UP, () -> "a connection to the primary", () -> accepts(primary));
       var lagMaxBytes = agents.setting("maximum_lag_on_failover").asLong(LAG_MAX_BYTES);
-      var log = WriteLog.create(primary, "demo_check", it -> note(it, errors), cluster.nodeOfPort());
+      var log =
+          WriteLog.create(primary, "demo_check", it -> note(it, errors), cluster.nodeOfPort());
       try (var _ = RowWriter.inTurn(List.of(primary), WRITER, log)) {
         runRounds(out, () -> new FailoverRound(cluster, agents, log));
       }

@@ -79,7 +79,8 @@ record DemoCluster(
             .toList();
     var route =
         switch (required(values, "route", file)) {
-          case "pooled" -> new Route.Pooled(port(values, "port.direct", file), port(values, "port.read", file));
+          case "pooled" ->
+              new Route.Pooled(port(values, "port.direct", file), port(values, "port.read", file));
           case "direct" -> new Route.Direct(port(values, "port.read", file));
           default -> new Route.HostList();
         };
@@ -101,7 +102,8 @@ record DemoCluster(
   }
 
   Target target(DemoNode node) {
-    var url = "jdbc:postgresql://127.0.0.1:%d/postgres?socketTimeout=10".formatted(node.postgresPort());
+    var url =
+        "jdbc:postgresql://127.0.0.1:%d/postgres?socketTimeout=10".formatted(node.postgresPort());
     return () -> connect(node.name(), url);
   }
 

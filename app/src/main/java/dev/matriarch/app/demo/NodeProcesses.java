@@ -16,9 +16,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The processes of one node and of no other: the agent, the guardian, the postmaster, PgBouncer and everything
- * below them. Found by the pid files and by the folder of the node in command lines, because the
- * postmaster and the guardian may outlive the agent that started them.
+ * The processes of one node and of no other: the agent, the guardian, the postmaster, PgBouncer and
+ * everything below them. Found by the pid files and by the folder of the node in command lines,
+ * because the postmaster and the guardian may outlive the agent that started them.
  */
 final class NodeProcesses {
   private static final Pattern PROGRAMS =

@@ -119,6 +119,10 @@ final class ClusterOptions {
     isCopy = asCopy;
   }
 
+  void usePgBouncer() {
+    withPgBouncer = true;
+  }
+
   EtcdOptions etcd() {
     return etcd;
   }

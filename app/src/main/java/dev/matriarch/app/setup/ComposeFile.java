@@ -12,10 +12,19 @@ record ComposeFile(String scope, String image) {
   static final String NAME = "compose.yaml";
   static final String SCRIPTS = "initdb.d";
   static final String HAPROXY = "haproxy";
+
+  /** Where a container has its member's folder. */
+  static final String FOLDER = "/etc/matriarch";
+
   private static final int REST_PORT = 8008;
 
-  /** All members and HAProxy, on a network of their own. */
-  String forOneHost(List<Member> members) {
+  /**
+   * All members and HAProxy, on a network of their own.
+   *
+   * @param clients the name of the {@link ClientFolder}. Its files are replaced by renaming, which
+   *     a mount of the file itself would miss
+   */
+  String forOneHost(List<Member> members, String clients, boolean withPgBouncer) {
     var services = new StringBuilder();
     for (var member : members) {
       services.append(serviceOnOneHost(member, REST_PORT + members.indexOf(member)));
@@ -25,11 +34,17 @@ record ComposeFile(String scope, String image) {
         %s:
           image: haproxy:3.0
           restart: unless-stopped
-          ports: ["127.0.0.1:5000:5000", "127.0.0.1:5001:5001"]
+          ports:
+        %s    - "127.0.0.1:5000:5000"   # the primary
+            - "127.0.0.1:5003:5003"   # the standbys, or else the primary
+            - "127.0.0.1:5001:5001"   # only the standbys
           volumes:
-            - ./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro,z
+            - ./%s:/usr/local/etc/haproxy:ro,z
         """
-            .formatted(HAPROXY));
+            .formatted(
+                HAPROXY,
+                withPgBouncer ? "    - \"127.0.0.1:5002:5002\"   # the members' PgBouncers\n" : "",
+                clients));
     return file(services.toString(), members);
   }
 
@@ -87,10 +102,10 @@ record ComposeFile(String scope, String image) {
       %s
       volumes:
         - %1$s-data:%s
-        - %s:/etc/matriarch:ro,z
+        - %s:%s:ro,z
         - ./%s:/docker-entrypoint-initdb.d:ro,z
     """
-        .formatted(member.name(), network, ImageDefaults.VOLUME, folder, SCRIPTS);
+        .formatted(member.name(), network, ImageDefaults.VOLUME, folder, FOLDER, SCRIPTS);
   }
 
   private String file(String services, List<Member> members) {

@@ -9,12 +9,13 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 
 /** Turns the directory of {@code init} into a Compose project, or into one for each host. */
-record ComposeProject(ComposeFile file, List<Member> members) {
+record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBouncer) {
   /** The options of {@code init} for containers. */
   static final class Options {
     @Option(
@@ -30,6 +31,13 @@ record ComposeProject(ComposeFile file, List<Member> members) {
         description = "The image for --compose (default: matriarch:VERSION).")
     private Optional<String> image = Optional.empty();
 
+    @Option(
+        names = "--no-pgbouncer",
+        description =
+            "With --compose: run no PgBouncer in the containers. Clients then get errors in a"
+                + " switchover.")
+    private boolean withoutPgBouncer;
+
     /**
      * Empty without {@code --compose}.
      *
@@ -38,13 +46,17 @@ record ComposeProject(ComposeFile file, List<Member> members) {
     Optional<ComposeProject> project(String scope, List<Member> members, ParseResult given) {
       if (!isWanted) {
         refuseIf(image.isPresent(), "--image requires --compose.");
+        refuseIf(withoutPgBouncer, "--no-pgbouncer requires --compose.");
         return Optional.empty();
       }
       var name = image.orElse("matriarch:" + Version.current().replace('~', '-'));
       refuseIf(
           !name.matches("\\w[\\w./:@-]*"),
           "--image: \"%s\" is not an image name. Use the form NAME:TAG.".formatted(name));
-      var project = new ComposeProject(new ComposeFile(scope, name), members);
+      refuseIf(
+          withoutPgBouncer && given.hasMatchedOption("--pgbouncer"),
+          "--pgbouncer and --no-pgbouncer cannot be used together.");
+      var project = new ComposeProject(new ComposeFile(scope, name), members, !withoutPgBouncer);
       for (var option : given.matchedOptions()) {
         refuseIf(
             !SUPPORTED.contains(option.longestName()),
@@ -58,7 +70,16 @@ record ComposeProject(ComposeFile file, List<Member> members) {
   }
 
   private static final List<String> SUPPORTED =
-      List.of("--compose", "--image", "--dir", "--witness", "--clients", "--tls", "--secure");
+      List.of(
+          "--compose",
+          "--image",
+          "--dir",
+          "--witness",
+          "--clients",
+          "--tls",
+          "--secure",
+          "--pgbouncer",
+          "--no-pgbouncer");
 
   ComposeProject {
     refuseIf(
@@ -90,33 +111,52 @@ record ComposeProject(ComposeFile file, List<Member> members) {
   }
 
   /** Adapts the directory, which was just created, and returns the next steps for the user. */
-  String write(ClusterDirectory target) {
+  String write(ClusterDirectory target, ClusterOptions options) {
     try {
       for (var member : members) {
         var folder = target.folder(member);
-        var configuration = folder.file(MemberFolder.CONFIGURATION);
-        new PrivateFiles()
-            .put(configuration, inContainer(PrivateFiles.read(configuration), member))
-            .write();
+        edit(folder.file(MemberFolder.CONFIGURATION), it -> inContainer(it, member));
+        if (withPgBouncer && !member.isWitness()) {
+          edit(folder.file(NewPgBouncer.CONFIGURATION), ComposeProject::pgBouncerInContainer);
+        }
         folder.shareWithContainer();
         if (!isOnOneHost()) {
           writeProject(folder.path(), file.forHostOf(member));
         }
       }
       if (isOnOneHost()) {
-        writeProject(target.path(), file.forOneHost(members));
-        moveHaproxy(target);
+        writeProject(target.path(), file.forOneHost(members, clientsName(target), withPgBouncer));
+        shareHaproxy(target);
       }
     } catch (IOException e) {
       throw new CliFailure(
           "could not write the files (%s). Remove %s, and try again.".formatted(e, target.path()));
     }
-    return (isOnOneHost() ? stepsOnOneHost(target) : stepsOnHosts(target))
+    return (isOnOneHost() ? stepsOnOneHost(target, options) : stepsOnHosts(target, options))
         + """
         The REST login is in each matriarch.yml. Keep %s private, and back it up:
         it is required to add members and to renew certificates, which expire in %d days.
         """
             .formatted(target.caKey(), Openssl.MEMBER_DAYS);
+  }
+
+  private static void edit(Path file, UnaryOperator<String> change) {
+    new PrivateFiles().put(file, change.apply(PrivateFiles.read(file))).write();
+  }
+
+  /** It logs to the container's output. A pid file would outlive a restart of the container. */
+  private static String pgBouncerInContainer(String configuration) {
+    return configuration
+        .replaceFirst("(?m)^logfile .*\n", "")
+        .replaceFirst(
+            "(?m)^pidfile .*\n",
+            """
+            ; A container that is created again can have another address.
+            dns_max_ttl = 1
+            dns_nxdomain_ttl = 1
+            """)
+        .replace("/etc/pgbouncer/", ComposeFile.FOLDER + "/")
+        .replace("/var/lib/matriarch/", ImageDefaults.AGENT_DIR + "/");
   }
 
   private static String inContainer(String configuration, Member member) {
@@ -138,15 +178,18 @@ record ComposeProject(ComposeFile file, List<Member> members) {
     setMode(Files.createDirectory(directory.resolve(ComposeFile.SCRIPTS)), "rwxr-xr-x");
   }
 
-  /** One file serves all members. It has no secret, and HAProxy's own user reads it. */
-  private void moveHaproxy(ClusterDirectory target) throws IOException {
-    var name = "haproxy.cfg";
-    var text = PrivateFiles.read(target.folder(members.getFirst()).file(name));
-    setMode(
-        Files.writeString(target.path().resolve(name), HaproxyConfiguration.followingDns(text)),
-        "rw-r--r--");
+  private static String clientsName(ClusterDirectory target) {
+    return String.valueOf(target.clients().path().getFileName());
+  }
+
+  /** One file serves all members. Scripts for 0.5.0 write to the link. */
+  private void shareHaproxy(ClusterDirectory target) throws IOException {
+    edit(target.clients().haproxy(), HaproxyConfiguration::followingDns);
+    Files.createSymbolicLink(
+        target.path().resolve(ClientFolder.HAPROXY),
+        Path.of(clientsName(target), ClientFolder.HAPROXY));
     for (var member : members) {
-      Files.delete(target.folder(member).file(name));
+      Files.delete(target.folder(member).file(ClientFolder.HAPROXY));
     }
   }
 
@@ -154,7 +197,7 @@ record ComposeProject(ComposeFile file, List<Member> members) {
     Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
   }
 
-  private String stepsOnOneHost(ClusterDirectory target) {
+  private String stepsOnOneHost(ClusterDirectory target, ClusterOptions options) {
     return """
     Wrote %s, with a compose.yaml for all members. One host is only for evaluation; for
     production, specify an address for each member.
@@ -164,28 +207,44 @@ record ComposeProject(ComposeFile file, List<Member> members) {
          cd %s
          docker compose up --detach --wait
          docker compose exec %s matriarch list
-    3. Connect to the primary (the replicas are on port 5001):
+    3. Connect to the primary, and create a role for the application:
          PGPASSFILE=superuser.pgpass psql -h 127.0.0.1 -p 5000 -U postgres
+    4. Print the application's connection string; for a service of this project, add --host haproxy:
+         %s%s
 
-    The web UI is at http://127.0.0.1:8008/ui.
+    %sThe web UI is at http://127.0.0.1:8008/ui.
     """
-        .formatted(target.path(), InitCommand.word(target.path()), members.getFirst().name());
+        .formatted(
+            target.path(),
+            InitCommand.word(target.path()),
+            members.getFirst().name(),
+            dsnCommand(members.getFirst().name()),
+            options.isSecure()
+                ? " --sslrootcert \"$PWD/%s/%s\"".formatted(clientsName(target), MemberFolder.CA)
+                : "",
+            routes());
   }
 
-  private String stepsOnHosts(ClusterDirectory target) {
+  private String stepsOnHosts(ClusterDirectory target, ClusterOptions options) {
     return """
-    Wrote %s, with a folder and a compose.yaml for each member.
+    Wrote %s, with a folder and a compose.yaml for each member, and a folder for the clients.
 
-    1. Put any scripts that prepare the database into the initdb.d of every folder.
-    2. Copy each folder to its host with "scp -rp". The host needs the image %s.
+    1. Put any scripts that prepare the database into the initdb.d of every member's folder.
+    2. Copy each member's folder to its host with "scp -rp". The host needs the image %s.
     3. On each host, in the folder, which must stay there:
          docker compose up --detach
          docker compose exec MEMBER matriarch list
-    4. Connect:
+    4. Connect, and create a role for the application:
          PGPASSFILE=%s psql 'host=%s user=postgres target_session_attrs=read-write'
+    5. Install HAProxy on each application's host, which should not be a member, and set it up:
+         scp -p %s/* HAPROXY_HOST:/etc/haproxy/
+         ssh HAPROXY_HOST systemctl restart haproxy
+    6. On any member's host, print the application's connection string:
+         %s
 
-    The members must reach each other on the ports 5432, 7400 and 8008.
-    A folder's group can read its passwords. Each folder also has a haproxy.cfg.
+    %sThe members must reach each other on the ports 5432, 7400 and 8008.
+    HAProxy must reach them on the ports 5432%s and 8008.
+    %sA member folder's group can read its passwords.
     """
         .formatted(
             target.path(),
@@ -194,6 +253,25 @@ record ComposeProject(ComposeFile file, List<Member> members) {
             members.stream()
                 .filter(it -> !it.isWitness())
                 .map(Member::host)
-                .collect(Collectors.joining(",")));
+                .collect(Collectors.joining(",")),
+            InitCommand.word(target.clients().path()),
+            dsnCommand("MEMBER"),
+            routes(),
+            withPgBouncer ? ", 6432" : "",
+            withPgBouncer && !options.isSecure()
+                ? "PgBouncer accepts passwords from any address; restrict port 6432 with a"
+                      + " firewall.\n"
+                : "");
+  }
+
+  private String dsnCommand(String member) {
+    return "docker compose exec %s matriarch dsn --for libpq --route %s"
+        .formatted(member, withPgBouncer ? "pooled" : "direct");
+  }
+
+  private String routes() {
+    return withPgBouncer
+        ? "HAProxy has port 5002 for applications, 5000 for migrations, and 5003 for reads.\n"
+        : "HAProxy has port 5000 for the primary, and 5003 for reads.\n";
   }
 }

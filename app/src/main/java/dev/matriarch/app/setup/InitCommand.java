@@ -85,6 +85,7 @@ public final class InitCommand implements Callable<Integer> {
             : hosts;
     var members = Member.parseAll(written, witnesses);
     var project = compose.project(scope, members, spec.commandLine().getParseResult());
+    project.filter(ComposeProject::withPgBouncer).ifPresent(_ -> options.usePgBouncer());
     options.etcd().check(scope, members, options.isSecure());
     var origin =
         standby
@@ -104,7 +105,9 @@ public final class InitCommand implements Callable<Integer> {
       warn(SettingsWarnings.TWO_MEMBERS);
     }
     var steps =
-        project.isPresent() ? project.get().write(target) : nextSteps(target, cluster, members);
+        project.isPresent()
+            ? project.get().write(target, options)
+            : nextSteps(target, cluster, members);
     spec.commandLine().getOut().print(origin.summary() + steps);
     if (options.encryptsBackups()) {
       spec.commandLine()

@@ -108,7 +108,8 @@ public final class JoiningFolder {
   }
 
   /**
-   * Adds the member to the Compose project, if this member belongs to one.
+   * Adds the member to the Compose project, if this member belongs to one. It gets the same files
+   * for PgBouncer.
    *
    * @param owner the member with this configuration file
    * @return the next steps for the user
@@ -117,6 +118,12 @@ public final class JoiningFolder {
     var own = configuration.resolveSibling(ComposeFile.NAME);
     var shared = directory.path().resolve(ComposeFile.NAME);
     isForContainer = Files.exists(own) || Files.exists(shared);
+    for (var name : List.of(NewPgBouncer.CONFIGURATION, NewPgBouncer.USERS)) {
+      var original = configuration.resolveSibling(name);
+      if (isForContainer && !member.isWitness() && Files.exists(original)) {
+        files.put(folder.file(name), PrivateFiles.read(original));
+      }
+    }
     if (Files.exists(own)) {
       files.put(
           folder.file(ComposeFile.NAME),
@@ -135,7 +142,10 @@ public final class JoiningFolder {
   }
 
   private String addService(Path file) {
-    if (!ComposeProject.isService(member) || member.name().equals(ComposeFile.HAPROXY)) {
+    // HAProxy's service has mounted the clients' folder, which therefore cannot be renamed.
+    if (!ComposeProject.isService(member)
+        || member.name().equals(ComposeFile.HAPROXY)
+        || directory.clients().isInTheWayOf(folder)) {
       throw new CliFailure(
           "the members are services of %s. Specify a plain, unused name such as pg4; nothing was changed."
               .formatted(file));

@@ -32,14 +32,17 @@ class JoiningContainerTest {
   void onOneHostTheServiceIsAddedOnceAndEditsAreKept() throws IOException {
     var file = directory.resolve("compose.yaml");
     Files.writeString(
-        file, FILE.forOneHost(List.of(member("pg1"))).replace("\n", "\r\n") + "# edited");
+        file,
+        FILE.forOneHost(List.of(member("pg1")), "client", true).replace("\n", "\r\n") + "# edited");
 
     join("pg2");
     join("pg2");
 
     assertThat(file).content().containsOnlyOnce("\"pg2\":").endsWith("# edited");
     assertThat(new Yaml().<Object>load(Files.readString(file)))
-        .isEqualTo(new Yaml().load(FILE.forOneHost(List.of(member("pg1"), member("pg2")))));
+        .isEqualTo(
+            new Yaml()
+                .load(FILE.forOneHost(List.of(member("pg1"), member("pg2")), "client", true)));
     assertThat(Files.getAttribute(directory.resolve("pg2/matriarch.yml"), "unix:mode"))
         .isEqualTo(0100640);
     assertThatThrownBy(() -> join("pg3=192.0.2.3")).hasMessageContaining("plain, unused name");
@@ -47,6 +50,34 @@ class JoiningContainerTest {
     Files.writeString(file, "services: {}");
     assertThat(join("pg3")).contains("Define the service pg3");
     assertThat(file).hasContent("services: {}");
+  }
+
+  @Test
+  void aNewMemberRunsPgBouncerOnlyIfThisMemberDoes() {
+    new PrivateFiles()
+        .put(directory.resolve("pg1/compose.yaml"), FILE.forHostOf(member("pg1")))
+        .write();
+    join("pg2=192.0.2.2");
+    assertThat(directory.resolve("pg2/pgbouncer.ini")).doesNotExist();
+
+    new PrivateFiles()
+        .put(directory.resolve("pg1/pgbouncer.ini"), "; edited")
+        .put(directory.resolve("pg1/userlist.txt"), "; users")
+        .write();
+    join("pg3=192.0.2.3");
+    assertThat(directory.resolve("pg3/pgbouncer.ini")).hasContent("; edited");
+    assertThat(directory.resolve("pg3/userlist.txt")).hasContent("; users");
+  }
+
+  @Test
+  void theFolderThatHaproxyHasMountedIsNotTakenByAMember() {
+    new PrivateFiles()
+        .put(directory.resolve("compose.yaml"), "")
+        .put(directory.resolve("client/haproxy.cfg"), "")
+        .write();
+
+    assertThatThrownBy(() -> join("client")).hasMessageContaining("plain, unused name");
+    assertThat(directory.resolve("client/haproxy.cfg")).exists();
   }
 
   @Test

@@ -423,6 +423,32 @@ class SetupCommandsTest {
   }
 
   @Test
+  void aComposeProjectHasThePooledRouteUnlessItIsDeclined() throws IOException {
+    assertThat(succeeds("init --compose --secure main --dir ./c pg1 client --witness w"))
+        .contains("dsn --for libpq --route pooled --sslrootcert \"$PWD/client.d/ca.crt\"");
+    assertThat(text("c/compose.yaml"))
+        .contains("127.0.0.1:5002:5002", "./client.d:/usr/local/etc/haproxy:");
+    assertThat(
+            Files.isSameFile(
+                folder.resolve("c/haproxy.cfg"), folder.resolve("c/client.d/haproxy.cfg")))
+        .isTrue();
+    assertThat(text("c/haproxy.cfg")).contains("server pg1 pg1:6432");
+    assertThat(text("c/pg1/pgbouncer.ini"))
+        .contains(
+            "%include /var/lib/postgresql/agent/pgbouncer.ini", "client_tls_sslmode = require")
+        .doesNotContain("/etc/pgbouncer", "/var/lib/matriarch", "logfile", "pidfile");
+    assertThat(mode(Path.of("c/pg1/pgbouncer.ini"))).isEqualTo("rw-r-----");
+    assertThat(folder.resolve("c/w/pgbouncer.ini")).doesNotExist();
+
+    assertThat(succeeds("init --compose --no-pgbouncer main --dir ./d pg1 pg2 pg3"))
+        .contains("--route direct\n");
+    assertThat(text("d/compose.yaml")).contains("127.0.0.1:5003:5003").doesNotContain("5002");
+    assertThat(dynamic(written("pg1")).routing().poolerSockets()).hasSize(1);
+    assertThat(text("d/pg1/matriarch.yml")).doesNotContain("6432");
+    assertThat(folder.resolve("d/pg1/pgbouncer.ini")).doesNotExist();
+  }
+
+  @Test
   void eachHostGetsAComposeFileOfItsOwn() {
     succeeds("init --compose --secure main --dir ./c 192.0.2.1 192.0.2.2 db3.example.com");
 
@@ -438,7 +464,9 @@ class SetupCommandsTest {
     var init = "init main --dir ./c pg1 pg2 pg3 ";
     changesNothing(init + "--image x", "requires --compose");
     changesNothing(init + "--compose --image ${X}\"", "not an image name");
-    changesNothing(init + "--compose --pgbouncer", "--pgbouncer cannot be used");
+    changesNothing(init + "--compose --virtual-ip 192.0.2.9", "--virtual-ip cannot be used");
+    changesNothing(init + "--no-pgbouncer", "requires --compose");
+    changesNothing(init + "--compose --pgbouncer --no-pgbouncer", "cannot be used together");
     changesNothing(init + "--compose --clients 10.0.0.0/8", "no effect on one host");
     changesNothing(init + "192.0.2.1 --compose", "mix service names and hosts");
     changesNothing(init + "haproxy --compose", "Choose another member name");

@@ -64,7 +64,7 @@
   ansible.builtin.systemd:
     name: haproxy
     enabled: true
-    state: "{{ 'reloaded' if matriarch_routes is changed else 'started' }}"
+    state: "{{ 'reloaded' if matriarch_routes.changed else 'started' }}"
 
 - name: Show the connection string for the applications
   ansible.builtin.debug:

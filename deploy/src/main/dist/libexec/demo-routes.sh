@@ -16,7 +16,7 @@ await_that() {
 # Sets route to pooled, or to what the installed programs allow: direct (HAProxy alone) or list (the driver finds the primary).
 choose_route() {
   route=pooled
-  if ! command -v haproxy >/dev/null; then
+  if ! haproxy -v &>/dev/null; then
     [[ -z $pgbouncer ]] || die 'haproxy is not installed' 2
     say 'warning: HAProxy is not installed. Clients use a list of the members instead, and get errors in a switchover.'
     route=list
@@ -68,7 +68,8 @@ start_haproxy() {
 
 # Each of HAProxy's ports becomes one of the demo, and a port for clients also keeps its usual number if that is free. Sets port_of.
 write_haproxy() {
-  local node usual key next addresses edits=()
+  # Only Debian's and Red Hat's packages create the user haproxy.
+  local node usual key next addresses edits=(-e '/^ *\(user\|group\) haproxy$/d')
   local -A name_of=([5000]=primary [5001]=replicas [5002]=pgbouncer [5003]=read [7000]=stats)
   local -A first_of=([5000]=54320 [5001]=54321 [5002]=54323 [5003]=54324 [7000]=54322)
   declare -gA port_of=()

@@ -3,7 +3,6 @@ package dev.matriarch.multijvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.multijvm.cluster.Distribution;
-import dev.matriarch.postgres.TestPlace;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -12,8 +11,6 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,21 +19,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("clients")
 class DemoTest {
   @TempDir private Path scratch = Path.of("");
-  private Path directory = Path.of("");
-
-  @BeforeEach
-  void create() throws IOException {
-    directory = TestPlace.directory("demo");
-  }
-
-  @AfterEach
-  void delete() throws IOException {
-    TestPlace.delete(directory);
-  }
+  @TempDir private Path directory = Path.of("");
 
   @Test
   void theDemoUsesPgBouncerAndContinuesWithoutItOnAnotherPort() throws Exception {
-    assertThat(check()).contains("lost: 0", "switching over", "failed: 0").doesNotContain("warning");
+    assertThat(check())
+        .contains("lost: 0", "switching over", "failed: 0")
+        .doesNotContain("warning");
     assertThat(properties()).containsPattern("dsn.libpq=host=127.0.0.1 port=(5002|543\\d\\d)\n");
 
     replace("pgbouncer", "echo PgBouncer 1.16.1");

@@ -2,6 +2,7 @@ package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.container.ImageDefaults;
 import dev.matriarch.app.setup.HaproxyConfiguration.Server;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.config.yaml.Section;
@@ -9,6 +10,7 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +59,17 @@ public record ClientUpdate(
     } catch (CliFailure e) {
       err.println("warning: %s is outdated: %s".formatted(clients.haproxy(), e.getMessage()));
     }
+    if (isComposeProject()) {
+      out.println(
+          copy.isPresent()
+              ? "Updated %s. Reload HAProxy, which ends no session:".formatted(clients.haproxy())
+              : """
+              When all members are running, update HAProxy. The reload ends no session:
+                docker compose exec -T MEMBER matriarch print-config haproxy >haproxy.cfg\
+              """);
+      out.println("  docker compose exec haproxy sh -c 'kill -USR2 1'");
+      return;
+    }
     out.println(
         copy.orElse(
             """
@@ -67,6 +80,17 @@ public record ClientUpdate(
     out.println(
         "Also update monitoring and any host lists: see `matriarch print-config prometheus` and"
             + " `matriarch dsn`.");
+  }
+
+  /**
+   * Whether HAProxy is a service beside the members. "docker compose exec" has not mounted the
+   * directory.
+   */
+  private boolean isComposeProject() {
+    return Files.exists(directory.resolve(ComposeFile.NAME))
+        || (Files.exists(Path.of(ImageDefaults.BOOTSTRAP_COMMAND))
+            && members.entrySet().stream()
+                .allMatch(it -> it.getKey().equals(it.getValue().host())));
   }
 
   private String rewrite(Path file) {

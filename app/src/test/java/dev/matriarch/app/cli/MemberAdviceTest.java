@@ -175,6 +175,20 @@ final class MemberAdviceTest {
   }
 
   @Test
+  void aComposeProjectReloadsItsOwnHaproxy() throws IOException {
+    var reload = "docker compose exec haproxy sh -c 'kill -USR2 1'";
+    Files.writeString(folder.resolve("main/compose.yaml"), "");
+
+    assertThat(member("remove node3", "", 1, 2).out())
+        .contains("Updated " + file(), reload)
+        .doesNotContain("scp");
+
+    Files.move(folder.resolve("main/client"), folder.resolve("elsewhere"));
+    assertThat(member("remove node3", "", 1, 2).out())
+        .contains("print-config haproxy >haproxy.cfg\n", reload);
+  }
+
+  @Test
   void aWrongDirectoryIsLeftAlone() throws IOException {
     init("other");
 

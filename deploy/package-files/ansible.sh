@@ -89,9 +89,12 @@ ansible_install() {
 }
 
 # logs_in ROLE HOST PORT
-logs_in() { on "$client_host" env PGPASSWORD="$password" "$pg_bin/psql" -Xqc '' "user=$1 host=$2 port=$3 dbname=postgres connect_timeout=30" 2>>"$logs/client.log"; }
+logs_in() {
+  local -A password_of=([postgres]=$password [app]=$app_password)
+  on "$client_host" env PGPASSWORD="${password_of[$1]}" "$pg_bin/psql" -Xqc '' "user=$1 host=$2 port=$3 dbname=postgres connect_timeout=30" 2>>"$logs/client.log"
+}
 
-create_application() { await 60 sql "CREATE USER app PASSWORD '$password'; GRANT CREATE ON SCHEMA public TO app"; }
+create_application() { await 60 sql "CREATE USER app PASSWORD '$app_password'; GRANT CREATE ON SCHEMA public TO app"; }
 
 ansible_upgrade() {
   step 'running the role again'
@@ -132,7 +135,7 @@ use_shown_string() {
   string=$(grep -m 1 -o 'host=127[^"]*' "$controller/output") || die 'the role has shown no connection string'
   expect 'the string has the pooled port, and verifies the server' grep 'port=5002 .*sslmode=verify-' <<<"$string"
   create_application
-  echo "$string" >"$work/connection"
+  echo "$string password=$app_password" >"$work/connection"
 }
 
 keep_other_haproxy() {

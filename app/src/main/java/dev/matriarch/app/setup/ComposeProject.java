@@ -260,7 +260,7 @@ record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBoun
             withPgBouncer ? ", 6432" : "",
             withPgBouncer && !options.isSecure()
                 ? "PgBouncer accepts passwords from any address; restrict port 6432 with a"
-                      + " firewall.\n"
+                    + " firewall.\n"
                 : "");
   }
 

@@ -135,7 +135,7 @@ use_shown_string() {
   string=$(grep -m 1 -o 'host=127[^"]*' "$controller/output") || die 'the role has shown no connection string'
   expect 'the string has the pooled port, and verifies the server' grep 'port=5002 .*sslmode=verify-' <<<"$string"
   create_application
-  echo "$string password=$app_password" >"$work/connection"
+  echo "$string" >"$work/connection"
 }
 
 keep_other_haproxy() {

@@ -49,6 +49,22 @@ final class PrintConfigTest {
   }
 
   @Test
+  void haproxyGetsThePooledPortOnlyForAClusterWithPgBouncer() throws Exception {
+    var sockets = "{\"pgbouncer\": {\"socket\": [\"/a/.s.PGSQL.6500\", \"/b/.s.PGSQL.6500\"]}}";
+    var configured = run(Map.of("/cluster", CLUSTER, "/config", sockets), "haproxy");
+    assertThat(configured.out()).contains("bind *:5002", "server db1 127.0.0.1:6500 tcp-ut");
+    assertThat(configured.err()).isEmpty();
+
+    var reported = run(CLUSTER.replace("5433,", "5433, \"pgbouncer\": [\"open\"],"), "haproxy");
+    assertThat(reported.out()).contains("server db1 127.0.0.1:6432 tcp-ut");
+    assertThat(reported.err()).contains("add --pgbouncer PORT");
+
+    var without = run(CLUSTER, "haproxy").out();
+    assertThat(without).contains("bind *:5003").doesNotContain("5002");
+    accepts("/usr/sbin/haproxy -c -f", without);
+  }
+
+  @Test
   void prometheusGetsWitnessesToo() throws Exception {
     var text = run(CLUSTER, "prometheus").out();
 
@@ -74,7 +90,11 @@ final class PrintConfigTest {
   }
 
   private static Invoked run(String cluster, String arguments) throws IOException {
-    try (var agent = RecordedAgent.start(Map.of("/cluster", cluster))) {
+    return run(Map.of("/cluster", cluster), arguments);
+  }
+
+  private static Invoked run(Map<String, String> answers, String arguments) throws IOException {
+    try (var agent = RecordedAgent.start(answers)) {
       return Invoked.run(
           "print-config --url %s %s".formatted(agent.url(), arguments).split(" ", -1));
     }

@@ -44,7 +44,7 @@ public record StatementIsolation(SortedMap<String, String> required) {
   }
 
   /** {@code byDefault} is empty if this version cannot track statements, and rejects the key. */
-  private static StatementIsolation of(
+  static StatementIsolation of(
       Optional<String> byDefault, OperatorFile own, Collection<String> databaseOptions) {
     if (byDefault.isPresent() && !own.get(TRACKED).equals("0")) {
       var needsKey = own.get(TRACKED).isEmpty() && byDefault.get().equals("0");

@@ -6,13 +6,17 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Another address of a server, which can fall silent as a host without power does. */
 final class HostLink implements AutoCloseable {
   private final Endpoint server;
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+  private final AtomicInteger accepted = new AtomicInteger();
+  private volatile CompletableFuture<Boolean> logins = CompletableFuture.completedFuture(true);
   private volatile boolean isSilent;
 
   HostLink(Endpoint server) throws IOException {
@@ -28,11 +32,26 @@ final class HostLink implements AutoCloseable {
     isSilent = true;
   }
 
+  /** New connections wait until {@link #admitLogins}. */
+  void holdLogins() {
+    logins = new CompletableFuture<>();
+  }
+
+  void admitLogins() {
+    logins.complete(true);
+  }
+
+  int connections() {
+    return accepted.get();
+  }
+
   private void accept() {
     try {
       while (true) {
         var near = listener.accept();
         sockets.add(near);
+        accepted.incrementAndGet();
+        logins.join();
         var far = new Socket(server.host(), server.port());
         sockets.add(far);
         Thread.startVirtualThread(() -> pass(near, far));
@@ -63,6 +82,7 @@ final class HostLink implements AutoCloseable {
   @Override
   public void close() throws IOException {
     listener.close();
+    admitLogins();
     for (var socket : sockets) {
       socket.close();
     }

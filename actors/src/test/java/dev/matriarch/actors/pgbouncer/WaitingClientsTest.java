@@ -22,6 +22,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -102,7 +103,7 @@ class WaitingClientsTest {
             "the resets have ended",
             () -> console.run("SHOW SERVERS", it -> "tested".equals(it.get("state"))).isEmpty());
         link.fallSilent();
-        var query = inBackground(() -> Sql.value(busy, "SELECT 1"));
+        var query = beginQuery(busy);
         var lookup = beginRequest(server);
         awaitPool(console, "look'up", "sv_active");
         var queued = beginRequest(server);
@@ -139,6 +140,55 @@ class WaitingClientsTest {
           () -> inBackground(() -> connect(server, "sh\"po").isValid(0)).get().equals("ok"));
       assertThat(other.isValid(0)).isTrue();
     }
+  }
+
+  /** After an interrupted login, PgBouncer rejects new queries until another one has succeeded. */
+  @ParameterizedTest
+  @MethodSource(VERSIONS)
+  void aPauseAwaitsALoginToTheServerAndLetsNoOtherBegin(String version) throws Exception {
+    try (var server = start(version);
+        var link = new HostLink(server.host.endpoint());
+        var console = server.console()) {
+      server.routeTo(link.address());
+      try (var busy = connect(server, "postgres");
+          var first = connect(server, "postgres");
+          var second = connect(server, "postgres")) {
+        synchronized (server) {
+          var deadline = HostClock.now().plus(PoolerRules.PAUSE_MAX);
+          assertDone(server, new PoolerAction.Prepare(1, deadline));
+          // The pool is left with one connection, which is in use.
+          Sql.execute(busy, "BEGIN");
+          server.host.execute(
+              "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app' AND"
+                  + " state = 'idle'");
+          TestHost.eventually(
+              "one connection is left",
+              () -> console.run("SHOW SERVERS", it -> "app".equals(it.get("user"))).size() == 1);
+          var before = link.connections();
+          link.holdLogins();
+          var queries = Stream.of(first, second).map(WaitingClientsTest::beginQuery).toList();
+          awaitPool(console, "app", "sv_login");
+
+          assertThat(server.perform(new PoolerAction.Pause()))
+              .isEqualTo(new PoolerResult.Pending());
+          assertThat(console.run("SHOW SERVERS", it -> "new".equals(it.get("state")))).hasSize(1);
+          link.admitLogins();
+          for (var query : queries) {
+            assertThat(query.get()).isEqualTo("ok");
+          }
+          assertThat(link.connections()).isEqualTo(before + 1);
+
+          Sql.execute(busy, "COMMIT");
+          assertDone(server, new PoolerAction.Pause());
+          assertDone(server, new PoolerAction.Resume());
+          assertThat(beginQuery(first).get()).isEqualTo("ok");
+        }
+      }
+    }
+  }
+
+  private static Future<String> beginQuery(Connection session) {
+    return inBackground(() -> Sql.value(session, "SELECT 1"));
   }
 
   /** Each pause begins while the pools are still growing after the previous one. */

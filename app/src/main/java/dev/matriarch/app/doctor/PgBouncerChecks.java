@@ -207,8 +207,8 @@ record PgBouncerChecks(AgentSettings settings, DynamicSettings dynamic, List<Mem
               + ", which has published authentication bypasses, and cannot keep named prepared"
               + " statements",
           hint
-              + " Until then, turn those statements off in the driver, as the JDBC URL of"
-              + " `matriarch dsn --pgbouncer` does.");
+              + " Until then, turn those statements off in the driver, as the strings of"
+              + " `matriarch dsn` do.");
     }
     var patch = Integer.parseInt(found.group(3));
     if (release == 1025 && patch <= 2) {

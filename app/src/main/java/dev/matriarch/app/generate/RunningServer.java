@@ -60,7 +60,7 @@ public record RunningServer(
    */
   private static final String PARAMETERS =
       """
-      SELECT DISTINCT ON (name) name, value FROM (
+      SELECT DISTINCT ON (name) name, %s FROM (
         SELECT lower(name) AS name, 0 AS rank, CASE WHEN vartype = 'string' OR name ~ '^tcp_'
             THEN reset_val ELSE current_setting(name) END AS value
           FROM pg_settings
@@ -72,7 +72,8 @@ public record RunningServer(
             AND lower(name) NOT IN (SELECT lower(name) FROM pg_settings WHERE source = 'default'
                                       AND context <> 'postmaster')) found
       ORDER BY name, rank
-      """;
+      """
+          .formatted(ServerText.asHex("value"));
 
   private static final String INVALID_PASSWORD = "28P01";
   private static final String NO_CONNECTION = "08004";
@@ -121,7 +122,13 @@ public record RunningServer(
 
   public static RunningServer read(ServerQueries server, String user, Optional<String> password) {
     var parameters = new TreeMap<String, String>();
-    server.rows(PARAMETERS).forEach(it -> parameters.put(it.getFirst(), it.getLast()));
+    server
+        .rows(PARAMETERS)
+        .forEach(it ->
+            parameters.put(
+                it.getFirst(),
+                ServerText.require(
+                    ServerText.bytes(it.getLast()), "the value of " + it.getFirst())));
     parameters.keySet().removeAll(PLACES);
     var rules = new RuleFiles(server, server.major());
     return new RunningServer(
@@ -134,8 +141,8 @@ public record RunningServer(
         Path.of(server.setting("config_file")),
         Path.of(server.value("SELECT setting FROM pg_config() WHERE name = 'BINDIR'")),
         ManagedParameters.kept("", parameters, _ -> {}),
-        rules.lines("hba_file"),
-        rules.lines("ident_file"));
+        rules.hba(),
+        rules.ident());
   }
 
   private static Connection connect(Dsn dsn, String user, Optional<String> password)

@@ -231,6 +231,41 @@ final class AdoptedServerTest {
         .contains("all matriarch_pgbouncer_lookup,matriarch_pgbouncer_lookup_spare all reject");
   }
 
+  @Test
+  void aLineIsCarriedOverWithItsMeaningOrRefusedByName() {
+    var login = login("");
+    writeRules("host all anna,,bob, ,\"c\"\"d\",müller all ldap ldapserver=l ldapprefix=\"cn= #x");
+    var carried = AdoptableServer.of(login).running().hba();
+    assertThat(carried)
+        .endsWith(
+            "host all anna,bob,\"c\"\"d\",müller all ldap ldapserver=l ldapprefix=\"cn= #x\"");
+    var rules = "SELECT * FROM pg_hba_file_rules";
+    var original = login.rows(rules);
+    writeRules(carried.getLast());
+    assertThat(login.rows(rules)).isEqualTo(original);
+
+    shell("printf 'host all m\\374ller 10.1.0.0/16 reject' >>etc/15/main/pg_hba.conf");
+    assertThatThrownBy(this::adoption).hasMessageContainingAll("line 3 of", "not valid UTF-8");
+
+    writeRules("");
+    setPrefix("B\\374ro ");
+    assertThatThrownBy(this::adoption)
+        .hasMessageContainingAll("log_line_prefix", "not valid UTF-8");
+    setPrefix("B\\303\\274ro ");
+    assertThat(AdoptableServer.of(login).running().parameters())
+        .containsEntry("log_line_prefix", "Büro ");
+  }
+
+  private void setPrefix(String escaped) {
+    shell("printf \"log_line_prefix = '%s'\" >etc/15/main/conf.d/app.conf".formatted(escaped));
+    shell("pg_ctl stop -D data; pg_ctl start -D etc/15/main -l log");
+  }
+
+  private void writeRules(String last) {
+    PostgresShell.replace(
+        folder.resolve("etc/15/main/pg_hba.conf"), "local all all peer\n" + last + "\n");
+  }
+
   private ServerLogin login(String words) {
     return ServerLogin.of(
         Dsn.of("host=%s port=%d %s".formatted(folder, port, words), Map.of()), Optional.of(bin));

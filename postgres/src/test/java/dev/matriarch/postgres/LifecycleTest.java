@@ -320,7 +320,7 @@ class LifecycleTest {
 
     assertThat(RunningPostmaster.find(instance.dataDir)).isEmpty();
     assertThat(RunningPostmaster.in(instance.dataDir)).isEmpty();
-    Files.writeString(instance.dataDir.resolve("postmaster.pid"), "");
+    Files.writeString(instance.dataDir.resolve("postmaster.pid"), "no number");
     assertThat(RunningPostmaster.in(instance.dataDir).orElseThrow()).contains("Remove it");
   }
 

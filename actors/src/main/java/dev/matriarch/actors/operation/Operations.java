@@ -140,7 +140,8 @@ public final class Operations {
           () -> notingStandby(work.get());
       case Decision.CompareWal _ -> () -> fence.afterComparison(node, work.get());
       case Decision.Promote it -> () -> fence.promoting(node.dynamic(), it.from(), work);
-      case Decision.RecoverCrash _ -> () -> fence.recovering(node, work);
+      case Decision.RecoverCrash _ ->
+          () -> rebuild().recovering(() -> fence.recovering(node, work));
       default -> work;
     };
   }

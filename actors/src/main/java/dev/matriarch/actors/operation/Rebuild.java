@@ -23,6 +23,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.SourceRules;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.ServerLog;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.status.Rebuilding;
@@ -45,6 +46,29 @@ import org.slf4j.LoggerFactory;
  */
 public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
   private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
+
+  /** Runs a crash recovery, and tells a failure of the host from a failure of the data. */
+  OperationResult recovering(Supplier<OperationResult> recovery) {
+    var obstacle =
+        host.resources().tools().find() instanceof PostgresInstallation.Search.Missing(var reason)
+            ? Optional.of(reason)
+            : RunningPostmaster.beforeStart(host.dataDir());
+    if (obstacle.isPresent()) {
+      return notAttempted(obstacle.get());
+    }
+    var result = recovery.get();
+    return result.outcome() instanceof Outcome.Failed(var reason)
+            && ServerLog.showsHostObstacle(reason)
+        ? notAttempted(reason)
+        : result;
+  }
+
+  private static OperationResult notAttempted(String reason) {
+    return new OperationResult(
+        Operation.CRASH_RECOVERY,
+        new Outcome.Failed(reason),
+        new OperationResult.Learned.NotAttempted());
+  }
 
   Outcome recoverCrash() {
     return host.withTools(tools -> recovery(tools).run());
@@ -71,8 +95,12 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
     return switch (host.resources().tools().find()) {
       case PostgresInstallation.Search.Missing(var reason) -> new Rewind.Result.TryAgain(reason);
       case PostgresInstallation.Search.Found(var tools) -> {
+        var obstacle = RunningPostmaster.beforeStart(host.dataDir());
+        if (obstacle.isPresent()) {
+          yield new Rewind.Result.TryAgain(obstacle.get());
+        }
         if (endRecovery(tools, dynamic, watching) instanceof Outcome.Failed(var reason)) {
-          yield Thread.currentThread().isInterrupted()
+          yield Thread.currentThread().isInterrupted() || ServerLog.showsHostObstacle(reason)
               ? new Rewind.Result.TryAgain(reason)
               : new Rewind.Result.Cannot(reason);
         }

@@ -3,6 +3,7 @@ package dev.matriarch.postgres.conf;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.PgBinaries;
+import dev.matriarch.postgres.process.StaleLockFiles;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,17 +22,23 @@ public record RuntimeDirectories(PgBinaries binaries, OsUser user, PgConf conf) 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final int LAST_WITH_STATISTICS_FILES = 14;
 
-  /** Creates those that are missing, as PostgreSQL's user. */
+  /** Creates those that are missing, as PostgreSQL's user, and frees the sockets in the others. */
   public void create(Map<String, String> managed) {
     var sockets =
         setting("unix_socket_directories", managed)
             .flatMap(it -> Stream.of(it.split(",")))
-            .map(it -> it.strip().replaceAll("^\"|\"$", ""));
+            .map(it -> it.strip().replaceAll("^\"|\"$", ""))
+            .filter(it -> it.startsWith("/"))
+            .toList();
+    if (managed.containsKey("port")) {
+      sockets.forEach(
+          it -> StaleLockFiles.prepareSocket(Path.of(it, ".s.PGSQL." + managed.get("port"))));
+    }
     var statistics =
         binaries.version().major() <= LAST_WITH_STATISTICS_FILES
             ? setting("stats_temp_directory", managed)
             : Stream.<String>empty();
-    Stream.concat(sockets, statistics)
+    Stream.concat(sockets.stream(), statistics)
         .filter(it -> it.startsWith("/") && Files.notExists(Path.of(it)))
         .forEach(this::create);
   }

@@ -7,6 +7,7 @@ import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.postgres.process.PgStart;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
+import dev.matriarch.postgres.process.StaleLockFiles;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -71,7 +72,7 @@ public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Dura
             "-c",
             "synchronous_standby_names=",
             "template1");
-    return new PgCommand(user.switchTo(), argv, RunningPostmaster.ignoringStaleFile(dataDir));
+    return new PgCommand(user.switchTo(), argv, StaleLockFiles.prepareStart(dataDir));
   }
 
   private Outcome confirmed() {

@@ -14,6 +14,7 @@ import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.process.StaleLockFiles;
 import dev.matriarch.postgres.sql.Checkpoint;
 import dev.matriarch.postgres.wal.WalRepair;
 import dev.matriarch.protocol.model.Endpoint;
@@ -118,7 +119,7 @@ public record Rewind(
         return new Result.Broken(reason);
       }
       // pg_rewind starts a single-user server if crash recovery is needed.
-      var environment = RunningPostmaster.ignoringStaleFile(dataDir);
+      var environment = StaleLockFiles.prepareStart(dataDir);
       var command = new PgCommand(osUser, argv(source, passFile.path()), environment);
       var ended = watch.during(() -> command.run(SourceWatch.UNTIL_ENDED, watch));
       var judged = judge(ended, watch);

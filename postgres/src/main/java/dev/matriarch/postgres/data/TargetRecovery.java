@@ -8,7 +8,7 @@ import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.postgres.process.PgStart;
 import dev.matriarch.postgres.process.PgStop;
-import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.process.StaleLockFiles;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -90,7 +90,7 @@ public record TargetRecovery(
     ALONE.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
     var environment = new TreeMap<>(user.environment());
 
-    environment.putAll(RunningPostmaster.ignoringStaleFile(dataDir));
+    environment.putAll(StaleLockFiles.prepareStart(dataDir));
     return new PgCommand(user.switchTo(), argv, environment);
   }
 

@@ -2,7 +2,9 @@ package dev.matriarch.postgres.os;
 
 import dev.matriarch.protocol.postgres.Observation;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -157,6 +159,46 @@ public record ProcessId(int pid, long startTicks) {
     try {
       return Files.isSameFile(proc(pid, "cwd"), directory);
     } catch (IOException | SecurityException e) {
+      return false;
+    }
+  }
+
+  /** Whether it runs as the directory's owner, and the kernel hides its working directory. */
+  public boolean mayWorkUnseenIn(Path directory) {
+    try {
+      Files.readSymbolicLink(proc(pid, "cwd"));
+      return false;
+    } catch (AccessDeniedException _) {
+      return runsAsOwnerOf(directory);
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  private boolean runsAsOwnerOf(Path file) {
+    try {
+      var line = "\nUid:\t%s\t".formatted(Files.getAttribute(file, "unix:uid"));
+      return read("status").filter(it -> it.contains(line)).isPresent();
+    } catch (IOException _) {
+      return true;
+    }
+  }
+
+  /** Whether it has this file open; false if the kernel hides that. */
+  public boolean hasOpen(Path file) {
+    try (var descriptors = Files.list(proc(pid, "fd"))) {
+      var target = file.toRealPath();
+      return descriptors.anyMatch(it -> isLinkTo(it, target));
+    } catch (IOException | UncheckedIOException _) {
+      return false;
+    }
+  }
+
+  /** Does not follow the link, whose target may be on a disk that hangs. */
+  private static boolean isLinkTo(Path link, Path target) {
+    try {
+      return Files.readSymbolicLink(link).equals(target);
+    } catch (IOException _) {
       return false;
     }
   }

@@ -115,7 +115,7 @@ public record PgStart(
           // Backends that outlived a killed postmaster would keep the shared memory in use.
           ServerProcesses.killOrphans(home.dataDir());
           var variables = new HashMap<>(environment.get());
-          variables.putAll(RunningPostmaster.ignoringStaleFile(home.dataDir()));
+          variables.putAll(StaleLockFiles.prepareStart(home.dataDir()));
           return Guardian.start(new PostmasterLaunch(home, user, argv(), variables, deadline));
         });
   }

@@ -4,7 +4,6 @@ import dev.matriarch.postgres.file.PidFile;
 import dev.matriarch.postgres.os.ProcessId;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -78,9 +77,7 @@ public record RunningPostmaster(ProcessId process, PidFile file) {
   public static Optional<String> byLockFile(Path dataDir) {
     var lockFile = PidFile.read(dataDir);
     if (lockFile.isEmpty() && Files.exists(dataDir.resolve(PidFile.NAME))) {
-      return Optional.of(
-          "could not parse %s. Remove it if PostgreSQL is not running in that directory."
-              .formatted(dataDir.resolve(PidFile.NAME)));
+      return StaleLockFiles.doubt(dataDir);
     }
     return lockFile
         .flatMap(file -> ProcessId.of(file.pid()))
@@ -92,20 +89,7 @@ public record RunningPostmaster(ProcessId process, PidFile file) {
     return "PostgreSQL is running in %s as process %d".formatted(dataDir, process.pid());
   }
 
-  /**
-   * The environment that lets a server start although the PID in a stale lock file now belongs to
-   * another program. Removing the file would race with a starting server. {@code
-   * PG_GRANDPARENT_PID} makes PostgreSQL ignore that PID, and it still checks the shared memory.
-   */
-  public static Map<String, String> ignoringStaleFile(Path dataDir) {
-    return PidFile.read(dataDir)
-        .map(PidFile::pid)
-        .filter(pid -> ProcessId.of(pid).filter(process -> isServer(process, dataDir)).isEmpty())
-        .map(pid -> Map.of("PG_GRANDPARENT_PID", Integer.toString(pid)))
-        .orElse(Map.of());
-  }
-
-  private static boolean isServer(ProcessId process, Path dataDir) {
+  static boolean isServer(ProcessId process, Path dataDir) {
     return hasServerName(process.pid()) && process.worksIn(dataDir);
   }
 

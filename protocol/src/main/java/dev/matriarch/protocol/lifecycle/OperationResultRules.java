@@ -41,7 +41,7 @@ final class OperationResultRules {
     turn.walFence = turn.walFence.with(WalFence.Gate.PASSED);
     switch (result.outcome()) {
       case Outcome.Done _ -> done(turn, result.operation());
-      case Outcome.Failed(var reason) -> failed(turn, result.operation(), reason, postmasterRuns);
+      case Outcome.Failed(var reason) -> failed(turn, result, reason, postmasterRuns);
     }
     // Without a session, an outdated upstream setting cannot be seen, so it is written again.
     if (result.operation() == Operation.COMPARE_WAL
@@ -78,7 +78,8 @@ final class OperationResultRules {
   }
 
   private static void failed(
-      NodeTurn turn, Operation operation, String reason, boolean postmasterRuns) {
+      NodeTurn turn, OperationResult result, String reason, boolean postmasterRuns) {
+    var operation = result.operation();
     turn.failures = turn.failures.failed(operation, reason);
     turn.tasks = turn.tasks.failed(operation);
     if (operation == Operation.FOLLOW) {
@@ -103,8 +104,11 @@ final class OperationResultRules {
           default -> RETRY;
         };
     turn.retries = turn.retries.delay(operation, turn.after(wait));
-    // On a full disk a copy would do no better.
-    if (operation == Operation.CRASH_RECOVERY && !turn.stop.asked() && !turn.writes.isDiskFull()) {
+    // A copy would do no better on a full disk, or on a host that lets no server run.
+    if (operation == Operation.CRASH_RECOVERY
+        && !turn.stop.asked()
+        && !turn.writes.isDiskFull()
+        && !(result.learned() instanceof OperationResult.Learned.NotAttempted)) {
       recoveryFailed(turn);
     }
   }
@@ -137,7 +141,7 @@ final class OperationResultRules {
 
   private static void learn(NodeTurn turn, OperationResult.Learned learned) {
     switch (learned) {
-      case OperationResult.Learned.Nothing() -> {}
+      case OperationResult.Learned.Nothing _, OperationResult.Learned.NotAttempted _ -> {}
       case OperationResult.Learned.Repaired(var compared) -> {
         turn.walFence = turn.walFence.withUnknownUpstream();
         learn(turn, compared);

@@ -59,6 +59,10 @@ public final class ServerLog {
               + " a child|does not contain)|WAL ends before|replication checkpoint has wrong"
               + " magic|replication slot file .* has wrong magic");
 
+  private static final Pattern HOST_OBSTACLE =
+      Pattern.compile(
+          "lock file \"|pre-existing shared memory block|could not create any \\S+ sockets");
+
   /** The text before the first quotation that could be a password, a command or a user's data. */
   private static final Pattern PUBLIC =
       Pattern.compile(
@@ -92,6 +96,14 @@ public final class ServerLog {
   /** Whether a {@link #cause} blames the content of the data directory, which a clone replaces. */
   public static boolean showsDamage(String cause) {
     return DAMAGE.matcher(cause).lookingAt();
+  }
+
+  /**
+   * Whether a failure quotes a server that could not get a lock file or a socket, and so has not
+   * read the data.
+   */
+  public static boolean showsHostObstacle(String failure) {
+    return HOST_OBSTACLE.matcher(failure).find();
   }
 
   /** Whether a {@link #cause} says that the next WAL record does not continue the replayed WAL. */

@@ -301,6 +301,20 @@ class NodeMachineTest {
   }
 
   @Test
+  void aRecoveryThatTheHostPreventsCostsNoClone() {
+    node.lease(new LeaseView.Theirs(OTHER, record(TIMELINE)));
+    for (var attempt = 0; attempt < 5; attempt++) {
+      node.end(
+          new OperationResult(
+              Operation.CRASH_RECOVERY,
+              new Outcome.Failed("a lock file is in the way"),
+              new OperationResult.Learned.NotAttempted()));
+      assertThat(node.view().rejoin()).isEmpty();
+    }
+    assertThat(node.state.failures().toString()).contains("a lock file is in the way");
+  }
+
+  @Test
   void whoStreamsWasJudgedWronglyIfItShouldNotFollow() {
     node.lease(new LeaseView.Theirs(OTHER, record(TIMELINE)));
     for (var rejoin : Rejoin.values()) {

@@ -61,6 +61,9 @@ public record OperationResult(Operation operation, Outcome outcome, Learned lear
     /** PostgreSQL was killed, but its processes are stuck in the kernel. */
     record StuckInKernel() implements Learned {}
 
+    /** The host did not let PostgreSQL run, so the failure says nothing about the data. */
+    record NotAttempted() implements Learned {}
+
     /** This node must not become the primary: {@code pre_promote} has failed, or WAL is missing. */
     record Refused(String why) implements Learned {}
 

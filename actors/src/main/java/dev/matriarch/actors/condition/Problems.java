@@ -54,14 +54,14 @@ public final class Problems {
    */
   public void failed(String task, String message) {
     if (failuresByTask.merge(task, 1, Integer::sum) >= FAILURES_IN_A_ROW) {
-      report("task " + task, Optional.of(keepsFailing(task, message)));
+      report(ConditionCode.subjectOfTask(task), Optional.of(keepsFailing(task, message)));
     }
   }
 
   private static Condition keepsFailing(String task, String message) {
     return ConditionCode.TASK_FAILING
         .of("the task \"%s\" keeps failing: %s".formatted(task, Secrets.hidden(message)))
-        .withSubject("task " + task);
+        .withSubject(ConditionCode.subjectOfTask(task));
   }
 
   /**
@@ -88,7 +88,7 @@ public final class Problems {
   public void succeeded(String task) {
     retriesByTask.remove(task);
     if (failuresByTask.remove(task) != null) {
-      bySubject.remove("task " + task);
+      bySubject.remove(ConditionCode.subjectOfTask(task));
     }
   }
 
@@ -106,7 +106,7 @@ public final class Problems {
     retriesByTask.values().removeIf(it -> it.haveEnded(now));
     retriesByTask.forEach((task, it) -> {
       if (it.last().minus(it.first()).compareTo(RETRIES_SPAN) >= 0) {
-        all.put("task " + task, keepsFailing(task, it.message()));
+        all.put(ConditionCode.subjectOfTask(task), keepsFailing(task, it.message()));
       }
     });
     return List.copyOf(all.values());

@@ -147,7 +147,7 @@ public final class LocalServer {
     commitSettings = new CommitSettingsWatch(host, problems);
     streamTls = new StreamTlsWatch(host, problems);
     identity = new StandbyIdentityWatch(host, problems);
-    sync = new SyncKeeper(host, reports);
+    sync = new SyncKeeper(host, problems, reports);
     writes = new WriteAttempts(host, inbox);
     ahead = new AheadWatch(host, inbox, problems);
     stalls = new StallWatch(host, inbox, problems);

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.HostClock;
@@ -27,13 +28,16 @@ public final class SyncKeeper {
   private static final Duration LOG_WAIT_AFTER = Duration.ofSeconds(2);
 
   private final SyncSettingWriter writer;
+  private final Problems problems;
   private final Consumer<? super JobReport.SyncWorkEnded> reports;
   private Optional<SyncStep> last = Optional.empty();
   private Duration lastSince = Duration.ZERO;
   private String logged = "";
   private Optional<String> lastProblem = Optional.empty();
 
-  public SyncKeeper(PostgresHost host, Consumer<? super JobReport.SyncWorkEnded> reports) {
+  public SyncKeeper(
+      PostgresHost host, Problems problems, Consumer<? super JobReport.SyncWorkEnded> reports) {
+    this.problems = problems;
     writer = host.resources().syncSetting();
     this.reports = reports;
   }
@@ -71,10 +75,14 @@ public final class SyncKeeper {
     return problem(result);
   }
 
-  private static Optional<String> problem(SyncSettingRollout.Result result) {
-    return result instanceof SyncSettingRollout.Result.NotYet(var because)
-        ? Optional.of(because)
-        : Optional.empty();
+  /** A refusal that lasts, such as that of an old minor version, becomes a condition. */
+  private Optional<String> problem(SyncSettingRollout.Result result) {
+    if (result instanceof SyncSettingRollout.Result.NotYet(var because)) {
+      problems.retrying(StandbyNames.TASK, because);
+      return Optional.of(because);
+    }
+    problems.succeeded(StandbyNames.TASK);
+    return Optional.empty();
   }
 
   /** Each job ends by observing the setting and the standbys. */

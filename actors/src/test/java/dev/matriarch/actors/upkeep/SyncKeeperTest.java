@@ -173,9 +173,13 @@ class SyncKeeperTest {
     assertThat(scene.shown()).isEqualTo(HOLDS);
     scene.write().get(10, TimeUnit.SECONDS);
     keeper.during(A_WHILE, "nobody", () -> keeper.inUse().contains(new SyncSetting.Unset()));
+    keeper.until("it becomes a condition", () -> !keeper.conditions.all().isEmpty());
+    assertThat(keeper.conditions.all().getFirst().text())
+        .contains("synchronous_standby_names", "the checkpointer has not read the setting");
     assertThat(keeper.asked()).isEmpty();
     scene.thaw();
     untilAsked(keeper);
+    assertThat(keeper.conditions.all()).isEmpty();
   }
 
   @Test

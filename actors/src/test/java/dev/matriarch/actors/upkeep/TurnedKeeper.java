@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.matriarch.actors.TestSystem;
+import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.connection.PgConnection;
@@ -56,6 +57,7 @@ final class TurnedKeeper {
 
   final PostgresHost host;
   final DrivenNode node;
+  final Problems conditions = new Problems();
   private final Incarnation me;
   private final SyncKeeper keeper;
   private final BlockingQueue<JobReport.SyncWorkEnded> worked = new LinkedBlockingQueue<>();
@@ -70,7 +72,7 @@ final class TurnedKeeper {
   TurnedKeeper(TestHost of, Incarnation me) {
     this.me = me;
     host = SyncScene.agent(of);
-    keeper = new SyncKeeper(host, worked::add);
+    keeper = new SyncKeeper(host, conditions, worked::add);
 
     var members = Set.of(SyncScene.A.node(), SyncScene.B.node(), new NodeId("c"));
     node = TestSystem.node(me.node(), members, Map.of());

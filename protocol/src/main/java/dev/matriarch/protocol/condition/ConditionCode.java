@@ -103,6 +103,11 @@ public enum ConditionCode {
         text(), severity, Optional.empty(), "", text, Optional.empty(), Optional.empty());
   }
 
+  /** The subject of the {@link #TASK_FAILING} of this task. */
+  public static String subjectOfTask(String task) {
+    return "task " + task;
+  }
+
   /** A code of a newer agent is {@link #OTHER}. */
   public static ConditionCode parse(String code) {
     return Stream.of(values())

@@ -1,13 +1,16 @@
 package dev.matriarch.protocol.explain;
 
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.explain.Explanation.Verdict;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.IncarnationName;
+import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 
 /** Why a member is or is not a synchronous standby. */
@@ -21,7 +24,7 @@ final class SynchronousReasons {
       return Verdict.no(
           mode == SyncMode.OFF
               ? "synchronous_mode is off"
-              : "the leader has not enabled synchronous replication yet");
+              : refused(cluster).orElse("the leader has not enabled synchronous replication yet"));
     }
     if (cluster.leads(node)) {
       return Verdict.no(ofLeader(cluster, set.get()));
@@ -107,7 +110,16 @@ final class SynchronousReasons {
     return lag(cluster, status)
         .or(() -> another(set, status))
         .or(() -> chosen(cluster, set))
+        .or(() -> refused(cluster))
         .orElse("it is streaming, and the leader is adding it to the synchronous set");
+  }
+
+  private static Optional<String> refused(ExplanationFacts cluster) {
+    return cluster.leader().flatMap(cluster::status).flatMap(MemberStatus::conditions).stream()
+        .flatMap(List::stream)
+        .filter(it -> it.subject().equals(ConditionCode.subjectOfTask(StandbyNames.TASK)))
+        .map(it -> "on the leader, " + it.text())
+        .findFirst();
   }
 
   private static Optional<String> lag(ExplanationFacts cluster, MemberStatus status) {

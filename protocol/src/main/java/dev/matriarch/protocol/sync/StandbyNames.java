@@ -17,6 +17,9 @@ import java.util.stream.Collectors;
  * @param names application names, unquoted
  */
 public record StandbyNames(boolean inOrder, int count, List<String> names) {
+  /** The task that puts a value into effect, as its condition names it. */
+  public static final String TASK = "apply synchronous_standby_names";
+
   /** A name that no standby has. */
   public static final String PLACEHOLDER = "matriarch holds commits";
 

@@ -8,6 +8,7 @@ import static dev.matriarch.protocol.explain.Members.healthy;
 import static dev.matriarch.protocol.explain.Members.set;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.explain.Explanation.Verdict;
 import dev.matriarch.protocol.explain.Members.One;
@@ -15,8 +16,10 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Hindrance;
+import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
@@ -362,6 +365,24 @@ class ExplanationTest {
             Verdict.no(
                 "its data directory was replaced, and the synchronous set still refers to the old"
                     + " one"));
+  }
+
+  @Test
+  void aRefusalOfTheSettingIsNotShownAsProgress() {
+    var leader = new One(A).primary();
+    leader.conditions =
+        Optional.of(
+            List.of(
+                ConditionCode.TASK_FAILING
+                    .of("the version is too old")
+                    .withSubject(ConditionCode.subjectOfTask(StandbyNames.TASK))));
+
+    for (var set : List.of(Optional.of(set(1, A)), Optional.<SyncSet>empty())) {
+      var members = healthy().set(set).hears(leader);
+      members.self = leader;
+      assertThat(synchronous(members, QUORUM, C))
+          .isEqualTo(Verdict.no("on the leader, the version is too old"));
+    }
   }
 
   private static String outside(One c) {

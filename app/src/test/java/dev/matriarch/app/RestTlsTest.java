@@ -128,7 +128,7 @@ final class RestTlsTest {
     var file = new MemberFile(source, read.settings(), read.rest());
     var server = RestServer.start(() -> system, file::restPort, agent(reloads));
 
-    var probe = "OPTIONS /liveness HTTP/1.0\r\n\r\n";
+    var probe = "OPTIONS /primary HTTP/1.0\r\n\r\n";
     var order = "POST /reload HTTP/1.0\r\nContent-Length: 0\r\n\r\n";
     assertThat(ask(port, Optional.empty(), probe).text()).startsWith("HTTP/1.").contains(" 503 ");
     assertThat(

@@ -86,7 +86,7 @@ public final class StatusApi {
   private CompletionStage<Answer> answerWithCurrentLag(
       String method, String path, String rawQuery, Optional<NodeSnapshot> snapshot, Duration now) {
     var query = Query.parse(rawQuery);
-    if (snapshot.filter(known -> failsByLag(method, path, query, known)).isEmpty()) {
+    if (snapshot.filter(known -> failsByLag(path, query, known)).isEmpty()) {
       return CompletableFuture.completedFuture(answer(method, path, query, snapshot, now));
     }
     return sources
@@ -102,9 +102,9 @@ public final class StatusApi {
    * Whether a health check fails only because of lag. The sample is up to a second old, and a
    * momentary lag must not remove a standby from the load balancer.
    */
-  private boolean failsByLag(String method, String path, Query query, NodeSnapshot snapshot) {
+  private boolean failsByLag(String path, Query query, NodeSnapshot snapshot) {
     Predicate<NodeSnapshot> passes =
-        method.equals("GET") && firstSegment(path).equals("readiness")
+        firstSegment(path).equals("readiness")
             ? it -> isReady(query, Optional.of(it))
             : it -> HealthTable.isHealthy(path, query, Optional.of(it));
     return !passes.test(snapshot) && passes.test(snapshot.caughtUp());
@@ -120,7 +120,10 @@ public final class StatusApi {
     return switch (method) {
       case "GET" -> get(path, query, snapshot, now);
       case "HEAD", "OPTIONS" ->
-          new Answer(HealthTable.status(path, query, snapshot), Optional.empty());
+          switch (firstSegment(path)) {
+            case "liveness", "readiness" -> get(path, query, snapshot, now);
+            default -> new Answer(HealthTable.status(path, query, snapshot), Optional.empty());
+          };
       default -> Answer.text(NOT_IMPLEMENTED, "Unsupported method ('%s')".formatted(method));
     };
   }

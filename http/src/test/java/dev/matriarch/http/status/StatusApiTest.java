@@ -342,21 +342,29 @@ class StatusApiTest {
   void probesGetAStatusLineByTheHealthTableWhateverThePath(String method) {
     var view = Optional.of(Views.leader().view());
     assertThat(answer(method, "/primary", view)).isEqualTo(Answer.statusOnly(true));
-    for (var path : List.of("/patroni", "/metrics", "/liveness", "/readiness", "/cluster")) {
+    for (var path : List.of("/patroni", "/metrics", "/cluster")) {
       assertThat(answer(method, path, view)).as(path).isEqualTo(Answer.statusOnly(false));
     }
   }
 
-  @Test
-  void livenessAndReadinessAreStatusLinesToo() {
-    assertThat(get("/liveness", Views.leader())).isEqualTo(Answer.statusOnly(true));
-    assertThat(get("/readiness", Views.leader())).isEqualTo(Answer.statusOnly(true));
-    assertThat(get("/readiness", Views.replica().leaderless())).isEqualTo(Answer.statusOnly(false));
+  @ParameterizedTest
+  @ValueSource(strings = {"GET", "HEAD", "OPTIONS"})
+  void livenessAndReadinessAreStatusLinesToo(String method) {
+    var leader = Optional.of(Views.leader().view());
+    assertThat(answer(method, "/liveness", leader)).isEqualTo(Answer.statusOnly(true));
+    assertThat(answer(method, "/readiness", leader)).isEqualTo(Answer.statusOnly(true));
+    assertThat(answer(method, "/readiness", Optional.of(Views.replica().leaderless().view())))
+        .isEqualTo(Answer.statusOnly(false));
   }
 
   /** The last sample showed a lag of 16 MB; the limit of {@code /readiness} is 1 MB. */
   @ParameterizedTest
-  @CsvSource({"GET, /replica, lag=1MB", "OPTIONS, /replica, lag=1MB", "GET, /readiness, ''"})
+  @CsvSource({
+    "GET, /replica, lag=1MB",
+    "OPTIONS, /replica, lag=1MB",
+    "GET, /readiness, ''",
+    "HEAD, /readiness, ''"
+  })
   void aReplicaThatSeemsToLagIsLookedAtAgain(String method, String path, String query) {
     var views = Views.replica().replayed("0/4000148");
     assertThat(status(method, path, query, views, () -> progress("0/4FFFFFF", "0/5000148")))

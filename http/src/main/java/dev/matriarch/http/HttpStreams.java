@@ -35,7 +35,7 @@ import org.apache.pekko.util.ByteString;
  * Serves connections with Pekko HTTP.
  *
  * <p>It does not use Pekko's routing DSL, whose classes would cost memory for only a few paths. It
- * assembles the layers itself, because {@link HostHeaderFix} must see the bytes first.
+ * assembles the layers itself, because {@link LenientHeads} must see the bytes first.
  */
 final class HttpStreams {
   /** The record type with which every TLS connection starts, and no HTTP request. */
@@ -46,13 +46,13 @@ final class HttpStreams {
 
   private static final BidiFlow<
           SslTlsOutbound, SslTlsOutbound, SslTlsInbound, SslTlsInbound, NotUsed>
-      WITH_HOST =
+      LENIENT_HEADS =
           BidiFlow.fromFlows(
               Flow.create(),
               Flow.<SslTlsInbound>create()
                   .statefulMapConcat(() -> {
-                    var fix = new HostHeaderFix();
-                    return it -> withHost(fix, it);
+                    var heads = new LenientHeads();
+                    return it -> repaired(heads, it);
                   }));
 
   private final ActorSystem system;
@@ -95,7 +95,7 @@ final class HttpStreams {
     var idleTimeout = Duration.ofNanos(settings.getTimeouts().idleTimeout().toNanos());
     return Http.get(system)
         .serverLayer(settings)
-        .atop(WITH_HOST)
+        .atop(LENIENT_HEADS)
         .atop(bytes)
         .atop(BidiFlow.<ByteString, ByteString>bidirectionalIdleTimeout(idleTimeout))
         .reversed();
@@ -116,9 +116,9 @@ final class HttpStreams {
     return engine;
   }
 
-  private static Iterable<SslTlsInbound> withHost(HostHeaderFix fix, SslTlsInbound in) {
+  private static Iterable<SslTlsInbound> repaired(LenientHeads heads, SslTlsInbound in) {
     return in instanceof SessionBytes some
-        ? fix.accept(some.bytes()).stream()
+        ? heads.accept(some.bytes()).stream()
             .<SslTlsInbound>map(it -> new SessionBytes(some.session(), it))
             .toList()
         : List.of(in);

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class HostHeaderFixTest {
+class LenientHeadsTest {
   private static final String PROBE = "OPTIONS /primary HTTP/1.1\r\nconnection: close\r\n\r\n";
   private static final String REPAIRED =
       "OPTIONS /primary HTTP/1.1\r\nHost: localhost\r\nconnection: close\r\n\r\n";
@@ -29,10 +29,11 @@ class HostHeaderFixTest {
   @ValueSource(
       strings = {
         "GET / HTTP/1.1\r\nHost: a\r\n\r\n",
-        "GET / HTTP/1.1\r\nX: y\r\nhOST:a\r\n\r\nbody",
+        "GET / HTTP/1.1\r\nContent-Length: 4\r\nhOST:a\r\n\r\nbody",
+        "PUT / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n\r\n\r\n0\r\n\r\n\r\n",
+        "PUT / HTTP/1.0\r\nContent-Length: 0\r\nContent-Length: 2\r\n\r\n\r\n",
         "GET / HTTP/1.0\r\n\r\n",
         "GET / HTTP/1.0\n\n",
-        "\r\n\r\n",
         "nonsense\r\n\r\n"
       })
   void everythingElseIsPassedOnAsItIs(String bytes) {
@@ -47,8 +48,12 @@ class HostHeaderFixTest {
   }
 
   @Test
-  void onlyTheFirstRequestIsLookedAt() {
-    assertThat(passed(List.of(PROBE, PROBE))).isEqualTo(REPAIRED + PROBE);
+  void emptyLinesAreDroppedBeforeEachRequestButNotInABody() {
+    var post = "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\n\r\n\r\n";
+    var sent = "\r\n\n" + post + "\r\n" + PROBE + PROBE;
+
+    assertThat(passed(List.of(sent))).isEqualTo(post + REPAIRED + REPAIRED);
+    assertThat(passed(List.of(sent.split("")))).isEqualTo(post + REPAIRED + REPAIRED);
   }
 
   @Test
@@ -57,7 +62,7 @@ class HostHeaderFixTest {
   }
 
   private static String passed(List<String> parts) {
-    var head = new HostHeaderFix();
+    var head = new LenientHeads();
     var out = new StringBuilder();
     for (var part : parts) {
       head.accept(ByteString.fromString(part)).forEach(bytes -> out.append(bytes.utf8String()));

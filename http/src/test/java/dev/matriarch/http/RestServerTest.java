@@ -74,7 +74,7 @@ class RestServerTest {
     "OPTIONS /metrics, 503",
     "HEAD /primary, 200",
     "HEAD /patroni, 503",
-    "HEAD /liveness, 503",
+    "HEAD /liveness, 200",
     "GET /liveness, 200",
     "GET /readiness, 200"
   })
@@ -83,6 +83,15 @@ class RestServerTest {
     var answer = server.exchange(request + " HTTP/1.0\r\n\r\n");
     assertThat(answer).startsWith("HTTP/1.").contains(" " + status + " ");
     assertThat(answer.substring(answer.indexOf("\r\n\r\n"))).isEqualTo("\r\n\r\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"db1:8008", "fe80::1", "[fe80::1%eth0]:8008", "a b", "a:99999", "''"})
+  void neitherAnEmptyLineBeforeARequestNorItsHostMatters(String host) throws Exception {
+    var request = "\r\nGET /history HTTP/1.1\r\nHost: " + host + "\r\n";
+
+    assertThat(server.exchange(request + "\r\n" + request + "Connection: close\r\n\r\n"))
+        .matches("(?s)HTTP/1.1 200 .*HTTP/1.1 200 .*");
   }
 
   @ParameterizedTest

@@ -10,6 +10,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,11 +64,17 @@ final class ServiceNotice {
   static synchronized void watchdog(Duration limit) {
     if (!NOTIFY_SOCKET.isEmpty()) {
       try {
-        send(NOTIFY_SOCKET, "WATCHDOG_USEC=" + limit.toMillis() * 1000 + "\nWATCHDOG=1");
+        send(NOTIFY_SOCKET, watchdogNotice(limit));
       } catch (IOException e) {
         LOG.debug("could not notify systemd's watchdog: {}", e.getMessage());
       }
     }
+  }
+
+  /** systemd 239 leaves the running timer alone if it is sent zero or infinity. */
+  static String watchdogNotice(Duration limit) {
+    var sent = limit.isZero() ? ChronoUnit.DECADES.getDuration() : limit;
+    return "WATCHDOG_USEC=" + sent.toMillis() * 1000 + "\nWATCHDOG=1";
   }
 
   /** Keeps the watchdog off meanwhile: the next agent may start slowly, or be an older one. */

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,6 +43,14 @@ final class ServiceNoticeTest {
       assertThat(Long.parseLong(ServiceNotice.reloading().replaceAll("(?s).*=", "")) / 1_000_000)
           .isBetween(now.get(JAVA_LONG, 0), now.get(JAVA_LONG, 0) + 5);
     }
+  }
+
+  @Test
+  void theWatchdogIsTurnedOffWithALongLimitBecauseOldVersionsIgnoreZero() {
+    assertThat(ServiceNotice.watchdogNotice(Duration.ofSeconds(30)))
+        .isEqualTo("WATCHDOG_USEC=30000000\nWATCHDOG=1");
+    assertThat(ServiceNotice.watchdogNotice(Duration.ZERO))
+        .matches("WATCHDOG_USEC=[1-9]\\d{14}\nWATCHDOG=1");
   }
 
   @Test

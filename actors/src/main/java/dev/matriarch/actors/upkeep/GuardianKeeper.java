@@ -6,8 +6,11 @@ import dev.matriarch.postgres.guardian.Guardian;
 import dev.matriarch.postgres.guardian.GuardianClock;
 import dev.matriarch.postgres.guardian.GuardianLink;
 import dev.matriarch.postgres.guardian.Watchdog;
+import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.ProcessId;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
@@ -151,8 +154,23 @@ public final class GuardianKeeper {
     } else if (isPaused) {
       LOG.info("PostgreSQL (process {}) has exited while the cluster is paused", pid);
     } else {
-      LOG.warn("PostgreSQL (process {}) has exited unexpectedly", pid);
+      BackgroundTask.start("exit-state", () -> logExit(pid));
     }
     return new NodeInput.PostmasterExited(now, byGuardian);
+  }
+
+  /** Reads the data directory, whose disk may hang. */
+  private void logExit(int pid) {
+    var isClean =
+        ControlFile.read(host.dataDir())
+            .filter(it ->
+                it.state() == ControlData.State.SHUT_DOWN
+                    || it.state() == ControlData.State.SHUT_DOWN_IN_RECOVERY)
+            .isPresent();
+    if (isClean) {
+      LOG.warn("PostgreSQL (process {}) was shut down cleanly, but not by the agent", pid);
+    } else {
+      LOG.warn("PostgreSQL (process {}) has exited unexpectedly", pid);
+    }
   }
 }

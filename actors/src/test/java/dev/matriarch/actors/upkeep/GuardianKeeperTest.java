@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import ch.qos.logback.core.AppenderBase;
 import dev.matriarch.actors.TestSystem;
 import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.TestHost;
@@ -18,6 +18,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.Operation;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -40,12 +41,13 @@ class GuardianKeeperTest {
   /** The notice of the exit may arrive after the result of the operation that caused it. */
   @ParameterizedTest
   @CsvSource({
-    "true, false, has exited",
-    "false, false, unexpectedly",
-    "false, true, the leader lease has expired"
+    "true, false, false, has exited",
+    "false, false, false, unexpectedly",
+    "false, false, true, 'was shut down cleanly, but not by the agent'",
+    "false, true, false, the leader lease has expired"
   })
   void anExitIsUnexpectedUnlessAnOperationOrTheGuardianCausedIt(
-      boolean during, boolean afterDeadline, String logged) throws Exception {
+      boolean during, boolean afterDeadline, boolean isClean, String logged) throws Exception {
     var me = new NodeId("a");
     var node = TestSystem.node(me, Set.of(me), Map.of());
     var idle = node.state;
@@ -53,13 +55,23 @@ class GuardianKeeperTest {
     node.see(Samples.standby());
     node.begins(Operation.CONFIGURE);
     var logger = (Logger) LoggerFactory.getLogger(GuardianKeeper.class);
-    var lines = new ListAppender<ILoggingEvent>();
+    var messages = new LinkedBlockingQueue<String>();
+    var lines =
+        new AppenderBase<ILoggingEvent>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            messages.add(event.getFormattedMessage());
+          }
+        };
     lines.start();
     logger.addAppender(lines);
     logger.setLevel(Level.DEBUG);
     try (var host = new TestHost("a");
         var instance = TestInstance.create()) {
       var guardian = instance.primary();
+      Files.createDirectories(host.dataDir());
+      Files.createSymbolicLink(
+          host.dataDir().resolve("global"), instance.dataDir.resolve("global"));
       var now = Duration.ofNanos(HostClock.bootNanos());
       var keeper = new GuardianKeeper(host.postgres, inbox::add, new Problems(), idle, now);
       keeper.started(guardian);
@@ -69,14 +81,14 @@ class GuardianKeeperTest {
       if (!during) {
         keeper.decided(idle);
       }
-      guardian.postmaster().signal(PosixCalls.SIGQUIT);
+      guardian.postmaster().signal(isClean ? PosixCalls.SIGINT : PosixCalls.SIGQUIT);
       guardian.postmasterExit().get(30, TimeUnit.SECONDS);
       keeper.decided(idle);
 
       var noticed = afterDeadline ? now.plus(TTL) : now;
       assertThat(next(keeper, noticed))
           .isEqualTo(new NodeInput.PostmasterExited(noticed, afterDeadline));
-      assertThat(lines.list.getLast().getFormattedMessage()).endsWith(logged);
+      assertThat(messages.poll(30, TimeUnit.SECONDS)).endsWith(logged);
     } finally {
       logger.detachAppender(lines);
       logger.setLevel(null);

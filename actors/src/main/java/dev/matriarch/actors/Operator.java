@@ -169,7 +169,8 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
         new ServerRequests(
             with.host(),
             (timeout, replyTo) -> with.supervisor().tell(new Supervisor.Restart(timeout, replyTo)),
-            it -> with.supervisor().tell(new Supervisor.Task(it)));
+            (task, force, started, replyTo) ->
+                with.supervisor().tell(new Supervisor.Rebuild(task, force, started, replyTo)));
     data =
         new DataRequests(
             with.host(),

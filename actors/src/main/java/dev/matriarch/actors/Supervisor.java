@@ -26,6 +26,7 @@ import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.RestartPolicy;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.procedure.Action;
@@ -84,6 +85,16 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   record IsIdle(ActorRef<Boolean> replyTo) implements Command {}
 
   record Task(NodeTask task) implements Command {}
+
+  /**
+   * An operator's reinitialization. Only the supervisor knows whether another has just been
+   * accepted.
+   *
+   * @param started the answer unless it is refused
+   */
+  record Rebuild(
+      NodeTask task, boolean force, OperatorAnswer started, ActorRef<OperatorAnswer> replyTo)
+      implements Command {}
 
   /** Passes the answer on once the member's status shows what the request has changed. */
   record Confirm(OperatorAnswer answer, ActorRef<OperatorAnswer> replyTo) implements Command {}
@@ -213,6 +224,13 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       case Leadership(var view) -> take(new NodeInput.Leadership(now, view));
       case MembersChanged(var heard) -> take(new NodeInput.MembersHeard(now, heard.members()));
       case Task(var task) -> take(new NodeInput.TaskAsked(now, task));
+      case Rebuild(var task, var force, var started, var replyTo) -> {
+        var refusal = RestartPolicy.obstacleWhile(node.isRebuilding(), force);
+        if (refusal.isEmpty()) {
+          take(new NodeInput.TaskAsked(now, task));
+        }
+        replyTo.tell(refusal.orElse(started));
+      }
       case Restart(var timeout, var replyTo) ->
           take(new NodeInput.RestartAsked(now, expect(replyTo), timeout));
       case Switch(var request, var elsewhere, var replyTo) -> {

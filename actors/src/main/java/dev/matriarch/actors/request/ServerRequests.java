@@ -17,15 +17,20 @@ import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** An operator's requests about the local server. The supervisor restarts or reinitializes it. */
 public record ServerRequests(
     Optional<PostgresHost> host,
     BiConsumer<Duration, ActorRef<OperatorAnswer>> beginRestart,
-    Consumer<NodeTask> beginRebuild) {
+    Rebuilder rebuilder) {
   private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(5);
+
+  /** Begins a reinitialization unless one is in progress, and answers. */
+  public interface Rebuilder {
+    void begin(
+        NodeTask task, boolean force, OperatorAnswer started, ActorRef<OperatorAnswer> replyTo);
+  }
 
   public void restart(RestartRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
     var obstacle =
@@ -63,7 +68,7 @@ public record ServerRequests(
       return;
     }
     if (request.delta()) {
-      replyTo.tell(overwrite(request, leader.flatMap(MemberStatus::backup)));
+      overwrite(request, leader.flatMap(MemberStatus::backup), replyTo);
       return;
     }
     // A canceled copy is removed, not kept.
@@ -72,32 +77,38 @@ public record ServerRequests(
         "copy-space",
         () ->
             isCopying ? Optional.<CloneSpace>empty() : CloneSpace.of(host.orElseThrow().dataDir()),
-        space -> replyTo.tell(rebuild(request, space)));
+        space -> copy(request, space, replyTo));
   }
 
-  private OperatorAnswer overwrite(RebuildRequest request, Optional<BackupReport> backups) {
-    if (request.fromLeader()) {
-      return failed("delta and from_leader cannot be used together");
-    }
-    var obstacle = DeltaRules.obstacle(backups);
+  private void overwrite(
+      RebuildRequest request, Optional<BackupReport> backups, ActorRef<OperatorAnswer> replyTo) {
+    var obstacle =
+        request.fromLeader()
+            ? Optional.of("delta and from_leader cannot be used together")
+            : DeltaRules.obstacle(backups).map("a delta restore is not possible: "::concat);
     if (obstacle.isPresent()) {
-      return failed("a delta restore is not possible: " + obstacle.get());
+      replyTo.tell(failed(obstacle.get()));
+      return;
     }
-    beginRebuild.accept(NodeTask.REBUILD_IN_PLACE);
-    var details = "\nthe data directory is overwritten with the last good backup";
-    return new OperatorAnswer(
-        OperatorAnswer.Result.DONE, "reinitialize started" + (request.details() ? details : ""));
+    var details = Optional.of("the data directory is overwritten with the last good backup");
+    rebuilder.begin(NodeTask.REBUILD_IN_PLACE, request.force(), started(request, details), replyTo);
   }
 
-  private OperatorAnswer rebuild(RebuildRequest request, Optional<CloneSpace> space) {
+  private void copy(
+      RebuildRequest request, Optional<CloneSpace> space, ActorRef<OperatorAnswer> replyTo) {
     var shortage = space.flatMap(CloneSpace::shortage);
     if (shortage.isPresent()) {
-      return failed(shortage.get());
+      replyTo.tell(failed(shortage.get()));
+      return;
     }
-    beginRebuild.accept(request.fromLeader() ? NodeTask.REBUILD_FROM_LEADER : NodeTask.REBUILD);
-    var details = space.filter(_ -> request.details()).map(it -> "\n" + it.kept());
+    var task = request.fromLeader() ? NodeTask.REBUILD_FROM_LEADER : NodeTask.REBUILD;
+    rebuilder.begin(task, request.force(), started(request, space.map(CloneSpace::kept)), replyTo);
+  }
+
+  private static OperatorAnswer started(RebuildRequest request, Optional<String> details) {
     return new OperatorAnswer(
-        OperatorAnswer.Result.DONE, "reinitialize started" + details.orElse(""));
+        OperatorAnswer.Result.DONE,
+        "reinitialize started" + (request.details() ? details.map("\n"::concat).orElse("") : ""));
   }
 
   /** Describes the source of a standby cluster, as this member sees it. */

@@ -54,7 +54,12 @@ public final class RestartPolicy {
     if (leader.get().node().equals(member.node())) {
       return refused("I am the leader, can not reinitialize");
     }
-    return busy && !force
+    return obstacleWhile(busy, force);
+  }
+
+  /** A clone or rewind that was requested or is running is canceled only by force. */
+  public static Optional<OperatorAnswer> obstacleWhile(boolean rebuilding, boolean force) {
+    return rebuilding && !force
         ? refused(CLONING).map(it -> it.with(RefusalCode.CLONE_IN_PROGRESS))
         : Optional.empty();
   }

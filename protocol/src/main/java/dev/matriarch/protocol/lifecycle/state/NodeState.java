@@ -34,6 +34,8 @@ import dev.matriarch.protocol.lifecycle.state.server.Yielding;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.node.state.HaView;
+import dev.matriarch.protocol.node.state.NodeTask;
+import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.operator.EarlyFollowing;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
@@ -220,6 +222,12 @@ public record NodeState(
                 .filter(it -> it.equals(self()) || own.equals(members.sites().get(it)))
                 .isPresent())
         .isPresent();
+  }
+
+  /** Whether a clone or rewind is running, or an operator's request for one is waiting. */
+  public boolean isRebuilding() {
+    return tasks.asked().filter(NodeTask::rebuilds).isPresent()
+        || work.busy().filter(Operation::rebuildsData).isPresent();
   }
 
   public boolean isPaused() {

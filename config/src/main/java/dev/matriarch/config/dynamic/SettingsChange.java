@@ -85,7 +85,7 @@ public sealed interface SettingsChange {
     }
     var current = ScheduledSwitchover.settings(record);
     var config =
-        keepingCreatedSlots(current, MergePatch.apply(replaces ? Map.of() : current, wanted));
+        keepingCreatedSlots(current, BareSlots.patched(replaces ? Map.of() : current, wanted));
     var mistakes = SettingsReview.mistakes(current, config);
     return mistakes.isEmpty()
         ? new Proposed(

@@ -1,5 +1,6 @@
 package dev.matriarch.config.section;
 
+import dev.matriarch.config.dynamic.BareSlots;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.JsonSize;
 import dev.matriarch.config.dynamic.PatroniNumbers;
@@ -9,6 +10,7 @@ import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.IgnoredKeys;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.config.yaml.Section;
+import dev.matriarch.config.yaml.YamlValue;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.SyncMode;
@@ -46,7 +48,14 @@ public final class BootstrapSection {
       Section root, Optional<Path> dataDir, boolean withPatroni, Findings findings) {
     var section = root.sectionOrEmpty("bootstrap");
     var dcs = section.sectionOrEmpty("dcs");
-    var written = withPatroni ? PatroniNumbers.plain(dcs.object()) : withLease(dcs.object());
+    var given =
+        BareSlots.restored(
+            dcs.object(),
+            it ->
+                dcs.at(it).orElse(null) instanceof YamlValue.Mapping(var slots, _)
+                    ? slots.keySet()
+                    : List.of());
+    var written = withPatroni ? PatroniNumbers.plain(given) : withLease(given);
     var reading = DynamicSettingsReader.read(written);
     var path = section.pathOf("dcs") + ".";
     reading.warnings().forEach(warning -> findings.warn(path + warning));

@@ -1,5 +1,6 @@
 package dev.matriarch.config.takeover;
 
+import dev.matriarch.config.dynamic.BareSlots;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.dynamic.PatroniNumbers;
@@ -34,7 +35,7 @@ record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
 
   /** Replaces {@code bootstrap.dcs} with this configuration. */
   Takeover over(AgentSettings settings) {
-    var copy = section(json);
+    var copy = BareSlots.restored(section(json), it -> BareSlots.names(json.get(it)));
     var paused = Optional.ofNullable(copy.remove(PAUSE)).flatMap(Quantity::truth).orElse(false);
     var reading = DynamicSettingsReader.read(copy);
     var problem = problem(copy, settings, reading.settings());

@@ -88,6 +88,18 @@ class SlotKeysTest {
         .containsValue(new SlotSettings.Logical("app", "pgoutput", false));
   }
 
+  @Test
+  void aSlotWithoutAValueIsPhysicalUnlessAPatchRemovesItFromItsSection() {
+    var bare = "{\"slots\": {\"a\": null}}";
+
+    var patched = changed(Map.of(), bare, false);
+    assertThat(patched.settings().slots().physical()).containsExactly("a");
+    assertThat(changed(CREATED, bare, true).settings().slots().physical()).containsExactly("a");
+    var removed = changed(patched.config(), bare, false);
+    assertThat(removed.settings().slots().physical()).isEmpty();
+    assertThat(changed(removed.config(), bare, false).settings().slots().physical()).isEmpty();
+  }
+
   private static SettingsChange.Proposed changed(
       Map<String, Object> before, String json, boolean replaces) {
     return (SettingsChange.Proposed)

@@ -85,6 +85,22 @@ final class TakeoverTest {
   }
 
   @Test
+  void aSlotWithoutAValueIsKeptFromTheCopyAndFromTheFile() throws IOException {
+    var slots = Map.of("barman", Map.of("type", "physical"));
+    var text =
+        """
+        {scope: main, name: node1, restapi: {listen: 127.0.0.1}, cluster: {data_dir: /witness, members: {node1: 127.0.0.1}},
+         bootstrap: {dcs: {slots: {barman: }}}}
+        """;
+
+    assertThat(Loading.loaded(SettingsLoader.parse(text)).settings().bootstrap().dcs())
+        .containsEntry("slots", slots);
+    assertThat(
+            ((Takeover.Begin) with("{\"slots\": {\"barman\": null}}")).settings().bootstrap().dcs())
+        .containsEntry("slots", slots);
+  }
+
+  @Test
   void withoutACopyTheFileCounts() {
     assertThat(Takeover.of(settings())).isEqualTo(new Takeover.Begin(settings(), List.of()));
   }

@@ -3,8 +3,8 @@ package dev.matriarch.http.control;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.matriarch.config.dynamic.BareSlots;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
-import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.source.Secrets;
 import dev.matriarch.config.yaml.Problem;
@@ -36,7 +36,7 @@ public final class ConfigEdit {
     restores = !wanted.equals(body);
     result =
         SettingsChange.JSON.valueToTree(
-            MergePatch.apply(replaces ? Map.of() : settings, map(wanted)));
+            BareSlots.patched(replaces ? Map.of() : settings, map(wanted)));
   }
 
   /** The request's body with the secrets put back. */

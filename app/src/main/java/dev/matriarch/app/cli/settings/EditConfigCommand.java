@@ -5,8 +5,8 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterName;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.config.dynamic.BareSlots;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
-import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.conf.PlainHbaLines;
 import java.io.IOException;
@@ -90,9 +90,9 @@ public final class EditConfigCommand extends ChangeCommand {
 
   /** Applies the files first, so that {@code -s} and {@code -p} override them. */
   private Map<String, Object> changed(Map<String, Object> current) {
-    var changed = replacing.map(it -> MergePatch.apply(Map.of(), read(it))).orElse(current);
+    var changed = replacing.map(it -> BareSlots.patched(Map.of(), read(it))).orElse(current);
     if (applied.isPresent()) {
-      changed = MergePatch.apply(changed, read(applied.get()));
+      changed = BareSlots.patched(changed, read(applied.get()));
     }
     for (var setting : settings.entrySet()) {
       changed = OneSetting.of(setting.getKey(), setting.getValue()).in(changed);

@@ -5,8 +5,8 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.app.doctor.ServerTlsChecks;
+import dev.matriarch.config.dynamic.BareSlots;
 import dev.matriarch.config.dynamic.MemberReview;
-import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.config.dynamic.SettingsRisks;
@@ -45,7 +45,7 @@ public record SettingsDialog(
       try {
         editor.edit(file);
         var written = SettingsText.read("the edited configuration", Files.readString(file));
-        change(MergePatch.apply(Map.of(), written));
+        change(BareSlots.patched(Map.of(), written));
       } catch (CliFailure failure) {
         if (!Files.readString(file).equals(text)) {
           throw keeping(file, failure);

@@ -1,6 +1,7 @@
 package dev.matriarch.persistence.etcd.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.config.dynamic.BareSlots;
 import dev.matriarch.config.dynamic.PatroniNumbers;
 import dev.matriarch.protocol.etcd.key.Entry;
 import dev.matriarch.protocol.etcd.key.EtcdKey;
@@ -60,9 +61,7 @@ public final class KeyReader {
         entry(EtcdKey.INITIALIZE, Optional::of),
         text(EtcdKey.LEADER).map(it -> new LeaderKey(it.text(), it.lease(), it.created())),
         members(),
-        entry(
-            EtcdKey.CONFIG,
-            it -> LenientJson.object(it).map(LenientJson::map).map(PatroniNumbers::complete)),
+        entry(EtcdKey.CONFIG, it -> LenientJson.object(it).map(KeyReader::config)),
         entry(EtcdKey.FAILOVER, KeyReader::failover),
         entry(EtcdKey.SYNC, it -> LenientJson.object(it).map(KeyReader::sync)),
         entry(EtcdKey.HISTORY, it -> LenientJson.parse(it).flatMap(KeyReader::history)),
@@ -201,5 +200,12 @@ public final class KeyReader {
       }
     }
     return Optional.of(new LeavingKey(members)).filter(_ -> !members.isEmpty());
+  }
+
+  private static Map<String, Object> config(JsonNode json) {
+    return PatroniNumbers.complete(
+        BareSlots.restored(
+            LenientJson.map(json),
+            it -> json.path(it).propertyStream().map(Map.Entry::getKey).toList()));
   }
 }

@@ -305,6 +305,12 @@ class KeyFormsTest {
   }
 
   @Test
+  void aSlotWithoutAValueIsPhysical() {
+    assertThat(read("config", "{\"slots\":{\"barman\":null}}").config().value().orElseThrow())
+        .containsEntry("slots", Map.of("barman", Map.of("type", "physical")));
+  }
+
+  @Test
   void aConfigurationKeepsItsTypesAndHasPatronisDefaults() {
     var config =
         read(

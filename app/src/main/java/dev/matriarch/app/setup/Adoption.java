@@ -200,6 +200,12 @@ final class Adoption implements DataOrigin {
         noteRefusedByPgBouncer();
       }
     }
+    var language = parameters.getOrDefault("lc_messages", "C");
+    if (!language.matches("(C|POSIX|en_\\w+)(\\..*)?|")) {
+      notes.add(
+          "lc_messages stays %s, but the agents recognize damaged data only in an English log. Once the cluster is running, run: matriarch edit-config -p lc_messages=C"
+              .formatted(language));
+    }
     notes.addAll(SettingsRisks.trust("pg_hba.conf", server.running().hba()));
     if (!server.running().listenAddresses().equals("*")) {
       notes.add(

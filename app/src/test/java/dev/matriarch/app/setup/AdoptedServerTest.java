@@ -261,6 +261,23 @@ final class AdoptedServerTest {
     shell("pg_ctl stop -D data; pg_ctl start -D etc/15/main -l log");
   }
 
+  /** The host may have no other locale than C, so the server does not see this value. */
+  @Test
+  void aLogInAnotherLanguageGetsANote() {
+    var server = AdoptableServer.of(login(""));
+    var options = CommandLine.populateCommand(new ClusterOptions());
+
+    for (var language : List.of("de_DE.UTF-8", "en_GB.UTF-8", "C.UTF-8")) {
+      server.running().parameters().put("lc_messages", language);
+      assertThat(
+              new Adoption(server, MEMBERS.getFirst(), MEMBERS, options)
+                  .summary()
+                  .contains("lc_messages=C"))
+          .as(language)
+          .isEqualTo(language.startsWith("de"));
+    }
+  }
+
   private void writeRules(String last) {
     PostgresShell.replace(
         folder.resolve("etc/15/main/pg_hba.conf"), "local all all peer\n" + last + "\n");

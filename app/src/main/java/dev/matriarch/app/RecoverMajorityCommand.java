@@ -1,5 +1,7 @@
 package dev.matriarch.app;
 
+import dev.matriarch.actors.event.Event;
+import dev.matriarch.actors.event.EventRecorder;
 import dev.matriarch.actors.link.AddressBook;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.ClusterCommand;
@@ -14,6 +16,7 @@ import dev.matriarch.persistence.file.FileInUseException;
 import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.process.PgVersion;
+import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -53,6 +56,12 @@ final class RecoverMajorityCommand extends ClusterCommand {
       paramLabel = "NAME",
       description = "Confirm with the cluster name instead of being prompted.")
   private Optional<String> given = Optional.empty();
+
+  @Option(
+      names = "--reason",
+      paramLabel = "TEXT",
+      description = "The reason for the recovery, which is stored in this member's events.")
+  private String reason = "";
 
   @Override
   public Integer call() throws IOException {
@@ -130,6 +139,21 @@ final class RecoverMajorityCommand extends ClusterCommand {
             ("Success: %s is the only voting member. Start its agent; the other members will follow"
                     + " it. The previous voter state file is saved as %s")
                 .formatted(settings.name(), kept));
+    recordEvent(settings);
+  }
+
+  private void recordEvent(AgentSettings settings) {
+    var text = "recover-majority made %s the only voting member".formatted(settings.name());
+    var user = System.getenv().getOrDefault("SUDO_USER", System.getProperty("user.name"));
+    try {
+      EventRecorder.recordOffline(
+          settings,
+          Event.of(Instant.now(), Event.Kind.REQUEST, Severity.WARNING, settings.name(), text)
+              .with("user", user)
+              .with("reason", reason));
+    } catch (IOException e) {
+      err().println("warning: could not add the recovery to this member's events: " + e);
+    }
   }
 
   private static void show(PrintWriter out, VoterState survivor, ClusterRecord record) {

@@ -9,6 +9,7 @@ import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.status.NodeView;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -37,9 +38,20 @@ public final class EventRecorder {
 
   public EventRecorder(Supplier<AgentSettings> settings) {
     self = settings.get().name();
-    var path = AgentDirectory.control(settings.get().cluster().dataDir()).resolve("events.jsonl");
-    store = new EventStore(new EventFile(path, log));
+    store = new EventStore(file(settings.get(), log));
     command = new EventCommand(settings);
+  }
+
+  private static EventFile file(AgentSettings settings, EventLog log) {
+    return new EventFile(
+        AgentDirectory.control(settings.cluster().dataDir()).resolve("events.jsonl"), log);
+  }
+
+  /** Adds an event to the file of a member whose agent is stopped. It blocks. */
+  public static void recordOffline(AgentSettings settings, Event event) throws IOException {
+    var log = new EventLog(_ -> {});
+    log.record(event);
+    file(settings, log).synchronize();
   }
 
   public EventLog log() {

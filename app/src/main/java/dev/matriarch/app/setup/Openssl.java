@@ -17,7 +17,9 @@ import java.util.stream.Stream;
 /** Creates keys and certificates with the openssl program, in a private temporary directory. */
 final class Openssl {
   static final int CA_DAYS = 3650;
-  static final int MEMBER_DAYS = 1095;
+
+  /** Apple's systems reject a server certificate that is valid for more than 825 days. */
+  static final int MEMBER_DAYS = 820;
 
   /** For a port that an SSH tunnel or a container engine forwards. */
   private static final List<String> FORWARDED = List.of("localhost", "127.0.0.1");

@@ -844,6 +844,13 @@ class SetupCommandsTest {
     assertThat(new MemberFolder(folder.resolve("node1")).certificate().getNotAfter().toInstant())
         .isBetween(
             Instant.now().plus(Duration.ofDays(29)), Instant.now().plus(Duration.ofDays(31)));
+    for (var member : List.of("c/node2", "c/node4")) {
+      var issued = new MemberFolder(folder.resolve(member)).certificate();
+      assertThat(
+              Duration.between(issued.getNotBefore().toInstant(), issued.getNotAfter().toInstant()))
+          .as("Apple's limit")
+          .isLessThan(Duration.ofDays(825));
+    }
     changesNothing("install --certificates --to ./node1 ./c/node2", "has that of node1");
     changesNothing("certificate renew ./c node1 node9", "\"node9\" has no folder");
     changesNothing("certificate renew --days 0 ./c", "at least 1");

@@ -134,7 +134,7 @@ final class RestSecurity {
 
   private Contexts build(AgentTls agent, Inputs inputs) {
     var credentials = inputs.credentials();
-    var cluster = new RestCertificates(credentials, agent::isRevoked);
+    var cluster = new RestCertificates(credentials, agent::isRevoked, agent.store().operators());
     var server =
         inputs.port().settings().tls().flatMap(it -> server(it, cluster)).or(inputs.port()::tls);
     var client =

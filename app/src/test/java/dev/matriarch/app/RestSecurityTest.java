@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.sun.net.httpserver.HttpServer;
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
@@ -21,6 +22,7 @@ import dev.matriarch.config.source.TlsRequirementFile;
 import dev.matriarch.http.ApiClient;
 import dev.matriarch.http.RestServer;
 import dev.matriarch.http.control.AuditEntry;
+import dev.matriarch.protocol.certificate.CertificateFacts;
 import dev.matriarch.protocol.certificate.CertificateLedger;
 import dev.matriarch.protocol.certificate.Revocation;
 import java.io.IOException;
@@ -38,6 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -161,6 +164,15 @@ final class RestSecurityTest {
                 .post(Optional.of(URI.create("https://127.0.0.1:" + port)), "/reload", Map.of())
                 .status())
         .isEqualTo(401);
+    var deadline = Instant.now().plusSeconds(60);
+    while (new CertificateStore(folder).operators().all().isEmpty()) {
+      assertThat(Instant.now()).as("the login is stored").isBefore(deadline);
+      LockSupport.parkNanos(10_000_000);
+    }
+    assertThat(new CertificateStore(folder).operators().all())
+        .isEqualTo(agent.tls().store().operators().all())
+        .extracting(CertificateFacts::commonName)
+        .containsExactly("alice");
     agent
         .tls()
         .store()

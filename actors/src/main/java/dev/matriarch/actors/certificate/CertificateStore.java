@@ -36,6 +36,7 @@ public final class CertificateStore {
   public record Report(CertificateLedger saved, HeldCertificate inUse) {}
 
   private final Path file;
+  private final OperatorLogins operators;
   private final Map<NodeId, Report> reports = new ConcurrentHashMap<>();
   private final ReentrantLock saving = new ReentrantLock();
   private volatile CertificateLedger ledger = CertificateLedger.EMPTY;
@@ -49,6 +50,7 @@ public final class CertificateStore {
   /** Reads the file. */
   public CertificateStore(Path agentDir) {
     file = agentDir.resolve("certificates.json");
+    operators = new OperatorLogins(agentDir);
     try {
       if (Files.isRegularFile(file)) {
         ledger =
@@ -75,6 +77,11 @@ public final class CertificateStore {
 
   public CertificateLedger get() {
     return ledger;
+  }
+
+  /** Unlike the ledger, they are not exchanged: an older agent would never confirm them. */
+  public OperatorLogins operators() {
+    return operators;
   }
 
   /** See {@link CertificateLedger#holders}. */

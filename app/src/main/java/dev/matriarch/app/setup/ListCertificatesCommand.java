@@ -10,14 +10,15 @@ import dev.matriarch.app.tls.ClusterCertificates;
 import dev.matriarch.protocol.certificate.CertificateFacts;
 import dev.matriarch.protocol.certificate.Revocation;
 import java.nio.file.Path;
-import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -41,22 +42,31 @@ final class ListCertificatesCommand extends ClusterCommand {
   @Override
   public Integer call() {
     var directory = path.map(ClusterDirectory::new);
-    var operators = directory.map(ClusterDirectory::operators).orElse(List.of());
-    new DirectoryLogin(connection, spec, directory).run(it -> print(it.list(), operators));
+    var operators = new LinkedHashSet<CertificateFacts>();
+    directory
+        .map(ClusterDirectory::operators)
+        .orElse(List.of())
+        .forEach(it -> operators.add(Certificates.facts(it)));
+    new DirectoryLogin(connection, spec, directory)
+        .run(it -> {
+          var known = it.list();
+          operators.addAll(it.operators());
+          print(known, operators);
+        });
     if (directory.isEmpty()) {
       err()
           .println(
-              "note: to list the operators' certificates too, specify the directory with the CA.");
+              "note: to list operators who have never logged in, specify the directory with the"
+                  + " CA.");
     }
     return 0;
   }
 
-  private void print(ClusterCertificates known, List<X509Certificate> operators) {
+  private void print(ClusterCertificates known, Set<CertificateFacts> operators) {
     var rows = new ArrayList<SequencedMap<String, JsonNode>>();
     known.current().forEach(it -> rows.add(row(it.member().value(), it.facts())));
     operators.stream()
         .filter(it -> !known.revokes(it))
-        .map(Certificates::facts)
         .forEach(it -> rows.add(row(it.commonName(), it)));
     known.revocations().stream()
         .sorted(Comparator.comparingLong(Revocation::issuedBefore).thenComparing(Revocation::name))

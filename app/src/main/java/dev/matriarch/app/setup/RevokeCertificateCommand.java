@@ -1,12 +1,15 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.app.cli.certificate.CertificateClient;
 import dev.matriarch.app.cli.client.ChangeCommand;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.tls.Certificates;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -44,25 +47,22 @@ final class RevokeCertificateCommand extends ChangeCommand {
       throw new CliFailure("specify either --operator NAME or --member NAME.");
     }
     var directory = path.map(ClusterDirectory::new);
+    var inDirectory = directory.map(ClusterDirectory::operators).orElse(List.of());
     var issued =
-        directory.map(ClusterDirectory::operators).orElse(List.of()).stream()
-            .filter(it -> Certificates.operator(it).equals(operator))
-            .toList();
-    if (operator.isPresent() && directory.isPresent() && issued.isEmpty()) {
-      err()
-          .println(
-              "warning: %s has no certificate of operator %s. Check the spelling."
-                  .formatted(path.orElseThrow(), operator.get()));
-    }
+        inDirectory.stream().filter(it -> Certificates.operator(it).equals(operator)).toList();
     new DirectoryLogin(connection, spec, directory)
         .run(cluster -> {
+          var isKnown =
+              operator
+                  .filter(it -> !issued.isEmpty() || hasLoggedIn(it, cluster, inDirectory))
+                  .isPresent();
           consent.require(
               "A revocation cannot be undone. Revoke the certificates of %s in cluster %s?"
                   .formatted(
                       operator.or(() -> member).orElseThrow(), cluster.agents().cluster().scope()),
               "Aborting, nothing was changed",
               out());
-          operator.ifPresent(it -> cluster.revokeOperator(it, issued));
+          operator.ifPresent(it -> cluster.revokeOperator(it, issued, isKnown));
           member.ifPresent(it -> {
             cluster.revokeMember(it);
             out()
@@ -71,5 +71,26 @@ final class RevokeCertificateCommand extends ChangeCommand {
           });
         });
     return 0;
+  }
+
+  /** Only warns otherwise: a certificate that was never used must be revocable without the CA. */
+  private boolean hasLoggedIn(
+      String name, CertificateClient cluster, List<X509Certificate> inDirectory) {
+    var names = new TreeSet<String>();
+    cluster.operators().forEach(it -> names.add(it.commonName()));
+    inDirectory.forEach(it -> Certificates.operator(it).ifPresent(names::add));
+    if (!names.contains(name)) {
+      err()
+          .println(
+              "warning: no certificate of operator %s is known%s. Check the spelling, including upper and lower case.%s"
+                  .formatted(
+                      name,
+                      names.isEmpty() ? "" : ", only of " + String.join(", ", names),
+                      path.isPresent()
+                          ? ""
+                          : " For operators who have never logged in, specify the directory with"
+                              + " the CA."));
+    }
+    return names.contains(name);
   }
 }

@@ -89,7 +89,12 @@ public record CertificateRequests(
             ? known.view().settings().routing().virtualIps()
             : settings.get().virtualIps();
     return new ClusterCertificates(
-        known().current(), known.store().get().revocations(), virtualIps, pending, warnings);
+        known().current(),
+        known.store().get().revocations(),
+        virtualIps,
+        pending,
+        warnings,
+        known.store().operators().all());
   }
 
   private MemberCertificates known() throws Refusal {

@@ -1,5 +1,8 @@
 package dev.matriarch.app.tls;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import dev.matriarch.protocol.certificate.CertificateFacts;
 import dev.matriarch.protocol.certificate.CertificateLedger;
 import dev.matriarch.protocol.certificate.HeldCertificate;
 import dev.matriarch.protocol.certificate.Revocation;
@@ -15,14 +18,20 @@ import java.util.Set;
  * @param virtualIps those of the responding member
  * @param pending the members that have not confirmed the change
  * @param warnings what a revocation may have left valid
+ * @param operators those who have logged in on the responding member; absent from older agents
  */
 public record ClusterCertificates(
     List<HeldCertificate> current,
     Set<Revocation> revocations,
     List<String> virtualIps,
     List<NodeId> pending,
-    List<String> warnings) {
+    List<String> warnings,
+    @JsonSetter(nulls = Nulls.AS_EMPTY) List<CertificateFacts> operators) {
   public boolean revokes(X509Certificate certificate) {
-    return CertificateLedger.revoking(revocations).revokes(Certificates.facts(certificate));
+    return revokes(Certificates.facts(certificate));
+  }
+
+  public boolean revokes(CertificateFacts certificate) {
+    return CertificateLedger.revoking(revocations).revokes(certificate);
   }
 }

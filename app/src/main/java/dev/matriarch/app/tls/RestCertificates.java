@@ -1,5 +1,6 @@
 package dev.matriarch.app.tls;
 
+import dev.matriarch.actors.certificate.OperatorLogins;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.http.ClusterCertificates;
 import java.security.cert.CertificateException;
@@ -15,11 +16,14 @@ import javax.net.ssl.X509TrustManager;
 public final class RestCertificates implements ClusterCertificates {
   private final Credentials credentials;
   private final Predicate<X509Certificate> isRevoked;
+  private final OperatorLogins logins;
   private final X509TrustManager authorities;
   private final KeyManager[] keys;
   private final SSLContext context;
 
-  public RestCertificates(Credentials credentials, Predicate<X509Certificate> isRevoked) {
+  public RestCertificates(
+      Credentials credentials, Predicate<X509Certificate> isRevoked, OperatorLogins logins) {
+    this.logins = logins;
     this.credentials = credentials;
     this.isRevoked = isRevoked;
     authorities = PemContext.trust(credentials.authorities());
@@ -83,9 +87,11 @@ public final class RestCertificates implements ClusterCertificates {
       return new ClusterCertificates.Other();
     }
     // With names, the CA also signs for others, whose operators are not this cluster's.
-    return credentials.names().isEmpty() || credentials.names().contains(operator.get())
-        ? new ClusterCertificates.Operator(operator.get())
-        : new ClusterCertificates.Rejected(
-            whose + " is not accepted. Add that name to cluster.tls.names.");
+    if (!credentials.names().isEmpty() && !credentials.names().contains(operator.get())) {
+      return new ClusterCertificates.Rejected(
+          whose + " is not accepted. Add that name to cluster.tls.names.");
+    }
+    logins.record(Certificates.facts(own));
+    return new ClusterCertificates.Operator(operator.get());
   }
 }

@@ -15,6 +15,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,6 +47,23 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
 
   public ClusterCertificates list() {
     return send(leader(), LIST);
+  }
+
+  /** The certificates with which operators have logged in on the members that respond. */
+  public List<CertificateFacts> operators() {
+    var all = new LinkedHashSet<CertificateFacts>();
+    for (var member : agents.cluster().members()) {
+      try {
+        if (!member.isUnreachable()) {
+          all.addAll(
+              read(agents.post(AgentClient.addressOf(member), PATH, LIST, LIST_TIMEOUT))
+                  .operators());
+        }
+      } catch (CliFailure _) {
+        // An operator who is known only there counts as unknown.
+      }
+    }
+    return List.copyOf(all);
   }
 
   /**
@@ -113,8 +131,14 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
         answer.pending().stream().filter(it -> !it.value().equals(name)).toList());
   }
 
-  public void revokeOperator(String name, List<X509Certificate> known) {
-    var body = Map.of("action", "revoke", "operator", name, "certificates", encoded(known));
+  /**
+   * Revokes all certificates issued to this name so far.
+   *
+   * @param issued the operator's certificates in the directory with the CA
+   * @param isKnown whether a certificate with this name is known to exist
+   */
+  public void revokeOperator(String name, List<X509Certificate> issued, boolean isKnown) {
+    var body = Map.of("action", "revoke", "operator", name, "certificates", encoded(issued));
     var cluster = agents.cluster(); // operators can revoke their own certificates
     var pending = new ArrayList<>(send(leader(), body).pending());
     // With etcd, earlier agents do not pass it on, and the agent port may be closed.
@@ -125,7 +149,11 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
                 !it.isUnreachable()
                     && !send(Optional.of(AgentClient.addressOf(it)), body).pending().contains(node))
             .isPresent());
-    conclude("Revoked the certificates of operator %s.".formatted(name), pending, cluster);
+    var done =
+        isKnown
+            ? "Revoked the certificates of operator %s."
+            : "Recorded a revocation for the name %s, which matches no known certificate.";
+    conclude(done.replace("%s", name), pending, cluster);
   }
 
   private void conclude(String done, List<NodeId> pending) {

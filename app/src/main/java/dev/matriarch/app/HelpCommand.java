@@ -1,5 +1,6 @@
 package dev.matriarch.app;
 
+import dev.matriarch.app.cli.client.SafeOutput;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -29,6 +30,6 @@ final class HelpCommand implements Runnable {
       }
       command = below;
     }
-    command.usage(spec.commandLine().getOut());
+    command.usage(SafeOutput.unfiltered(spec.commandLine().getOut()));
   }
 }

@@ -6,6 +6,7 @@ import dev.matriarch.app.cli.Version;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.app.cli.client.Dialect;
+import dev.matriarch.app.cli.client.SafeOutput;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import java.io.PrintWriter;
 import java.util.List;
@@ -43,7 +44,7 @@ public final class Matriarch implements Callable<Integer> {
     return configuration
         .run(spec.commandLine())
         .orElseGet(() -> {
-          spec.commandLine().usage(spec.commandLine().getErr());
+          spec.commandLine().usage(SafeOutput.unfiltered(spec.commandLine().getErr()));
           return CommandLine.ExitCode.USAGE;
         });
   }
@@ -73,8 +74,12 @@ public final class Matriarch implements Callable<Integer> {
     return line.setCaseInsensitiveEnumValuesAllowed(true)
         .registerConverter(ChosenMembers.Role.class, ChosenMembers.Role::parse)
         .setParameterExceptionHandler(new UnknownCommand(line.getParameterExceptionHandler()))
+        .setExecutionStrategy(parsed ->
+            Optional.ofNullable(CommandLine.executeHelpRequest(parsed))
+                .orElseGet(
+                    () -> SafeOutput.during(line, () -> new CommandLine.RunLast().execute(parsed))))
         .setExecutionExceptionHandler((failure, command, parsed) -> {
-          explain(failure, command.getErr());
+          explain(failure, new SafeOutput(command.getErr()));
           return CommandLine.ExitCode.SOFTWARE;
         });
   }

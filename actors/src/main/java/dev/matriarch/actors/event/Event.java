@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.matriarch.config.source.Secrets;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.PlainText;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.status.DisplayText;
 import java.time.Instant;
@@ -22,7 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.regex.Pattern;
 
 /**
  * Something that has happened in the cluster. Its JSON is the same in the file, the REST API and
@@ -33,8 +33,6 @@ import java.util.regex.Pattern;
  *     secrets
  */
 public record Event(String id, Instant at, Map<String, String> fields) {
-  private static final Pattern UNPRINTABLE =
-      Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]");
   private static final Set<String> NEED_LOGIN = Set.of("user", "address", "request", "reason");
 
   /** With a fixed length, so that times can be sorted as text. */
@@ -88,7 +86,7 @@ public record Event(String id, Instant at, Map<String, String> fields) {
   /** Empty if the value is not an event. */
   public static Optional<Event> parse(JsonNode json) {
     var fields = new LinkedHashMap<String, String>();
-    json.forEachEntry((name, value) -> fields.put(name, oneLine(value.asText())));
+    json.forEachEntry((name, value) -> fields.put(name, PlainText.line(value.asText())));
     var at = Optional.ofNullable(fields.remove("at")).flatMap(ScheduledTime::instant);
     return Optional.ofNullable(fields.remove("id"))
         .flatMap(id -> at.map(it -> new Event(id, it, fields)));
@@ -108,7 +106,7 @@ public record Event(String id, Instant at, Map<String, String> fields) {
   public Event with(String name, String value) {
     var more = new LinkedHashMap<>(fields);
     if (!value.isEmpty()) {
-      more.put(name, oneLine(DisplayText.shortened(Secrets.hidden(value))));
+      more.put(name, PlainText.line(DisplayText.shortened(Secrets.hidden(value))));
     }
     return new Event(id, at, more);
   }
@@ -143,9 +141,5 @@ public record Event(String id, Instant at, Map<String, String> fields) {
 
   private boolean is(Kind kind) {
     return get("kind").equals(kind.text);
-  }
-
-  private static String oneLine(String text) {
-    return UNPRINTABLE.matcher(text).replaceAll(" ");
   }
 }

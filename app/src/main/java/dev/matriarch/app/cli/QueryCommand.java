@@ -9,6 +9,7 @@ import dev.matriarch.app.cli.client.ClusterName;
 import dev.matriarch.app.cli.client.Connection;
 import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.app.cli.client.SafeOutput;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.restart.ChosenMembers.Role;
 import dev.matriarch.app.cli.sql.ClusterCa;
@@ -18,8 +19,10 @@ import dev.matriarch.app.cli.table.OutputFormat;
 import dev.matriarch.app.cli.table.Table;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.connection.TlsOptions;
+import dev.matriarch.postgres.os.NativeFunction;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -103,12 +106,23 @@ public final class QueryCommand implements Callable<Integer> {
       throw new CliFailure("specify either -c SQL or -f FILE");
     }
     var sql = command.orElseGet(() -> file.map(QueryCommand::read).orElseThrow());
-    var out = spec.commandLine().getOut();
+    var out = output();
     var login = SqlLogin.of(user, database, password(), System.getenv());
     try (var agents = TargetCluster.agents(new Connection(configuration, urls), spec)) {
       watch.print(out, false, () -> rows(agents, login, sql));
     }
     return 0;
+  }
+
+  /** A file or a pipe gets the data as it is. */
+  private PrintWriter output() {
+    var out = spec.commandLine().getOut();
+    return isOutputTerminal() ? out : SafeOutput.unfiltered(out);
+  }
+
+  /** Java has no console if only the input is redirected. */
+  private static boolean isOutputTerminal() {
+    return NativeFunction.named("isatty").call(1) == 1;
   }
 
   /** Prompts on standard error, to keep the prompt out of the query result. */

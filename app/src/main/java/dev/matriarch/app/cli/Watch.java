@@ -1,6 +1,7 @@
 package dev.matriarch.app.cli;
 
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.SafeOutput;
 import java.io.Console;
 import java.io.PrintWriter;
 import java.time.LocalDateTime;
@@ -38,7 +39,7 @@ final class Watch {
     var onTerminal = Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
     while (!Thread.interrupted()) {
       if (onTerminal) {
-        out.print("\033[H\033[2J");
+        SafeOutput.unfiltered(out).print("\033[H\033[2J");
       }
       print(out, timestamp, orFailure(text));
       TimeUnit.NANOSECONDS.sleep((long) (pause.get() * 1e9));

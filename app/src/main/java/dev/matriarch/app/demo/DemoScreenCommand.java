@@ -2,6 +2,7 @@ package dev.matriarch.app.demo;
 
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.SafeOutput;
 import dev.matriarch.app.demo.DemoCluster.DemoNode;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.io.Console;
@@ -62,7 +63,13 @@ public final class DemoScreenCommand implements Callable<Integer> {
     var out = spec.commandLine().getOut();
     if (onTerminal) {
       var start = first ? HOME + BELOW : HOME;
-      out.print(start + text.replace("\n", END_OF_LINE + "\n") + END_OF_LINE + "\n" + BELOW);
+      SafeOutput.unfiltered(out)
+          .print(
+              start
+                  + SafeOutput.escaped(text).replace("\n", END_OF_LINE + "\n")
+                  + END_OF_LINE
+                  + "\n"
+                  + BELOW);
     } else {
       out.println(text);
     }

@@ -1,6 +1,7 @@
 package dev.matriarch.app.doctor;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.protocol.model.PlainText;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -29,18 +30,10 @@ public record Finding(String member, String check, Status status, String text, S
   }
 
   public Finding {
-    member = oneLine(member);
-    check = oneLine(check);
-    text = oneLine(text);
-    hint = oneLine(hint);
-  }
-
-  /**
-   * Removes line breaks and control characters: the texts come from servers and files, and go to
-   * terminals and TSV.
-   */
-  private static String oneLine(String text) {
-    return text.replaceAll("[\\s\\p{Cc}]+", " ").strip();
+    member = PlainText.compact(member);
+    check = PlainText.compact(check);
+    text = PlainText.compact(text);
+    hint = PlainText.compact(hint);
   }
 
   public Finding about(String name) {

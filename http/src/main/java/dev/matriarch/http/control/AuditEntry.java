@@ -7,6 +7,7 @@ import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.PlainText;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -77,24 +78,12 @@ public record AuditEntry(
 
   /** Truncates the text, and replaces characters that could break or reorder the log line. */
   private static String plain(String text) {
-    return Secrets.hidden(text)
+    return PlainText.line(Secrets.hidden(text))
         .codePoints()
         .limit(LENGTH_MAX)
-        .mapToObj(it -> isPlain(it) ? Character.toString(it) : " ")
+        .mapToObj(Character::toString)
         .collect(Collectors.joining())
         .strip();
-  }
-
-  private static boolean isPlain(int character) {
-    return switch (Character.getType(character)) {
-      case Character.CONTROL,
-          Character.FORMAT,
-          Character.LINE_SEPARATOR,
-          Character.PARAGRAPH_SEPARATOR,
-          Character.SURROGATE ->
-          false;
-      default -> true;
-    };
   }
 
   public void log(Answer result) {

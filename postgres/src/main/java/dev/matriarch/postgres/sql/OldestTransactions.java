@@ -2,6 +2,7 @@ package dev.matriarch.postgres.sql;
 
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.protocol.model.PlainText;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -43,7 +44,7 @@ public final class OldestTransactions {
         Sql.rows(
             connection,
             QUERY,
-            row -> row.getString(1),
+            row -> PlainText.line(row.getString(1)),
             PgConnection.SHORT_JOB,
             PgConnection.HEARTBEAT);
     if (all.size() <= NAMED_MAX) {

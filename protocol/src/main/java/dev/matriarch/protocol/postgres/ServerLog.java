@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.postgres;
 
+import dev.matriarch.protocol.model.PlainText;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -125,7 +126,6 @@ public final class ServerLog {
   public static String redacted(String message) {
     var shown = PUBLIC.matcher(message).region(0, Math.min(message.length(), LENGTH_MAX));
     var end = shown.lookingAt() ? shown.end() : 0;
-    return message.substring(0, end).replaceAll("\\p{Cntrl}", " ")
-        + (end < message.length() ? "[...]" : "");
+    return PlainText.line(message.substring(0, end)) + (end < message.length() ? "[...]" : "");
   }
 }

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.status;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import dev.matriarch.protocol.model.PlainText;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -52,7 +53,7 @@ public record Rehearsal(
   }
 
   private static String oneLine(String reason) {
-    var line = reason.replaceAll("[\\s\\p{Cc}]+", " ").strip();
+    var line = PlainText.compact(reason);
     return line.length() > REASON_LENGTH_MAX
         ? line.substring(0, REASON_LENGTH_MAX - 3) + "..."
         : line;

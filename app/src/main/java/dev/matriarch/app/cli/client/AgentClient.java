@@ -8,6 +8,7 @@ import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.http.client.RequestFailure;
 import dev.matriarch.http.client.RestClient;
+import dev.matriarch.protocol.model.PlainText;
 import dev.matriarch.protocol.operator.RefusalCode;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -468,7 +469,7 @@ public final class AgentClient implements AutoCloseable {
       if (response.statusCode() == 401 || response.statusCode() == 403) {
         return new Answer.Failed(
             "HTTP status %d, %.300s"
-                .formatted(response.statusCode(), response.body().replaceAll("\\p{Cc}", " ")),
+                .formatted(response.statusCode(), PlainText.line(response.body())),
             false,
             Optional.of(response.statusCode()));
       }

@@ -2,6 +2,7 @@ package dev.matriarch.app.cli.data;
 
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.table.ResultOption;
+import dev.matriarch.protocol.model.PlainText;
 import dev.matriarch.protocol.model.ShellWords;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -88,7 +89,7 @@ record DropListing(AgentClient agents, ResultOption result) {
     if (drop.incomplete()) {
       actions.add("removed tables or indexes whose names are unknown");
     }
-    return DumpClient.printable(
+    return PlainText.line(
         "%s  --to %s  %s: %s"
             .formatted(
                 shown(Instant.parse(drop.at())),
@@ -114,7 +115,7 @@ record DropListing(AgentClient agents, ResultOption result) {
       tables.forEach(it -> words.add("--table=" + it));
     }
     var command = words.stream().map(ShellWords::quoted).collect(Collectors.joining(" "));
-    if (newest.database().isEmpty() || !DumpClient.printable(command).equals(command)) {
+    if (newest.database().isEmpty() || !PlainText.line(command).equals(command)) {
       return "To get the data back, run `matriarch restore --dump` with its --to, --database and"
           + " --table.";
     }

@@ -2,6 +2,7 @@ package dev.matriarch.app.cli.data;
 
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.table.ResultOption;
+import dev.matriarch.protocol.model.PlainText;
 import dev.matriarch.protocol.model.ShellWords;
 import dev.matriarch.protocol.operator.request.DumpRequest;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -165,7 +166,7 @@ record DumpClient(StepClient steps, ResultOption result, ClusterReport cluster) 
   }
 
   private static String failure(Member owner, DumpReport status) {
-    var error = printable(status.error().orElse("its file was deleted"));
+    var error = PlainText.line(status.error().orElse("its file was deleted"));
     if (status.isWaiting()) {
       return """
       %s
@@ -182,17 +183,17 @@ record DumpClient(StepClient steps, ResultOption result, ClusterReport cluster) 
         .printf(
             "Success: the dump is %s on %s (%s). The cluster is unchanged.%n",
             dump.file(), owner.name(), ProgressText.size(dump.bytes()));
-    dump.notes().forEach(it -> out().println("Note: " + printable(it)));
+    dump.notes().forEach(it -> out().println("Note: " + PlainText.line(it)));
     out()
         .printf(
             "To load it into %s %s, run as root on %s:%n",
             dump.tables().isEmpty() ? "the new database" : "database",
-            printable(dump.database()),
+            PlainText.line(dump.database()),
             owner.name());
     dump.load().forEach(it -> out().println("  " + it));
     dump.tables()
-        .forEach(
-            (from, to) -> out().println(printable("Table %s becomes %s.".formatted(from, to))));
+        .forEach((from, to) ->
+            out().println(PlainText.line("Table %s becomes %s.".formatted(from, to))));
     if (!dump.tables().isEmpty()) {
       out()
           .println(
@@ -202,10 +203,5 @@ record DumpClient(StepClient steps, ResultOption result, ClusterReport cluster) 
     var files = Stream.concat(Stream.of(dump.file()), dump.schemaFile().stream());
     out().println("Afterward, delete the dump:");
     out().println("  rm " + files.map(ShellWords::quoted).collect(Collectors.joining(" ")));
-  }
-
-  /** A name with a line break must not pass for a command, nor an escape reach the terminal. */
-  static String printable(String text) {
-    return text.replaceAll("\\p{Cc}", " ");
   }
 }

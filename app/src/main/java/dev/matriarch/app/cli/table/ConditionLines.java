@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.table;
 import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
+import dev.matriarch.protocol.model.PlainText;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ConditionReport;
 import java.time.Instant;
@@ -48,21 +49,17 @@ public final class ConditionLines {
             .formatted(
                 condition.severity().toUpperCase(Locale.ROOT),
                 condition.code(),
-                oneLine(condition.text()),
+                PlainText.compact(condition.text()),
                 since.map(" (since %s)"::formatted).orElse(""));
     return Stream.concat(
-        Stream.of(first), condition.advice().map(it -> "   Hint: " + oneLine(it)).stream());
+        Stream.of(first),
+        condition.advice().map(it -> "   Hint: " + PlainText.compact(it)).stream());
   }
 
   private static Stream<String> ofOlderAgent(ClusterReport.Member member) {
     return Stream.concat(
             Stream.of(member.trouble(), member.rehearsalFailure()).flatMap(Optional::stream),
             member.problems().stream())
-        .map(it -> " %s: %s".formatted(member.name(), oneLine(it)));
-  }
-
-  /** The texts quote other programs, and go to a terminal. */
-  private static String oneLine(String text) {
-    return text.replaceAll("[\\s\\p{Cc}]+", " ");
+        .map(it -> " %s: %s".formatted(member.name(), PlainText.compact(it)));
   }
 }

@@ -7,9 +7,11 @@ import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import dev.matriarch.app.cli.client.SafeOutput;
 import dev.matriarch.app.cli.table.TextTable.Align;
 import dev.matriarch.app.cli.table.TextTable.Column;
 import dev.matriarch.http.exchange.Json;
+import dev.matriarch.protocol.model.PlainText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,6 +21,7 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -69,7 +72,7 @@ public record Table(
   public String render(OutputFormat format, String title) {
     return switch (format) {
       case PRETTY -> table(title).render();
-      case TSV -> separated("\t");
+      case TSV -> separated("\t", PlainText::line);
       case JSON -> json(present());
       case YAML, YML -> yaml(sorted(present()));
     };
@@ -86,7 +89,11 @@ public record Table(
                     RIGHT.contains(column) || isNumeric(column) ? Align.RIGHT : Align.LEFT))
             .toList();
     var cells =
-        rows.stream().map(row -> shown.stream().map(column -> text(row, column)).toList()).toList();
+        // Escaped before they are measured. A line break stays inside the frame.
+        rows.stream()
+            .map(
+                row -> shown.stream().map(column -> SafeOutput.escaped(text(row, column))).toList())
+            .toList();
     return new TextTable(title, headers, cells);
   }
 
@@ -104,8 +111,12 @@ public record Table(
     return value.isContainerNode() ? yaml(value) : value.asText();
   }
 
-  /** As TSV, with a custom delimiter. */
+  /** As TSV, with a custom delimiter, and with the line breaks and tabs of the cells. */
   public String separated(String delimiter) {
+    return separated(delimiter, UnaryOperator.identity());
+  }
+
+  private String separated(String delimiter, UnaryOperator<String> cleaned) {
     var lines = new ArrayList<String>();
     lines.add(String.join(delimiter, columns));
     for (var row : rows) {
@@ -113,7 +124,9 @@ public record Table(
           columns.stream()
               .map(column -> {
                 var value = row.get(column);
-                return value != null && value.isContainerNode() ? json(value) : text(row, column);
+                return value != null && value.isContainerNode()
+                    ? json(value)
+                    : cleaned.apply(text(row, column));
               })
               .collect(Collectors.joining(delimiter)));
     }

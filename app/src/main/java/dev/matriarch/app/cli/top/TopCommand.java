@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.top;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.SafeOutput;
 import dev.matriarch.http.status.Overview;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.util.List;
@@ -19,10 +20,12 @@ public final class TopCommand extends ChangeCommand {
 
   @Override
   public Integer call() throws InterruptedException {
+    // TopScreen has cleaned each line.
+    var screen = SafeOutput.unfiltered(out());
     try (var forOrders = agents();
         var agents = agents();
         var cluster = new LiveCluster(agents);
-        var terminal = Terminal.open(out())) {
+        var terminal = Terminal.open(screen)) {
       cluster.start();
       var orders = new TopActions(forOrders);
       var keys = new Keys(System.in);
@@ -37,8 +40,8 @@ public final class TopCommand extends ChangeCommand {
         var lines =
             TopScreen.lines(picture, seen.trouble(), chosen, orders.shown(), terminal.size());
         if (!lines.equals(last)) {
-          out().print(HOME + String.join(END_OF_LINE + "\r\n", lines) + END_OF_LINE);
-          out().flush();
+          screen.print(HOME + String.join(END_OF_LINE + "\r\n", lines) + END_OF_LINE);
+          screen.flush();
           last = lines;
         }
         var key = keys.next(POLL_MILLIS);

@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.top;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.http.status.Overview;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.PlainText;
 import dev.matriarch.protocol.response.BackupStatus;
 import dev.matriarch.protocol.response.CloneProgress;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -207,7 +208,7 @@ final class TopScreen {
   /** Wraps at spaces, and indents continuation lines. */
   private List<String> wrapped(String style, String text) {
     var parts = new ArrayList<String>();
-    var rest = text.replaceAll("\\p{Cntrl}", " ");
+    var rest = PlainText.line(text);
     while (rest.length() > size.columns()) {
       var blank = rest.lastIndexOf(' ', size.columns());
       if (blank <= INDENT.length()) {
@@ -221,7 +222,7 @@ final class TopScreen {
   }
 
   private String styled(String style, String text) {
-    var plain = text.replaceAll("\\p{Cntrl}", " ");
+    var plain = PlainText.line(text);
     var shown =
         plain.codePointCount(0, plain.length()) > size.columns()
             ? plain.substring(0, plain.offsetByCodePoints(0, size.columns() - 1)) + "…"

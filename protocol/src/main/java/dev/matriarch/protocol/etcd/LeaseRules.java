@@ -32,10 +32,23 @@ final class LeaseRules {
     }
     var ttl = turn.timing().ttl();
     turn.lease
-        .filter(it -> it.asked().equals(ttl))
+        .filter(it ->
+            it.asked().equals(ttl) || (it.asked().compareTo(ttl) > 0 && isAboutToLead(turn, it)))
         .ifPresentOrElse(
             it -> turn.call(EtcdCall.LEASE, new EtcdEffect.Renew(it.id())),
             () -> turn.call(EtcdCall.LEASE, new EtcdEffect.Grant(ttl)));
+  }
+
+  /**
+   * Whether the member is acquiring the leader key with this lease, and has yet to confirm it. A
+   * shorter lease is attached only when the longer one has run down, so replacing it now would
+   * leave the cluster without a leader for that time.
+   */
+  private static boolean isAboutToLead(EtcdTurn turn, HeldLease lease) {
+    return (turn.role instanceof EtcdRole.Acquiring(var tenure) && tenure.lease() == lease.id())
+        || (turn.role instanceof EtcdRole.Leading leading
+            && leading.until().isZero()
+            && leading.tenure().lease() == lease.id());
   }
 
   /**

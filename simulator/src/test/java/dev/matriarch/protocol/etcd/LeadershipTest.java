@@ -345,6 +345,33 @@ class LeadershipTest {
     assertThat(a.state.lease().orElseThrow().asked()).isEqualTo(longer);
   }
 
+  /**
+   * The agent reads the {@code ttl} in etcd only after it has got a lease with that of its file.
+   */
+  @Test
+  void aMemberThatWinsWithALongerLeaseLeadsAtOnceAndShortensItAfterward() {
+    var a = bench.starts("a", standby(1, 100));
+    bench.untilLeads(a);
+    a.asks(new RecordChange.Identify(CLUSTER));
+    a.takes(new EtcdInput.GiveUp(bench.now, Optional.empty(), Optional.empty(), Optional.empty()));
+    var again = bench.starts("a", EtcdBench.empty());
+    var longer = SECOND.multipliedBy(30);
+    again.adopts(longer);
+    bench.passes(SECOND.dividedBy(2));
+    again.takes(new EtcdInput.Granted(bench.now, longer, bench.store.grant(longer, bench.now)));
+    again.adopts(SECOND.multipliedBy(20));
+
+    again.reports(standby(1, 100));
+
+    assertThat(bench.untilLeads(again)).isLessThan(SECOND.multipliedBy(2));
+    again.promotes();
+    for (var second = 0; second < 40; second++) {
+      bench.passes(SECOND);
+      assertThat(again.leads()).isTrue();
+    }
+    assertThat(again.until()).isLessThan(bench.now.plus(SECOND.multipliedBy(20)));
+  }
+
   @Test
   void aRenewalThatNoWriteConfirmsCountsForNothing() {
     var a = settled();

@@ -185,14 +185,16 @@ public final class InitCommand implements Callable<Integer> {
          %s
     3. Watch the cluster start with "matriarch list" on any member, then connect:
          %s
-    4. Install HAProxy on each application's host, which should not be a member, and set it up:
+    4. Install HAProxy on each application's host, which should not be a member. This
+       replaces its configuration:
          scp -p %s/* HAPROXY_HOST:/etc/haproxy/
          ssh HAPROXY_HOST systemctl restart haproxy
     5. On any member, print the connection string for the application's driver:
-         matriarch dsn --for libpq --route %s --dbname DATABASE%s
+         matriarch dsn --for libpq --route %s --dbname DATABASE
 
     The members must reach each other on the ports %d, 7400 and 8008.
-    HAProxy must reach them on the ports %d%s and 8008.
+    HAProxy must reach them on the ports %d%s and 8008. They see only its address,
+    so close its ports 5000 to 5003 to other hosts with a firewall.
     Clients may log in to PostgreSQL from %s.
     %sThe REST login is in each matriarch.yml.
     Keep %s private, and back it up: it is required to add members and to renew
@@ -211,7 +213,6 @@ public final class InitCommand implements Callable<Integer> {
             psql(target, cluster),
             word(target.clients().path()),
             route(cluster.origin()),
-            options.withTls() && !options.isSecure() ? " --sslrootcert /etc/haproxy/ca.crt" : "",
             cluster.origin().port(),
             cluster.origin().port(),
             options.withPgBouncer() ? ", 6432" : "",

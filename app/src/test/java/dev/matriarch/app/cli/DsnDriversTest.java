@@ -145,6 +145,32 @@ final class DsnDriversTest {
     assertThat(print("url", "", "--route=virtual-ip", "--host=192.0.2.9")).contains("verify-ca");
   }
 
+  @Test
+  void aServerOfTheClustersCaIsVerifiedAlsoWithoutVerifyServers(@TempDir Path parent)
+      throws IOException {
+    var cluster =
+        """
+        {"scope": "main", "members": [
+          {"name": "db1", "role": "leader", "state": "running", "host": "127.0.0.1", "port": %d}]}\
+        """
+            .formatted(server().port);
+    var file = parent.resolve("matriarch.yml");
+    try (var agent = RecordedAgent.start(Map.of("/cluster", cluster))) {
+      for (var ca :
+          List.of(
+              server().ca,
+              SecuredServer.init(parent.resolve("other")),
+              parent.resolve("missing"))) {
+        Files.writeString(file, "cluster: {tls: {cafile: %s}}".formatted(ca));
+        var invoked =
+            Invoked.run(
+                "dsn", "-c", "" + file, "--url", agent.url(), "--for=url", "--route=direct");
+        assertThat(invoked.out()).as(invoked.err()).contains(":5000");
+        assertThat(invoked.out().contains("verify-full")).isEqualTo(ca.equals(server().ca));
+      }
+    }
+  }
+
   private static Map<String, String> printAll(String status, String... options) throws IOException {
     var words = new ArrayList<>(List.of("--dbname=shop", "--user=app"));
     words.addAll(List.of(options));

@@ -283,8 +283,6 @@ class SetupCommandsTest {
         .contains(
             "scp -p %s/c/client/* HAPROXY_HOST:/etc/haproxy/".formatted(folder),
             "matriarch dsn --for libpq --route " + route);
-    // Only in a secure cluster does dsn verify the servers unasked.
-    assertThat(printed.contains("--sslrootcert")).isEqualTo(options.equals("--tls"));
     assertThat(mode(Path.of("c"))).isEqualTo("rwx------");
     assertThat(mode(Path.of("c/client"))).isEqualTo("rwxr-xr-x");
     assertThat(folder.resolve("c/client").toFile().list()).containsOnly(names.split(" "));

@@ -123,7 +123,11 @@ public final class DsnCommand extends ClusterCommand {
   }
 
   private Login login(Destination to, ClusterReport cluster) {
-    if (!cluster.verifiesServers() && options.sslrootcert.isEmpty()) {
+    var verification = Verification.of(to, cluster);
+    var clusterCa = ClusterCa.of(connection, spec);
+    if (!cluster.verifiesServers()
+        && options.sslrootcert.isEmpty()
+        && clusterCa.filter(verification::isPossibleWith).isEmpty()) {
       return new Login(options.database, options.user, Optional.empty(), Optional.empty());
     }
     var ca =
@@ -133,9 +137,9 @@ public final class DsnCommand extends ClusterCommand {
     if (ca.isEmpty()) {
       hint(
           "copy %s to each client as ~/.postgresql/root.crt, or name the copy with --sslrootcert."
-              .formatted(ClusterCa.of(connection, spec).orElse("the cluster's ca.crt")));
+              .formatted(clusterCa.orElse("the cluster's ca.crt")));
     }
-    var isNamed = Verification.isNamedByServers(to, cluster);
+    var isNamed = verification.isNamedByServers();
     if (!isNamed) {
       hint(
           "the servers' certificates do not name %s, so the string has verify-ca, which accepts any certificate of the CA. Use it only with a CA that serves this cluster alone."

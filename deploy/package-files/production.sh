@@ -174,7 +174,8 @@ remove_member() {
   local line
   line=$(printed operation/members.md 'matriarch maintenance')
   type_on "$2" "${line/node4/$1}"
-  type_on "$1" "$(printed operation/members.md 'systemctl disable')"
+  type_on "$1" "$(printed operation/members.md 'systemctl disable --now matriarch')"
+  type_on "$1" "$(printed operation/members.md 'systemctl disable --now pgbouncer')"
   line=$(printed operation/members.md 'runuser ')
   type_on "$1" "${line/15/$major}"
   type_and_keep "$2" "matriarch member remove $1${3:+ $3}"

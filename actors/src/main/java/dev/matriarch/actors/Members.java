@@ -233,7 +233,11 @@ public final class Members extends AbstractBehavior<Members.Command> {
   }
 
   private boolean isDue(MemberStatus status, MemberStatus before) {
-    if (EarlyFollowing.isUnderWay(entries.values().stream().map(Entry::status))) {
+    var heard =
+        entries.values().stream()
+            .map(Entry::status)
+            .filter(it -> !silent.get().containsKey(it.node()));
+    if (EarlyFollowing.isUnderWay(heard)) {
       return status.hasAwaitedChangeSince(before);
     }
     if (batching) {

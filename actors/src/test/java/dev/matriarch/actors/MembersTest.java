@@ -135,6 +135,20 @@ class MembersTest {
     peer.expectMessage(told(advanced));
   }
 
+  @Test
+  void theSwitchoverOfASilentLeaderDelaysNoChange() {
+    var moves = Optional.of(new EarlyFollowers(new NodeId("c"), Set.of(A)));
+    tell(warm(1), StatusBuilder.standby(B, 1).earlyFollowers(moves).build());
+    for (var second = 0; second < 4; second++) {
+      pass(SECOND);
+      peer.expectMessage(told(warm(1)));
+    }
+
+    publish(warm(2));
+
+    peer.expectMessage(told(warm(2)));
+  }
+
   private static MemberStatus warm(int cachedBytes) {
     return StatusBuilder.standby(A, 1).warmth(new Warmth(10, cachedBytes, 0)).build();
   }

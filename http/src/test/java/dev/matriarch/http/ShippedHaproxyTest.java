@@ -146,7 +146,7 @@ class ShippedHaproxyTest {
   void theDirectPortMovesWhenTheNewLeaderIsPromotedAndReadersStay() throws Exception {
     network.silence(FOREVER, member(1).host());
     member(2).show(renewed(Views.leader().role(PgRole.REPLICA)));
-    member(3).show(standby().leaderless().replicationState("").view());
+    member(3).show(standby().leaderless().replicationState("").contact(Duration.ZERO, true).view());
 
     assertEnded(1, POOLED);
     awaitRoute(DIRECT, "");
@@ -194,6 +194,31 @@ class ShippedHaproxyTest {
     awaitRoute(READ, "3");
     settle();
     assertAllOpen();
+  }
+
+  @Test
+  void thePooledPortStaysOpenWhileAllAgentsAreDown() throws Exception {
+    member(1).stopAgent();
+    member(2).stopAgent();
+    awaitRoute(POOLED, "3");
+    member(3).stopAgent();
+
+    awaitRoute(POOLED, "123");
+    assertThat(open(POOLED)).isPositive();
+  }
+
+  @Test
+  void thePooledPartIsRejectedInAFileThatWouldNotAskIt() throws Exception {
+    var older = "defaults\n  mode tcp\nbackend agents\n  server node1 10.0.0.1:5432\n";
+    var file =
+        Files.writeString(
+            folder.resolve("older.cfg"),
+            older + Files.readString(Path.of(SHIPPED, "pgbouncer.cfg")));
+    var check =
+        new ProcessBuilder(HAPROXY, "-c", "-f", "" + file).redirectErrorStream(true).start();
+
+    assertThat(check.getInputStream()).asString(StandardCharsets.UTF_8).contains("'cut-off'");
+    assertThat(check.waitFor()).isEqualTo(1);
   }
 
   @Test

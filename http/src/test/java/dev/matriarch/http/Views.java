@@ -29,6 +29,7 @@ import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.DiskSpace;
+import dev.matriarch.protocol.status.EtcdReport;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.FailoverPhase;
@@ -36,6 +37,7 @@ import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.PrimaryContact;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
@@ -75,7 +77,8 @@ public final class Views {
   private Optional<Lsn> replayed = Optional.of(LEADER_LSN);
   private Optional<String> replicationState = Optional.of("streaming");
   private Ability ability = Ability.FREE;
-  private Ability ofThird = Ability.FREE;
+  private final Map<NodeId, Ability> ofOthers = new TreeMap<>();
+  private Optional<EtcdReport> store = Optional.empty();
   private InstanceDetail detail = InstanceDetail.NONE;
   private WritePathStatus writePath = WritePathStatus.HEALTHY;
   private boolean holdsLease;
@@ -378,7 +381,7 @@ public final class Views {
         "stay",
         writePath,
         failovers,
-        Optional.empty(),
+        store,
         Map.of(),
         List.of(new DiskSpace("data", 3L << 30, 8L << 30)));
   }
@@ -495,7 +498,7 @@ public final class Views {
                 .or(() -> Optional.of(Long.valueOf(node.value().substring(2))))
                 .filter(_ -> sync.isPresent()))
         .ability(
-            Optional.of(node.equals(self) ? ability : node.equals(DB3) ? ofThird : Ability.FREE))
+            Optional.of(node.equals(self) ? ability : ofOthers.getOrDefault(node, Ability.FREE)))
         .trouble(trouble.filter(_ -> node.equals(self)))
         .leaderEnd(leaderEnd.filter(_ -> node.equals(self)))
         .pendingParameters(
@@ -516,12 +519,28 @@ public final class Views {
 
   /** This node's connections to the leader's PostgreSQL have been failing for seconds. */
   public Views missingPrimary() {
-    return detail(detail.with(detail.service(), true));
+    return contact(Duration.ofSeconds(10), true);
+  }
+
+  public Views contact(Duration missedFor, boolean followed) {
+    return detail(detail.with(detail.service(), new PrimaryContact.History(missedFor, followed)));
+  }
+
+  /** The cluster uses etcd, which answers. */
+  public Views withEtcd() {
+    store = Optional.of(new EtcdReport(Optional.empty(), Optional.empty()));
+    return this;
+  }
+
+  /** The last connection of db1 to this node's PostgreSQL failed. */
+  public Views missedByLeader() {
+    ofOthers.put(DB1, ability(new Access(Set.of(), Set.of(self), true, false)));
+    return this;
   }
 
   /** The last connection of db3 to the leader's PostgreSQL succeeded. */
   public Views thirdReachesPrimary() {
-    ofThird = ability(new Access(Set.of(DB1), Set.of(), true, false));
+    ofOthers.put(DB3, ability(new Access(Set.of(DB1), Set.of(), true, false)));
     return this;
   }
 

@@ -4,46 +4,64 @@ import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.postgres.sql.LoginProbe;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.PrimaryContact;
 import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Tests connections to the primary while {@link PrimaryContact} has it in doubt. Only the health
- * checks use the result.
+ * Keeps the {@link PrimaryContact.History} for the health checks. Its test connections are separate
+ * from those of {@code LoginWatch}, which elections rely on, and which end when a silent member is
+ * forgotten.
  */
 final class PrimaryWatch {
   private static final Duration EVERY = Duration.ofMillis(500);
 
-  /** The doubt begins after 2 s of silence, so this outlasts a network outage of 3 s. */
-  private static final Duration CONFIRMED_AFTER = Duration.ofSeconds(4);
+  /** The stream can end this long before the primary's status shows that it has stopped. */
+  private static final Duration STATUS_DELAY = Duration.ofSeconds(5);
 
   private final RepeatedCheck connection;
   private Optional<Endpoint> tested = Optional.empty();
   private volatile boolean hasConnected;
   private Duration missedSince = Duration.ZERO;
+  private Optional<Duration> streamedAt = Optional.empty();
 
   PrimaryWatch(Problems problems) {
     connection = new RepeatedCheck("connect to the primary", EVERY, problems);
   }
 
-  /** Whether no connection to this server has succeeded for some time. Does not block. */
-  boolean misses(Optional<Endpoint> inDoubt, Duration now) {
+  /** Called after each decision. Does not block. */
+  PrimaryContact.History look(NodeView view, Duration now) {
+    var contact = new PrimaryContact(view);
+    return new PrimaryContact.History(
+        missedFor(contact.inDoubt(), now),
+        hasFollowed(view.self().streams(), contact.hasRunningPrimary(), now));
+  }
+
+  boolean hasFollowed(boolean streams, boolean hasPrimary, Duration now) {
+    if (streams) {
+      streamedAt = Optional.of(now);
+    } else if (hasPrimary && now.minus(streamedAt.orElse(now)).compareTo(STATUS_DELAY) > 0) {
+      streamedAt = Optional.empty();
+    }
+    return streamedAt.isPresent();
+  }
+
+  Duration missedFor(Optional<Endpoint> inDoubt, Duration now) {
     if (!inDoubt.equals(tested)) {
       tested = inDoubt;
       missedSince = now;
       connection.suspend(Duration.ZERO);
     }
     if (inDoubt.isEmpty()) {
-      return false;
+      return Duration.ZERO;
     }
     connection.find(inDoubt, now, () -> connect(inDoubt.get()));
     if (hasConnected) {
       hasConnected = false;
       missedSince = now;
     }
-    return connection.finding().isPresent()
-        && now.minus(missedSince).compareTo(CONFIRMED_AFTER) >= 0;
+    return connection.finding().isPresent() ? now.minus(missedSince) : Duration.ZERO;
   }
 
   private Optional<String> connect(Endpoint primary) {

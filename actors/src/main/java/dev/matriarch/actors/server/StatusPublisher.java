@@ -195,12 +195,13 @@ public final class StatusPublisher {
     }
     var all = new TreeMap<>(node.members().all());
     all.put(agent.name(), status);
-    var inDoubt = published.get().map(PrimaryContact::new).flatMap(PrimaryContact::inDoubt);
+    var contact =
+        published.get().map(it -> primary.look(it, now)).orElse(PrimaryContact.History.NONE);
     var view =
         new NodeView(
             agent.scope(),
             status,
-            detail(node).with(LoginRules.service(node, now), primary.misses(inDoubt, now)),
+            detail(node).with(LoginRules.service(node, now), contact),
             node.holdsLease(),
             leaseUntil(node),
             node.leader(),
@@ -255,7 +256,7 @@ public final class StatusPublisher {
                 fencedAt,
                 node.tasks().restarting(),
                 Service.AS_OBSERVED,
-                false))
+                PrimaryContact.History.NONE))
         .orElse(
             node.tasks().restarting()
                 ? InstanceDetail.RESTARTING

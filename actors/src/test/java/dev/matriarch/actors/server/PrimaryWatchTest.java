@@ -19,31 +19,40 @@ class PrimaryWatchTest {
   private final PrimaryWatch watch = new PrimaryWatch(new Problems());
   private Duration now = Duration.ofHours(1);
 
-  /** Advances the watch's clock until it gives this answer, and returns by how much. */
-  private Duration until(boolean misses, Optional<Endpoint> primary) {
-    var began = now;
-    while (watch.misses(primary, now) != misses && !Thread.currentThread().isInterrupted()) {
+  /** Advances the watch's clock until the primary is missed, or is not. */
+  private void until(boolean isMissed, Optional<Endpoint> primary) {
+    while (watch.missedFor(primary, now).isPositive() != isMissed) {
+      assertThat(Thread.currentThread().isInterrupted()).isFalse();
       now = now.plusMillis(1);
-      Thread.onSpinWait();
     }
-    return now.minus(began);
   }
 
   @Test
-  void thePrimaryIsMissedAfterSecondsOfFailuresAndUntilAConnectionSucceeds() throws IOException {
+  void aStandbyHasFollowedUntilItFailsToStreamFromARunningPrimary() {
+    assertThat(watch.hasFollowed(false, false, now)).isFalse();
+    assertThat(watch.hasFollowed(true, true, now)).isTrue();
+    assertThat(watch.hasFollowed(false, true, now.plusSeconds(1))).isTrue();
+    assertThat(watch.hasFollowed(false, false, now.plusSeconds(30))).isTrue();
+    assertThat(watch.hasFollowed(false, true, now.plusSeconds(31))).isFalse();
+    assertThat(watch.hasFollowed(false, false, now.plusSeconds(32))).isFalse();
+  }
+
+  @Test
+  void thePrimaryIsMissedFromTheFirstFailureUntilAConnectionSucceeds() throws IOException {
     int port;
     try (var reserved = new ServerSocket(0, 1, LOOPBACK)) {
       port = reserved.getLocalPort();
     }
     var primary = Optional.of(new Endpoint(LOOPBACK.getHostAddress(), port));
 
-    assertThat(until(true, primary)).isGreaterThanOrEqualTo(Duration.ofSeconds(4));
-    assertThat(watch.misses(Optional.empty(), now)).isFalse();
-    assertThat(until(true, primary)).isGreaterThanOrEqualTo(Duration.ofSeconds(4));
+    var began = now;
+    until(true, primary);
+    assertThat(watch.missedFor(primary, now)).isEqualTo(now.minus(began));
+    assertThat(watch.missedFor(Optional.empty(), now)).isZero();
+    until(true, primary);
 
     try (var _ = new ServerSocket(port, 50, LOOPBACK)) {
       until(false, primary);
-      assertThat(watch.misses(primary, now)).isFalse();
     }
   }
 }

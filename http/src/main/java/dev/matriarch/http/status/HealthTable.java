@@ -6,7 +6,6 @@ import dev.matriarch.http.status.NodeSnapshot.SyncPart;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
-import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.PoolerReport;
 import dev.matriarch.protocol.status.PrimaryContact;
@@ -117,7 +116,6 @@ final class HealthTable {
       case READ_ONLY_SYNC -> readOnlyIn(SyncPart.SYNC, query, snapshot);
       case PGBOUNCER ->
           poolersRoute(snapshot.view())
-              && !isCutOffFromLeader(snapshot.view())
               && !new PrimaryContact(snapshot.view()).isCutOff()
               && tagsMatch(query, snapshot);
       case CUT_OFF -> hasLostPrimary(snapshot);
@@ -160,15 +158,6 @@ final class HealthTable {
     return snapshot.view().detail().service() == Service.STREAMING
         ? Optional.of("streaming")
         : snapshot.view().self().replicationState();
-  }
-
-  /** One failed connection is not enough: replication has to have stalled as well. */
-  private static boolean isCutOffFromLeader(NodeView view) {
-    return view.self().trouble().isPresent()
-        && view.leader()
-            .flatMap(view::statusIfReachable)
-            .filter(it -> it.state() == PgState.RUNNING && Access.fails(view.self(), it.node()))
-            .isPresent();
   }
 
   private static boolean poolersRoute(NodeView view) {
@@ -239,9 +228,7 @@ final class HealthTable {
       return matches;
     }
     var contact = new PrimaryContact(snapshot.view());
-    var tags = snapshot.view().self().tags();
-    var wouldStream = contact.awaitsFailover() && !tags.isDelayed() && !tags.noStream();
-    return !contact.isCutOff() && (matches || wouldStream);
+    return !contact.isCutOff() && (matches || contact.awaitsFailover());
   }
 
   /** A standby of another cluster, or with data that has been replaced, must not be read from. */

@@ -108,6 +108,6 @@ class PgBouncerStatusTest {
   void aMemberThatStaysCutOffFromThePrimaryFails() {
     var views = Views.replica().poolers(OPEN).missing(Views.DB1);
     assertThat(status(views, "")).isEqualTo(200);
-    assertThat(status(views.trouble("replication is making no progress"), "")).isEqualTo(503);
+    assertThat(status(views.missingPrimary(), "")).isEqualTo(503);
   }
 }

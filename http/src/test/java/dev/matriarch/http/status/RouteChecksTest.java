@@ -13,6 +13,7 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.PrimaryContact;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -91,12 +92,30 @@ class RouteChecksTest {
   }
 
   @Test
-  void aFailoverAdmitsNoReadersToAStandbyThatLagsOnPurposeOrIsAlone() {
-    var archiveOnly = withoutLeader().replicationState("").tags(Map.of("nostream", true));
-    var alone = Views.replica().leaderless().silent(DB1).silent(DB3).replicationState("");
+  void aFailoverAdmitsNoReadersToAStandbyThatDidNotStreamOrIsAlone() {
+    var stale = withoutLeader().replicationState("").contact(Duration.ZERO, false);
+    var alone = withoutLeader().silent(DB3).replicationState("").contact(Duration.ZERO, true);
 
-    assertThat(status(archiveOnly, "/replica", CURRENT)).isEqualTo(503);
+    assertThat(status(stale, "/replica", CURRENT)).isEqualTo(503);
     assertThat(status(alone, "/replica", CURRENT)).isEqualTo(503);
+  }
+
+  @Test
+  void neitherAShortOutageNorAnOutdatedReportCutsAMemberOff() {
+    assertThat(routes(withoutLeader().silent(DB3).contact(Duration.ofSeconds(3), true)))
+        .isEqualTo(
+            routes(withoutLeader().thirdReachesPrimary().contact(Duration.ofSeconds(7), true)))
+        .isEqualTo("pgbouncer 200, replica 200, cut-off 503");
+  }
+
+  @Test
+  void aLeaderThatIsAliveSufficesButNotItsKeyInEtcd() {
+    var standby = Views.replica().missingPrimary();
+
+    assertThat(status(standby, "/cut-off", "")).as("with a new leader").isEqualTo(503);
+    assertThat(status(standby.missing(DB1), "/cut-off", "")).isEqualTo(200);
+    assertThat(status(standby.withEtcd(), "/cut-off", "")).isEqualTo(503);
+    assertThat(status(standby.missedByLeader(), "/cut-off", "")).isEqualTo(200);
   }
 
   @Test

@@ -15,7 +15,6 @@ import java.util.Optional;
  * @param replayTimestampEpochSeconds the same, for metrics
  * @param fencedAt the end of its WAL while it is fenced; otherwise empty
  * @param restarting whether it is being stopped, or is down, for a restart
- * @param missesPrimary whether connections from this host to the last known primary keep failing
  */
 public record InstanceDetail(
     Optional<String> postmasterStart,
@@ -28,7 +27,7 @@ public record InstanceDetail(
     Optional<Position> fencedAt,
     boolean restarting,
     Service service,
-    boolean missesPrimary) {
+    PrimaryContact.History primary) {
 
   public static final InstanceDetail NONE =
       new InstanceDetail(
@@ -52,7 +51,7 @@ public record InstanceDetail(
           Optional.empty(),
           true,
           Service.AS_OBSERVED,
-          false);
+          PrimaryContact.History.NONE);
 
   /** The details of a server that is neither fenced nor restarting. */
   public InstanceDetail(
@@ -74,7 +73,7 @@ public record InstanceDetail(
         Optional.empty(),
         false,
         Service.AS_OBSERVED,
-        false);
+        PrimaryContact.History.NONE);
   }
 
   /** The details of a server that accepts no connections. */
@@ -90,7 +89,7 @@ public record InstanceDetail(
         fencedAt,
         false,
         Service.AS_OBSERVED,
-        false);
+        PrimaryContact.History.NONE);
   }
 
   public InstanceDetail {
@@ -99,10 +98,10 @@ public record InstanceDetail(
   }
 
   public InstanceDetail with(Service next) {
-    return with(next, missesPrimary);
+    return with(next, primary);
   }
 
-  public InstanceDetail with(Service next, boolean misses) {
+  public InstanceDetail with(Service next, PrimaryContact.History contact) {
     return new InstanceDetail(
         postmasterStart,
         postmasterStartEpochSeconds,
@@ -114,6 +113,6 @@ public record InstanceDetail(
         fencedAt,
         restarting,
         next,
-        misses);
+        contact);
   }
 }

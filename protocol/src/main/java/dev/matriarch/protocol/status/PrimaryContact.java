@@ -5,6 +5,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -12,6 +13,21 @@ import java.util.Optional;
  * up its clients; in the second case they wait for the failover.
  */
 public record PrimaryContact(NodeView view) {
+  /** The doubt begins after 2 s of silence, so this outlasts a network outage of 3 s. */
+  private static final Duration CONFIRMED_AFTER = Duration.ofSeconds(4);
+
+  /** By then the other members have repeated their test connections, and reported the result. */
+  private static final Duration RETESTED_AFTER = Duration.ofSeconds(8);
+
+  /**
+   * What the agent remembers beyond one view.
+   *
+   * @param missedFor how long connections to the server {@link #inDoubt} have been failing
+   * @param followed whether the local standby was streaming when a primary was last running
+   */
+  public record History(Duration missedFor, boolean followed) {
+    public static final History NONE = new History(Duration.ZERO, false);
+  }
 
   /**
    * The server of the last known leader, while there is a reason to test connections to it. A
@@ -28,21 +44,22 @@ public record PrimaryContact(NodeView view) {
   }
 
   /**
-   * Whether this member cannot get to the primary, and no failover will change that: another member
-   * does get to it, or this one is in a minority.
+   * Whether this member cannot get to the primary, and no failover will change that: the primary is
+   * alive, or this member is in a minority.
    */
   public boolean isCutOff() {
     return lastLeader()
         .filter(leader ->
             leader.equals(view.self().node())
                 ? !view.holdsLease() && !view.pause() && hasLostMajority()
-                : view.detail().missesPrimary() && (hasLostMajority() || othersReach(leader)))
+                : hasMissedFor(CONFIRMED_AFTER)
+                    && (hasLostMajority() || isAlive(leader) || othersReach(leader)))
         .isPresent();
   }
 
-  /** Whether there is no primary to stream from, and this member can expect a new one. */
+  /** Whether this standby has streamed until the primary was lost, and can expect a new one. */
   public boolean awaitsFailover() {
-    return !hasRunningPrimary() && view.record().isPresent() && hasMajority();
+    return view.detail().primary().followed() && !hasRunningPrimary() && hasMajority();
   }
 
   /** Whether this standby has been failing to stream from a primary that is running. */
@@ -55,7 +72,7 @@ public record PrimaryContact(NodeView view) {
         && hasRunningPrimary();
   }
 
-  private boolean hasRunningPrimary() {
+  public boolean hasRunningPrimary() {
     return view.leader()
         .filter(this::hears)
         .flatMap(this::lastStatus)
@@ -63,10 +80,25 @@ public record PrimaryContact(NodeView view) {
         .isPresent();
   }
 
+  /** The history is one decision old, and may be about the previous leader. */
+  private boolean hasMissedFor(Duration time) {
+    return inDoubt().isPresent() && view.detail().primary().missedFor().compareTo(time) >= 0;
+  }
+
+  /** In etcd, the status of a dead leader stays until its key expires, so it is no proof alone. */
+  private boolean isAlive(NodeId leader) {
+    return hasRunningPrimary()
+        && (view.store().isEmpty()
+            || view.self().trouble().isPresent()
+            || lastStatus(leader).filter(it -> Access.fails(it, view.self().node())).isPresent());
+  }
+
   private boolean othersReach(NodeId leader) {
-    return view.members().values().stream()
-        .filter(it -> !it.node().equals(view.self().node()) && hears(it.node()))
-        .anyMatch(it -> Access.works(it, leader));
+    var reportDelay = view.store().isPresent() ? view.settings().loopWait() : Duration.ZERO;
+    return hasMissedFor(RETESTED_AFTER.plus(reportDelay))
+        && view.members().values().stream()
+            .filter(it -> !it.node().equals(view.self().node()) && hears(it.node()))
+            .anyMatch(it -> Access.works(it, leader));
   }
 
   /** An agent that has just started has not heard the others yet, and has lost nothing. */

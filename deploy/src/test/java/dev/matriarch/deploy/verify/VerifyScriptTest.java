@@ -142,7 +142,7 @@ class VerifyScriptTest {
   void aRuleSelectsNoPackageSuiteAndTheDurationIsShown() throws Exception {
     write("protocol/src/main/java/dev/matriarch/protocol/lifecycle/VirtualIpRules.java", "");
     assertThat(run(0, "deploy/verify --list --changed HEAD").getFirst())
-        .matches("About \\d+ min after the build: simulation \\d+, clients \\d+.");
+        .matches("About \\d+ min after the build: simulation \\d+, clients \\d+, drivers \\d+.");
     write("protocol/src/main/java/dev/matriarch/protocol/lifecycle/NodeMachine.java", "");
     assertThat(list("--changed HEAD"))
         .contains("failover", "etcd")

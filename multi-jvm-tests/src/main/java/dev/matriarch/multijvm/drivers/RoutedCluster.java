@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
 /**
  * The recommended setup: three members from {@code init --secure --pgbouncer}, and HAProxy on the
@@ -25,6 +26,11 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class RoutedCluster implements AutoCloseable {
   public static final String ROLE = "shop";
   public static final String PASSWORD = "counter";
+
+  static final int READ_PORT = 5003;
+
+  private static final int DIRECT_PORT = 5000;
+  private static final int POOLED_PORT = 5002;
 
   private final TestCluster hosts;
   private final PgBouncers poolers;
@@ -103,8 +109,21 @@ public final class RoutedCluster implements AutoCloseable {
     var leader = hosts.awaitHealthy();
     hosts.awaitQuorum(leader, 2);
     poolers.startAll();
-    hosts.await("HAProxy to route to all members", TestCluster.TIMEOUT, router::isSettled);
+    hosts.await(
+        "HAProxy to route to all members",
+        TestCluster.TIMEOUT,
+        () ->
+            routes(DIRECT_PORT, List.of(leader))
+                && routes(POOLED_PORT, hosts.nodes())
+                && routes(READ_PORT, hosts.others(leader)));
     return leader;
+  }
+
+  /** Whether HAProxy sends the new connections of this port to exactly these members. */
+  boolean routes(int port, List<JvmNode> members) {
+    return router
+        .serving(port)
+        .equals(members.stream().map(JvmNode::name).collect(Collectors.toSet()));
   }
 
   /** An application that writes, with the string that {@code dsn} prints for these options. */

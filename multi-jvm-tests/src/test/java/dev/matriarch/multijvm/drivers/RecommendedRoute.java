@@ -190,4 +190,16 @@ abstract class RecommendedRoute extends WithApplications {
               }));
     }
   }
+
+  @Test
+  void sessionsOutlastAReloadOfHaproxyAndStillEndWithTheirHost() {
+    var standby = firstAsStandby();
+    runAll();
+
+    assertNoError(through("reload of HAProxy", cluster.router()::reload));
+
+    var all = through("dead standby after a reload", () -> powerOff(standby));
+    assertThat(on("pooled", all)).anyMatch(it -> !it.errors().isEmpty());
+    assertNoError(on("direct", all));
+  }
 }

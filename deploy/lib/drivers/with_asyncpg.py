@@ -25,14 +25,17 @@ async def work(pool: asyncpg.Pool, session: int) -> None:
 
 
 async def limit_age(pool: asyncpg.Pool) -> None:
-    """The pool has no setting for this."""
+    """The pool has a setting only for idle connections."""
     while sessions.AGE:
         await asyncio.sleep(sessions.AGE)
         await pool.expire_connections()
 
 
 async def main() -> None:
-    async with asyncpg.create_pool(**json.loads(sessions.DSN)) as pool:
+    options = json.loads(sessions.DSN)
+    if sessions.AGE:
+        options["max_inactive_connection_lifetime"] = sessions.AGE
+    async with asyncpg.create_pool(**options) as pool:
         await asyncio.gather(limit_age(pool), *(work(pool, it) for it in range(sessions.SESSIONS)))
 
 

@@ -76,9 +76,8 @@ abstract class RecommendedRoute extends WithApplications {
               member.stop(TestCluster.TIMEOUT);
               cluster.powerOff(member);
               cluster.powerOn(member);
-              hosts.awaitHealthy();
-              repair();
-              cluster.awaitReady();
+              hosts.await("the agent", TestCluster.TIMEOUT, () -> hosts.isJoined(hosts.nodes()));
+              repairAndAwait();
             }));
   }
 
@@ -129,6 +128,9 @@ abstract class RecommendedRoute extends WithApplications {
 
     assertThat(on("pooled", all)).anyMatch(it -> !it.errors().isEmpty());
     assertNoError(on("direct", all));
+    assertThat(on("read", through("standby still cut off", () -> {})))
+        .flatMap(Experience::servers)
+        .doesNotContain(standby.place().host());
     assertNoError(on("pooled", through("return of the standby", this::repairAndAwait)));
   }
 

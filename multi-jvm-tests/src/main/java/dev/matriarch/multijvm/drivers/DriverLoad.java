@@ -12,24 +12,19 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /** Applications that run on the clients' host of a cluster. Their logs are beside the agents'. */
 public final class DriverLoad implements AutoCloseable {
-  /** The tables of the even and of the odd sessions. */
-  private static final List<String> TABLES = List.of("credits", "debits");
-
   private final List<Running> running = new ArrayList<>();
 
   private DriverLoad() {}
 
   /** Creates the tables in the database postgres, for every role. */
   public static void createTables(JvmNode primary) {
-    for (var table : TABLES) {
+    for (var table : List.of("credits", "debits")) {
       primary.execute(
           """
           CREATE TABLE %1$s (application text, session int, number int);
@@ -101,30 +96,15 @@ public final class DriverLoad implements AutoCloseable {
 
   /** Describes each row that is lost, duplicated or in the wrong table. The load may continue. */
   public List<String> faultyRows(JvmNode primary) {
-    var missing =
+    var acknowledged =
         running.stream()
             .filter(it -> !it.application.reads())
             .flatMap(each ->
                 each.attempts()
                     .acknowledged()
                     .map(it -> "%s %d %d".formatted(each.application, it.session(), it.number())))
-            .collect(Collectors.toCollection(HashSet::new));
-    var faults = new ArrayList<String>();
-    var seen = new HashSet<String>();
-    for (var table : TABLES) {
-      var query = "SELECT concat_ws(' ', application, session, number) FROM " + table;
-      for (var row : primary.query(query)) {
-        missing.remove(row);
-        if (!seen.add(row)) {
-          faults.add("duplicated: " + row);
-        }
-        if (!TABLES.get(Integer.parseInt(row.split(" ", -1)[1]) % 2).equals(table)) {
-          faults.add("misplaced in %s: %s".formatted(table, row));
-        }
-      }
-    }
-    missing.stream().sorted().forEach(it -> faults.add("lost: " + it));
-    return faults;
+            .toList();
+    return Tables.on(primary).faults(acknowledged);
   }
 
   @Override

@@ -125,7 +125,7 @@ check_ansible_single() {
 }
 
 haproxy_file() { on client cat /etc/haproxy/haproxy.cfg; }
-has_current_routes() { same "$(haproxy_file | tail -n +2)" "$(on node1 matriarch print-config haproxy)"; }
+has_current_routes() { same "$(haproxy_file | tail -n +2)" "$(on node1 matriarch print-config haproxy | sed 's/bind \*:/bind 127.0.0.1:/')"; }
 haproxy_uses() { grep -q "^pgbouncer,$1,.*,UP," <(on client curl -sf 'http://127.0.0.1:7000/;csv'); }
 writer_has_one_session() { [[ $(tail -n 1 "$logs/acknowledged") == 1??????\ * ]]; }
 
@@ -162,6 +162,7 @@ check_ansible() {
   await_healthy
   expect 'no other agent was restarted' same "$agents" "$(agent_start node1 && agent_start node2)"
   expect "HAProxy's file is what the cluster prints" has_current_routes
+  expect 'other hosts cannot use this HAProxy' not on node1 bash -c ": <>/dev/tcp/${address[client]}/5002"
   await 60 haproxy_uses node3
   keep_other_haproxy
   await_row

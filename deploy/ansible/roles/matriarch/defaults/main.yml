@@ -11,6 +11,7 @@ matriarch_init_options: []
 matriarch_pgbouncer: "{{ groups[matriarch_client_group] | default([]) | length > 0 }}"
 
 matriarch_client_group: matriarch_clients
+matriarch_haproxy_address: 127.0.0.1
 matriarch_haproxy_force: false
 matriarch_dsn_options: [--for, libpq]
 

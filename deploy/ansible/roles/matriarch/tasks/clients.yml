@@ -14,11 +14,18 @@
         src: /etc/matriarch/ca.crt
       register: matriarch_ca
 
+    - name: Read the members' roles
+      ansible.builtin.command: matriarch list --format json
+      register: matriarch_roles
+      changed_when: false
+
     - name: Read the connection string
       ansible.builtin.command:
         argv: "{{ ['matriarch', 'dsn', '--route', matriarch_route] + matriarch_dsn_options }}"
       vars:
-        matriarch_route: "{{ 'pooled' if matriarch_haproxy.stdout is search('(?m)^ +bind .*:5002$') else 'direct' }}"
+        matriarch_route: >-
+          {{ 'read' if 'Standby Leader' in matriarch_roles.stdout | from_json | map(attribute='Role')
+          else 'pooled' if matriarch_haproxy.stdout is search('(?m)^ +bind .*:5002$') else 'direct' }}
       register: matriarch_dsn
       changed_when: false
 
@@ -48,11 +55,12 @@
     mode: "0644"
     backup: true
 
+# The members see only HAProxy's address, so pg_hba admits every client that reaches its ports.
 - name: Install HAProxy's configuration
   ansible.builtin.copy:
     content: |
       {{ matriarch_haproxy_mark }}
-      {{ matriarch_haproxy.stdout }}
+      {{ matriarch_haproxy.stdout | regex_replace('(?m)(?<=^    bind )([*]|::)(?=:)', matriarch_haproxy_address) }}
     dest: /etc/haproxy/haproxy.cfg
     mode: "0644"
     backup: true

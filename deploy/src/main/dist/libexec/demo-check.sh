@@ -23,7 +23,7 @@ is_ready_for_switchover() {
   done
 }
 
-history_rows() { "$folder/psql" -XAt -d app -c 'SELECT count(*) FROM pgbench_history'; }
+history_rows() { "$folder/psql" -XAt -d demo_pgbench -c 'SELECT count(*) FROM pgbench_history'; }
 
 # A client of pgbench stops at its first error.
 failed_transactions() { grep -c 'client [0-9].* aborted' "$folder/pgbench.log" || true; }

@@ -128,19 +128,17 @@ write_clients() {
 PGPASSFILE=$folder/pgpass PGTARGETSESSIONATTRS=$attributes exec psql -h $hosts -p $ports -U postgres "\$@"
 TOOL
   pgbench=$(sed -n 's/^ *bin_dir: //p' "$folder/node1.yml")/pgbench
-  grep -q :app: "$folder/pgpass" || echo "127.0.0.1:*:*:app:$(random_password)" >>"$folder/pgpass"
+  grep -q :demo_pgbench: "$folder/pgpass" || echo "127.0.0.1:*:*:demo_pgbench:$(random_password)" >>"$folder/pgpass"
   write_tool pgbench <<TOOL
-export PGPASSFILE=$folder/pgpass PGUSER=app PGDATABASE=app
+export PGPASSFILE=$folder/pgpass PGUSER=demo_pgbench PGDATABASE=demo_pgbench
 dsn='$(demo_property dsn.libpq)'
-if [[ ! -e $folder/has-tables && ! -e $folder/pgbouncer/has-tables ]]; then
-  echo 'creating the role "app", its database and the tables of pgbench' >&2
+if [[ ! -e $folder/has-tables ]]; then
+  echo 'creating the role "demo_pgbench", its database and the tables of pgbench' >&2
   $folder/psql -Xq -d postgres -v ON_ERROR_STOP=1 <<SQL
-SET client_min_messages = warning;
-DROP DATABASE IF EXISTS app WITH (FORCE);
-DROP ROLE IF EXISTS app;
+SELECT 'CREATE ROLE demo_pgbench' WHERE to_regrole('demo_pgbench') IS NULL \\gexec
 SET password_encryption = 'scram-sha-256';
-CREATE ROLE app LOGIN PASSWORD '\$(sed -n 's/.*:app://p' "\$PGPASSFILE")';
-CREATE DATABASE app OWNER app;
+ALTER ROLE demo_pgbench LOGIN PASSWORD '\$(sed -n 's/.*:demo_pgbench://p' "\$PGPASSFILE")';
+SELECT 'CREATE DATABASE demo_pgbench OWNER demo_pgbench' WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = 'demo_pgbench') \\gexec
 SQL
   output=\$($pgbench --initialize --quiet 'host=$hosts port=$ports target_session_attrs=$attributes' 2>&1) || { echo "\$output" >&2; exit 1; }
   touch $folder/has-tables

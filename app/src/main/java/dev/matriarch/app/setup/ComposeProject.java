@@ -209,8 +209,10 @@ record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBoun
          docker compose exec %s matriarch list
     3. Connect to the primary, and create a role for the application:
          PGPASSFILE=superuser.pgpass psql -h 127.0.0.1 -p 5000 -U postgres
-    4. Print the application's connection string; for a service of this project, add --host haproxy:
+    4. Print the application's connection string. For a program on this host:
          %s%s
+       For a service of this project%s:
+         %4$s --host haproxy
 
     %sThe web UI is at http://127.0.0.1:8008/ui.
     """
@@ -219,9 +221,10 @@ record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBoun
             InitCommand.word(target.path()),
             members.getFirst().name(),
             dsnCommand(members.getFirst().name()),
-            options.isSecure()
+            options.withTls()
                 ? " --sslrootcert \"$PWD/%s/%s\"".formatted(clientsName(target), MemberFolder.CA)
                 : "",
+            options.withTls() ? ", with the volume ./%s:/etc/haproxy:ro,z".formatted(clientsName(target)) : "",
             routes());
   }
 
@@ -236,7 +239,8 @@ record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBoun
          docker compose exec MEMBER matriarch list
     4. Connect, and create a role for the application:
          PGPASSFILE=%s psql 'host=%s user=postgres target_session_attrs=read-write'
-    5. Install HAProxy on each application's host, which should not be a member, and set it up:
+    5. Install HAProxy on each application's host, which should not be a member. This
+       replaces its haproxy.cfg and ca.crt:
          scp -p %s/* HAPROXY_HOST:/etc/haproxy/
          ssh HAPROXY_HOST systemctl restart haproxy
     6. On any member's host, print the application's connection string:
@@ -244,6 +248,7 @@ record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBoun
 
     %sThe members must reach each other on the ports 5432, 7400 and 8008.
     HAProxy must reach them on the ports 5432%s and 8008.
+    The members see only HAProxy's address, so close its ports 5000 to 5003 to other hosts with a firewall.
     %sA member folder's group can read its passwords.
     """
         .formatted(

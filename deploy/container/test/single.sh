@@ -112,7 +112,7 @@ check_own_host() {
   await is_healthy node1
   expect 'the agent has the capabilities for its priority' grep -E 'CapAmb:\s0*804000' "/proc/$(agent_of node1)/status"
   expect 'PostgreSQL has none' grep -E 'CapEff:\s0*$' "/proc/$(postmaster_of node1)/status"
-  await is node1 pgbouncer
+  await has_logged node1 'routes to 10.0.0.200:5432'
   expect 'PgBouncer has none' grep -E 'CapEff:\s0*$' "/proc/$(processes node1 -x pgbouncer)/status"
   expect 'doctor finds no error' inside node1 matriarch doctor
   stop node1

@@ -224,7 +224,9 @@ record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBoun
             options.withTls()
                 ? " --sslrootcert \"$PWD/%s/%s\"".formatted(clientsName(target), MemberFolder.CA)
                 : "",
-            options.withTls() ? ", with the volume ./%s:/etc/haproxy:ro,z".formatted(clientsName(target)) : "",
+            options.withTls()
+                ? ", with the volume ./%s:/etc/haproxy:ro,z".formatted(clientsName(target))
+                : "",
             routes());
   }
 

@@ -423,7 +423,10 @@ class SetupCommandsTest {
   @Test
   void aComposeProjectHasThePooledRouteUnlessItIsDeclined() throws IOException {
     assertThat(succeeds("init --compose --secure main --dir ./c pg1 client --witness w"))
-        .contains("dsn --for libpq --route pooled --sslrootcert \"$PWD/client.d/ca.crt\"", "./client.d:/etc/haproxy:ro,z", "--route pooled --host haproxy\n");
+        .contains(
+            "dsn --for libpq --route pooled --sslrootcert \"$PWD/client.d/ca.crt\"",
+            "./client.d:/etc/haproxy:ro,z",
+            "--route pooled --host haproxy\n");
     assertThat(text("c/compose.yaml"))
         .contains("127.0.0.1:5002:5002", "./client.d:/usr/local/etc/haproxy:");
     assertThat(

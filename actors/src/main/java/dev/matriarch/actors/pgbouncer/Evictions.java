@@ -1,10 +1,13 @@
 package dev.matriarch.actors.pgbouncer;
 
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.pooler.PoolerRules;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,11 +22,10 @@ record Evictions(Console console, PendingUndo undo) {
   private static final String LOGIN_TIMEOUT = "client_login_timeout";
 
   /** PgBouncer applies its timeouts three times a second. */
-  private static final Duration LOOKUPS_END_WITHIN = Duration.ofSeconds(2);
+  private static final Duration LOGINS_END_WITHIN = Duration.ofSeconds(2);
 
   /**
-   * KILL frees pools that clients in the middle of their login still refer to. No lookup ends while
-   * the target is dead, so it is safe before the reload, and spares the clients that follow it.
+   * A KILL before the reload spares the clients that follow it. The previous primary may be alive.
    *
    * @param text of the {@link DatabasesFile} with this primary
    */
@@ -59,27 +61,69 @@ record Evictions(Console console, PendingUndo undo) {
     if (!isDone.holds()) {
       // Only this timeout ends a lookup without ending the idle clients too.
       undo.record(List.of(PendingUndo.restoring(console, LOGIN_TIMEOUT)));
-      var _ = console.run("SET %s = '0.2'".formatted(LOGIN_TIMEOUT));
-      var _ = Console.await(LOOKUPS_END_WITHIN, isDone);
+      var _ = endLoginsUntil(isDone);
     }
+  }
+
+  private boolean endLoginsUntil(Console.Condition isDone) throws IOException {
+    var _ = console.run("SET %s = '0.2'".formatted(LOGIN_TIMEOUT));
+    return Console.await(LOGINS_END_WITHIN, isDone);
   }
 
   private static void log(StaleConnections stale) {
     LOG.info("closing {} connections of PgBouncer to the previous primary", stale.rows().size());
   }
 
-  /** KILL ends idle clients too, and pauses each database. */
+  /**
+   * KILL ends idle clients too, and pauses each database. It frees the pools, but leaves the
+   * clients that are proving their password. Such a client would join the next pool in that memory,
+   * and run its queries as another role. So no login may begin, and these must have ended.
+   */
   void kill(Set<String> databases) throws IOException {
-    var names =
+    var entries =
         console.run("SHOW DATABASES", it -> databases.contains(it.get("name"))).stream()
             .filter(it -> "0".equals(it.get("paused")))
-            .map(it -> it.getOrDefault("name", ""))
-            .filter(it -> it.chars().noneMatch(Character::isISOControl))
-            .map(DatabasesFile::quoted)
+            .filter(it -> it.getOrDefault("name", "").chars().noneMatch(Character::isISOControl))
             .toList();
-    undo.record(names.stream().map("RESUME "::concat).toList());
-    for (var name : names) {
-      var _ = console.ask("KILL " + name);
+    var enabled = entries.stream().filter(it -> "0".equals(it.get("disabled"))).toList();
+    var restoring = new ArrayList<>(commands("ENABLE", enabled));
+    restoring.addAll(commands("RESUME", entries));
+    restoring.add(PendingUndo.restoring(console, LOGIN_TIMEOUT));
+    undo.record(restoring);
+    for (var command : commands("DISABLE", enabled)) {
+      var _ = console.run(command);
     }
+    // A live server finishes the lookups in progress within that time.
+    Console.Condition isQuiet =
+        () -> !Console.await(PoolerRules.QUIET, () -> awaitsPassword(databases));
+    if (isQuiet.holds() || endLoginsUntil(isQuiet)) {
+      for (var command : commands("KILL", entries)) {
+        var _ = console.ask(command);
+      }
+    } else {
+      LOG.warn("could not close PgBouncer's connections, because clients are still logging in");
+    }
+    // New clients then wait for RESUME.
+    for (var command : commands("ENABLE", enabled)) {
+      var _ = console.run(command);
+    }
+  }
+
+  /** A client whose lookup is running has a link, and KILL ends it with that server connection. */
+  private boolean awaitsPassword(Set<String> databases) throws IOException {
+    return !console
+        .run(
+            "SHOW SOCKETS",
+            it ->
+                "cl_login".equals(it.get("state"))
+                    && it.getOrDefault("link", "").isEmpty()
+                    && databases.contains(it.get("database")))
+        .isEmpty();
+  }
+
+  private static List<String> commands(String verb, List<Map<String, String>> entries) {
+    return entries.stream()
+        .map(it -> verb + " " + DatabasesFile.quoted(it.getOrDefault("name", "")))
+        .toList();
   }
 }

@@ -31,10 +31,17 @@ import java.util.zip.CRC32;
 
 /**
  * The files in the agent's directory that tell PgBouncer how to authenticate clients and the
- * primary. The settings also carry the {@link StatementIsolation}.
+ * primary. The settings also carry the {@link StatementIsolation} and TCP keepalives.
  */
 public record LoginFiles(Path directory) {
   private static final String HEAD = "Written by Matriarch. Do not edit.";
+
+  /**
+   * They end a query on a dead host after 15 s, also if the target stays the same; the kernel's
+   * defaults take two hours. PgBouncer applies them to its clients too.
+   */
+  private static final Map<String, String> KEEPALIVES =
+      Map.of("tcp_keepidle", "5", "tcp_keepintvl", "2", "tcp_keepcnt", "5");
 
   public static LoginFiles of(AgentSettings settings) {
     return new LoginFiles(settings.cluster().dataDir());
@@ -108,6 +115,11 @@ public record LoginFiles(Path directory) {
       throws IOException {
     var values = tls(agent, dynamic, own);
     values.putAll(isolation.required());
+    KEEPALIVES.forEach((key, value) -> {
+      if (own.get(key).isEmpty()) {
+        values.put(key, value);
+      }
+    });
     var gaps = List.<PoolerHba.Gap>of();
     if (dynamic.security().pgbouncerHba()) {
       gaps = writeHba(new EffectiveHba(agent, dynamic), user);

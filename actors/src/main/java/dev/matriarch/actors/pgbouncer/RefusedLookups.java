@@ -75,21 +75,29 @@ final class RefusedLookups {
     return found;
   }
 
-  /** Only databases without any server connection, whose other clients lose nothing by a KILL. */
+  /**
+   * Only databases with no server connection, and no clients but those that wait for a lookup. KILL
+   * ends idle clients too, and a refusal such as the connection limit can pass.
+   */
   private static Set<String> waiting(Console console, String role) throws IOException {
     var waiting = new HashSet<String>();
-    var served = new HashSet<String>();
+    var inUse = new HashSet<String>();
     for (var pool : console.run("SHOW POOLS")) {
       var database = pool.getOrDefault("database", "");
-      if (Stream.of("sv_active", "sv_idle", "sv_used", "sv_tested")
-          .anyMatch(key -> !"0".equals(pool.get(key)))) {
-        served.add(database);
-      } else if (role.equals(pool.get("user")) && !"0".equals(pool.get("cl_waiting"))) {
+      var isLookup = role.equals(pool.get("user"));
+      if (hasAny(pool, "sv_active", "sv_idle", "sv_used", "sv_tested")
+          || (!isLookup && hasAny(pool, "cl_active", "cl_waiting"))) {
+        inUse.add(database);
+      } else if (hasAny(pool, "cl_waiting")) {
         waiting.add(database);
       }
     }
-    waiting.removeAll(served);
+    waiting.removeAll(inUse);
     return waiting;
+  }
+
+  private static boolean hasAny(Map<String, String> pool, String... columns) {
+    return Stream.of(columns).anyMatch(it -> !"0".equals(pool.get(it)));
   }
 
   private static Map<String, String> tls(Map<String, String> config) {

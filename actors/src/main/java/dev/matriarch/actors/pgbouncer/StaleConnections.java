@@ -24,7 +24,7 @@ record StaleConnections(List<Map<String, String>> rows) {
     return find(console, Optional.empty(), it -> "1".equals(it.get("close_needed")));
   }
 
-  /** Those that a reload with this primary will leave. */
+  /** Those that a reload with this primary will leave; none if it is the target already. */
   static StaleConnections beforeReload(Console console, Endpoint primary) throws IOException {
     return find(console, Optional.of(primary), _ -> true);
   }
@@ -35,7 +35,7 @@ record StaleConnections(List<Map<String, String>> rows) {
     var inUse =
         console.run("SHOW SERVERS", filter.and(it -> !it.getOrDefault("link", "").isEmpty()));
     var target = inUse.isEmpty() ? Optional.<Endpoint>empty() : DatabasesFile.loadedTarget(console);
-    if (target.isEmpty()) {
+    if (target.isEmpty() || target.equals(next)) {
       return new StaleConnections(List.of());
     }
     var used = new StaleConnections(inUse).databases();
@@ -50,10 +50,14 @@ record StaleConnections(List<Map<String, String>> rows) {
     return new StaleConnections(
         inUse.stream()
             .filter(it -> routed.contains(it.get("database")))
-            .filter(it ->
-                !port.equals(it.get("port"))
-                    || Collections.disjoint(addresses, addresses(it.getOrDefault("addr", ""))))
+            .filter(it -> !port.equals(it.get("port")) || isElsewhere(it, addresses))
             .toList());
+  }
+
+  /** A name that does not resolve proves nothing. */
+  private static boolean isElsewhere(Map<String, String> server, List<InetAddress> primary) {
+    return !primary.isEmpty()
+        && Collections.disjoint(primary, addresses(server.getOrDefault("addr", "")));
   }
 
   private static List<InetAddress> addresses(String host) {

@@ -311,6 +311,62 @@ class ConsoleWorkTest {
     assertThat(unmanaged.isValid(0)).isTrue();
   }
 
+  /** If it outlived its pool, it would run its queries as the role of the next new pool. */
+  @Test
+  void aClientThatIsProvingItsPasswordDoesNotOutliveItsPool() throws Exception {
+    start("1.18", LOOKUP + "auth_query = " + AuthQuery.ON_CATALOG);
+    createRoles();
+    var url = "jdbc:postgresql://127.0.0.1:%d/postgres".formatted(port);
+    var busy = closedLater(DriverManager.getConnection(url, "app", "secret"));
+    Sql.execute(busy, "BEGIN");
+    var proving = closedLater(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
+    proving.write(
+        StandardCharsets.US_ASCII.encode("\0\0\0\044\0\3\0\0user\0app\0database\0postgres\0\0"));
+    var answer = ByteBuffer.allocate(1024);
+    assertThat(proving.read(answer)).isPositive();
+
+    routeElsewhere();
+
+    assertThat(busy.isValid(0)).isFalse();
+    proving.configureBlocking(false);
+    assertThat(proving.read(answer)).isPositive();
+    assertThat(StandardCharsets.US_ASCII.decode(answer.flip()).toString())
+        .containsSubsequence("SCRAM-SHA-256", "client_login_timeout");
+    assertRoutes(
+        closedLater(work(host, socket)), Optional.of(new Endpoint("127.0.0.1", server.port)));
+    TestHost.eventually("a new client works", () -> admits("app", "secret"));
+  }
+
+  @Test
+  void aNewAgentClosesNothingWhileItRoutesToTheLoadedTarget() throws Exception {
+    start("1.18");
+    var client = inTransaction("postgres");
+    // The connection then has another address than the target, as after a change in DNS.
+    var file = DatabasesFile.of(host.agent);
+    file.write(
+        DatabasesFile.text(
+            host.endpoint(), host.agent.pgBouncer().databases(), new LoginFiles.Written("")),
+        server.user);
+    onConsole("RELOAD");
+
+    routeElsewhere();
+
+    assertThat(client.isValid(0)).isTrue();
+  }
+
+  @Test
+  void aNameThatDoesNotResolveMakesNoConnectionStale() throws Exception {
+    start("1.18");
+    var client = inTransaction("postgres");
+    // Java rejects this name without asking DNS.
+    var unresolved = Optional.of(new Endpoint("0x7f.1", server.port));
+
+    assertRoutes(closedLater(work(host, socket)), unresolved);
+    Eviction.main(new String[] {socket.toString()});
+
+    assertThat(client.isValid(0)).isTrue();
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"1.18", "1.24"})
   void theQueryOfTheCatalogAdmitsNoRoleWithAnExpiredOrNoPassword(String version) throws Exception {

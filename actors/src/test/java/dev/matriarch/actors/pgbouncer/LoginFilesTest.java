@@ -29,7 +29,8 @@ class LoginFilesTest {
                   "cluster:\n  tls: {certfile: %s, keyfile: %1$s, cafile: %1$s}\n".formatted(pem))
               .replace("username: repl,", "username: repl, sslrootcert: %s,".formatted(company));
       var agent = ((SettingsResult.Loaded) SettingsLoader.parse(text)).settings();
-      assertThat(write(host, agent, host.dynamic()).values()).isEmpty();
+      assertThat(write(host, agent, host.dynamic()).values())
+          .containsOnlyKeys("tcp_keepidle", "tcp_keepintvl", "tcp_keepcnt");
 
       assertThat(write(host, agent, PooledServer.secure()).values())
           .containsEntry("server_tls_ca_file", company.toString());

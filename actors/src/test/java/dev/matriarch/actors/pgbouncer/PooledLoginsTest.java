@@ -197,6 +197,27 @@ class PooledLoginsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"1.18", "newest"})
+  void addressRulesForOneRoleRejectOtherLoginsBeforeThePassword(String version) throws Exception {
+    var hba = List.of(OWN_HOST, "host all app,expired 127.0.1.0/24 scram-sha-256");
+    try (var server = new PooledServer(version, hba, it -> it)) {
+      server.apply(PooledServer.secure());
+      server.host.execute(
+          "CREATE ROLE app LOGIN PASSWORD 'secret'; CREATE ROLE other LOGIN PASSWORD 'secret';"
+              + " CREATE ROLE expired LOGIN PASSWORD 'secret' VALID UNTIL '2020-01-01'");
+
+      assertThat(List.of("app", "other", "expired", "nobody"))
+          .allSatisfy(role ->
+              assertThatThrownBy(() ->
+                      server.connect(server.port, role, "x", "postgres", "127.0.1.1", "disable"))
+                  .hasMessageFindingMatch(
+                      role.equals("app")
+                          ? "SASL authentication failed"
+                          : "login rejected|no authentication method is found"));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "newest"})
   void aFailedLoginBlocksNoDatabaseAndANewDatabaseWorksAtOnce(String version) throws Exception {
     try (var server = new PooledServer(version, List.of(OWN_HOST), it -> it)) {
       server.host.execute("CREATE ROLE app LOGIN PASSWORD 'secret'");

@@ -9,6 +9,9 @@ import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.pooler.PoolerAction;
 import dev.matriarch.protocol.pooler.PoolerResult;
 import dev.matriarch.protocol.pooler.PoolerRules;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -24,8 +27,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients of a real PgBouncer wait only for a server that will come, and then get no error. */
 @Tag("clients")
@@ -140,6 +145,72 @@ class WaitingClientsTest {
           () -> inBackground(() -> connect(server, "sh\"po").isValid(0)).get().equals("ok"));
       assertThat(other.isValid(0)).isTrue();
     }
+  }
+
+  /** Later versions pass the refusal on by themselves. */
+  @Test
+  void aFullDatabaseKeepsItsIdleClients() throws Exception {
+    try (var server = start("1.18");
+        var console = server.console()) {
+      server.host.execute("CREATE DATABASE shop");
+      try (var idle = connect(server, "shop")) {
+        server.host.execute("ALTER DATABASE shop CONNECTION LIMIT 0");
+        var _ = console.run("RECONNECT shop");
+        TestHost.eventually(
+            "no server connection is left", () -> console.run("SHOW SERVERS").isEmpty());
+        var login = inBackground(() -> connect(server, "shop").isValid(0));
+        awaitPool(console, "look'up", "cl_waiting");
+
+        // The agent has seen the other database wait for at least as long.
+        assertThatThrownBy(() -> request(server, "shpo")).hasMessageContaining("database removed");
+
+        server.host.execute("ALTER DATABASE shop CONNECTION LIMIT -1");
+        assertThat(login.get()).isEqualTo("ok");
+        assertThat(idle.isValid(0)).isTrue();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "newest"})
+  void serverConnectionsAreProbedWithinSecondsUnlessTheOperatorDecides(String version)
+      throws Exception {
+    try (var server = start(version);
+        var console = server.console();
+        var client = connect(server, "postgres")) {
+      Sql.execute(client, "BEGIN");
+      var port =
+          console
+              .run("SHOW SERVERS", it -> "app".equals(it.get("user")))
+              .getFirst()
+              .get("local_port");
+      // The kernel lists the keepalive timer as 02, with the hundredths of a second that remain.
+      var probedSoon =
+          ".*:%04X \\S+:%04X .* 02:00000[01].*"
+              .formatted(Integer.valueOf(port), server.host.endpoint().port());
+      TestHost.eventually(
+          "a probe is due within seconds",
+          () ->
+              Files.readAllLines(Path.of("/proc/net/tcp")).stream()
+                  .anyMatch(it -> it.matches(probedSoon)));
+
+      server.configure(it -> it.replace("[pgbouncer]\n", "[pgbouncer]\ntcp_keepidle = 60\n"));
+      TestHost.eventually(
+          "the operator's value applies", () -> console.setting("tcp_keepidle").equals("60"));
+      assertThat(console.settings())
+          .containsEntry("tcp_keepintvl", "2")
+          .containsEntry("tcp_keepcnt", "5");
+      assertThat(LoginFiles.of(server.host.agent).written().notLoaded(console.settings()))
+          .isEmpty();
+      var reloads = countReloads(server);
+      server.round();
+      server.round();
+      assertThat(countReloads(server)).isPositive().isEqualTo(reloads);
+    }
+  }
+
+  private static long countReloads(PooledServer server) throws IOException {
+    return server.log().lines().filter(it -> it.contains("RELOAD command")).count();
   }
 
   /** After an interrupted login, PgBouncer rejects new queries until another one has succeeded. */

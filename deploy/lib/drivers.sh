@@ -36,13 +36,14 @@ prepare() {
       ;;
     pgx | pgx4)
       found=$(obtain_go)
+      run_go "$found" vet "$sources/sessions.go" "$sources/with_$1.go"
       run_go "$found" build -o "$programs/$1" "$sources/sessions.go" "$sources/with_$1.go"
       ;;
     hikari)
       found=$(obtain_jars)
       java=$(prerequisites_java25 javac)
       [[ $programs/WithHikari.class -nt $sources/WithHikari.java ]] ||
-        "$java/bin/javac" -cp "$found/*" -d "$programs" "$sources/WithHikari.java"
+        "$java/bin/javac" -Xlint:all -Werror -cp "$found/*" -d "$programs" "$sources/WithHikari.java"
       launcher "$1" "$java/bin/java" -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp "$found/*:$programs" WithHikari
       ;;
   esac

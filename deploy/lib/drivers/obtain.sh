@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced by drivers.sh and drivers/lint: unpacks the drivers. Each function prints a path, and must run in a subshell.
+# Sourced by drivers.sh: unpacks the drivers. Each function prints a path, and must run in a subshell.
 # Python and Go come from Debian's testing release, which has current drivers.
 shopt -s inherit_errexit
 sources=$(realpath "$(dirname -- "${BASH_SOURCE[0]}")")
@@ -16,7 +16,7 @@ digest() { sha256sum <"$1" | cut -c 1-12; }
 
 python_from_debian() {
   local loader
-  unpack_debian "$(echo python3-{psycopg,psycopg-c,psycopg-pool,psycopg2,asyncpg,django,sqlalchemy} mypy flake8)" "$debian_release"
+  unpack_debian "$(echo python3-{psycopg,psycopg-c,psycopg-pool,psycopg2,asyncpg,django,sqlalchemy})" "$debian_release"
   # shellcheck disable=SC2119 # Only the libraries.
   unpack_link
   mkdir -p "$work"/new/usr/{bin,lib}

@@ -61,6 +61,7 @@ final class ConsoleWork implements AutoCloseable {
   private Optional<PoolerReport.Program> program = Optional.empty();
   private Optional<Integer> clients = Optional.empty();
   private Optional<Duration> reloadBy = Optional.empty();
+  private Duration reloadedAt = HostClock.now();
   private Optional<Endpoint> routedTo = Optional.empty();
 
   ConsoleWork(
@@ -212,6 +213,7 @@ final class ConsoleWork implements AutoCloseable {
       }
       reloadBy = Optional.empty();
       open.ask("RELOAD").error().ifPresent(it -> LOG.warn("PgBouncer could not reload: {}", it));
+      reloadedAt = HostClock.now();
       loaded = Optional.of(text);
       if (!isolation.isIn(includesLogins ? loginFiles.written().values() : Map.of())) {
         isolation.set(open);
@@ -283,7 +285,7 @@ final class ConsoleWork implements AutoCloseable {
   }
 
   private PoolerResult evict() throws IOException {
-    evictions().afterReload();
+    evictions().afterReload(reloadedAt);
     return resume();
   }
 

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.pgbouncer;
 
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.pooler.PoolerRules;
 import java.io.IOException;
@@ -20,6 +21,8 @@ record Evictions(Console console, PendingUndo undo) {
   private static final Logger LOG = LoggerFactory.getLogger(Evictions.class);
 
   private static final String LOGIN_TIMEOUT = "client_login_timeout";
+
+  private static final Duration LOGIN_MIN = Duration.ofMillis(200);
 
   /** PgBouncer applies its timeouts three times a second. */
   private static final Duration LOGINS_END_WITHIN = Duration.ofSeconds(2);
@@ -46,7 +49,8 @@ record Evictions(Console console, PendingUndo undo) {
     }
   }
 
-  void afterReload() throws IOException {
+  /** The reload was at this time of {@link HostClock}. */
+  void afterReload(Duration reloadedAt) throws IOException {
     var stale = StaleConnections.afterReload(console);
     if (stale.isEmpty()) {
       return;
@@ -61,13 +65,24 @@ record Evictions(Console console, PendingUndo undo) {
     if (!isDone.holds()) {
       // Only this timeout ends a lookup without ending the idle clients too.
       undo.record(List.of(PendingUndo.restoring(console, LOGIN_TIMEOUT)));
-      var _ = endLoginsUntil(isDone);
+      var _ = endLoginsUntil(isDone, reloadedAt);
     }
   }
 
-  private boolean endLoginsUntil(Console.Condition isDone) throws IOException {
-    var _ = console.run("SET %s = '0.2'".formatted(LOGIN_TIMEOUT));
-    return Console.await(LOGINS_END_WITHIN, isDone);
+  /**
+   * Ends the logins that began before a moment. The timeout grows with its age, and so spares the
+   * clients that are reconnecting meanwhile.
+   */
+  private boolean endLoginsUntil(Console.Condition isDone, Duration begunBefore)
+      throws IOException {
+    return Console.await(
+        LOGINS_END_WITHIN,
+        () -> {
+          var millis =
+              Math.max(LOGIN_MIN.toMillis(), HostClock.now().minus(begunBefore).toMillis());
+          var _ = console.run("SET %s = '%s'".formatted(LOGIN_TIMEOUT, millis / 1000.0));
+          return isDone.holds();
+        });
   }
 
   private static void log(StaleConnections stale) {
@@ -96,7 +111,7 @@ record Evictions(Console console, PendingUndo undo) {
     // A live server finishes the lookups in progress within that time.
     Console.Condition isQuiet =
         () -> !Console.await(PoolerRules.QUIET, () -> awaitsPassword(databases));
-    if (isQuiet.holds() || endLoginsUntil(isQuiet)) {
+    if (isQuiet.holds() || endLoginsUntil(isQuiet, HostClock.now())) {
       for (var command : commands("KILL", entries)) {
         var _ = console.ask(command);
       }

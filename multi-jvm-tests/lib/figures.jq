@@ -71,11 +71,12 @@ def slowest: group_by(.run) | map(map(.pause_ms) | max) | median;
 
 def drivers:
   def cells($wanted; format):
-    (["matriarch", "dead-leader"], ["matriarch", "dead-standby"], ["matriarch", "switchover"],
+    (["matriarch", "dead-leader"], ["matriarch", "dead-standby"], ["matriarch", "switchover"], ["matriarch", "switchover-alone"],
       ["patroni", "dead-leader"], ["patroni", "dead-standby"], ["patroni", "switchover"]) as [$system, $event]
     | cell(where({kind: "driver", $system, $event} + $wanted) | format);
   def row($text; $driver): [$text, cells({$driver}; pauses)];
-  table(["driver", "dead leader", "dead standby", "switchover", "Patroni: dead leader", "dead standby", "switchover"];
+  table(["driver", "dead leader", "dead standby", "switchover", "switchover, alone",
+    "Patroni: dead leader", "Patroni: dead standby", "Patroni: switchover"];
     row("psycopg 3"; "psycopg"), row("psycopg2"; "psycopg2"), row("SQLAlchemy"; "sqlalchemy"), row("Django"; "django"),
     row("asyncpg"; "asyncpg"), row("node-postgres"; "node-postgres"), row("pgx 5"; "pgx"), row("pgx 4"; "pgx4"),
     row("pgjdbc in HikariCP"; "hikari"),

@@ -1,20 +1,21 @@
 package dev.matriarch.multijvm.bench.drivers;
 
 import dev.matriarch.multijvm.bench.busy.Product;
-import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.drivers.Driver;
 import dev.matriarch.multijvm.drivers.DriverLoad;
 import dev.matriarch.multijvm.drivers.RoutedCluster;
 import dev.matriarch.multijvm.os.Await;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 
 /** Applies the events to the cluster of one system, while all drivers write through HAProxy. */
 public final class DriversBench {
   /** For this long after a dead leader has returned, the agents double their timeouts. */
   private static final Duration MEMORY = Duration.ofSeconds(61);
 
-  /** Before and after an event, so that applications that are starting do not disturb it. */
+  /** Before an event, for applications that are starting; and after a death, for late errors. */
   private static final Duration MARGIN = Duration.ofSeconds(2);
 
   private final Product product;
@@ -38,6 +39,7 @@ public final class DriversBench {
           for (var run = 1; run <= runs; run++) {
             // This fills the minute between two dead leaders.
             cost.measure().forEach(results::add);
+            bench.measureEachAlone(run);
             bench.measure(run);
           }
         }
@@ -54,16 +56,24 @@ public final class DriversBench {
   }
 
   private void measure(int run) {
-    try (var load = route.startApplications(run)) {
-      measure(Event.SWITCHOVER, run, load);
+    try (var load = route.startApplications(List.of(Driver.values()), "-" + run)) {
       measure(Event.DEAD_STANDBY, run, load);
-      if (product == Product.MATRIARCH) {
-        Await.pauseUntil(forgotten);
-      }
+      measure(Event.SWITCHOVER, run, load);
+      Await.pauseUntil(forgotten);
       measure(Event.DEAD_LEADER, run, load);
     }
     route.awaitReady();
-    forgotten = System.nanoTime() + MEMORY.toNanos();
+    if (product == Product.MATRIARCH) {
+      forgotten = System.nanoTime() + MEMORY.toNanos();
+    }
+  }
+
+  private void measureEachAlone(int run) {
+    for (var driver : Driver.values()) {
+      try (var load = route.startApplications(List.of(driver), "-alone-" + run)) {
+        measure(Event.SWITCHOVER_ALONE, run, load);
+      }
+    }
   }
 
   private void measure(Event event, int run, DriverLoad load) {
@@ -75,27 +85,20 @@ public final class DriversBench {
     Await.pause(MARGIN);
     var from = Instant.now();
     switch (event) {
-      case SWITCHOVER -> switchOver(subject);
+      case SWITCHOVER, SWITCHOVER_ALONE -> route.switchOver(subject);
       case DEAD_LEADER, DEAD_STANDBY -> route.powerOff(subject);
     }
     load.awaitProgress();
-    Await.pause(MARGIN);
-    load.awaitProgress();
+    if (!event.isPlanned()) {
+      Await.pause(MARGIN);
+      load.awaitProgress();
+    }
     var experiences = load.since(from);
     var successor = hosts.awaitPrimary(hosts.others(subject), TestCluster.TIMEOUT);
     results.add(
         new DriversResults.Run(product, event, run, experiences, load.faultyRows(successor)));
-    if (event != Event.SWITCHOVER) {
+    if (!event.isPlanned()) {
       route.powerOn(subject);
-    }
-  }
-
-  private static void switchOver(JvmNode leader) {
-    var request = "{\"leader\": \"%s\"}".formatted(leader.name());
-    var answer = leader.rest().post("/switchover", request, TestCluster.TIMEOUT);
-    if (!answer.ok()) {
-      throw new IllegalStateException(
-          "the switchover from %s failed: %s".formatted(leader, answer));
     }
   }
 }

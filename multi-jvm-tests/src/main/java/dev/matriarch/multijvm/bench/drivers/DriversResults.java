@@ -78,14 +78,14 @@ public final class DriversResults {
       if (own.isEmpty()) {
         continue;
       }
-      var goal = event == Event.SWITCHOVER ? SWITCHOVER_GOAL_MS : DEAD_HOST_GOAL_MS;
+      var goal = event.isPlanned() ? SWITCHOVER_GOAL_MS : DEAD_HOST_GOAL_MS;
       for (var driver : Driver.values()) {
         var subject = "%s, %s: ".formatted(event.option(), driver.option());
         var pause = pause(own, driver);
         if (pause > goal) {
           missed.add(subject + "the median pause is %d ms, above %d ms".formatted(pause, goal));
         }
-        if (event == Event.SWITCHOVER) {
+        if (event.isPlanned()) {
           experiences(own, driver)
               .flatMap(it -> it.errors().stream())
               .findFirst()

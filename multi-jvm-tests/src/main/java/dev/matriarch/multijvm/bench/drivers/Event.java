@@ -6,5 +6,11 @@ import dev.matriarch.multijvm.os.Choice;
 enum Event implements Choice {
   DEAD_LEADER,
   DEAD_STANDBY,
-  SWITCHOVER
+  SWITCHOVER,
+  /** With one application, so that the others take no CPU time from the cluster. */
+  SWITCHOVER_ALONE;
+
+  boolean isPlanned() {
+    return this == SWITCHOVER || this == SWITCHOVER_ALONE;
+  }
 }

@@ -5,7 +5,7 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.drivers.Driver;
 import dev.matriarch.multijvm.drivers.DriverLoad;
 import dev.matriarch.multijvm.drivers.RoutedCluster;
-import java.util.stream.Stream;
+import java.util.List;
 
 /** The recommended route, with the files of {@code init} and the strings of {@code dsn}. */
 record MatriarchRoute(RoutedCluster cluster) implements PooledRoute {
@@ -20,11 +20,16 @@ record MatriarchRoute(RoutedCluster cluster) implements PooledRoute {
   }
 
   @Override
-  public DriverLoad startApplications(int run) {
+  public DriverLoad startApplications(List<Driver> drivers, String suffix) {
     return cluster.run(
-        Stream.of(Driver.values())
-            .map(it -> cluster.writing(it.option() + "-" + run, it, "--route=pooled"))
+        drivers.stream()
+            .map(it -> cluster.writing(it.option() + suffix, it, "--route=pooled"))
             .toList());
+  }
+
+  @Override
+  public void switchOver(JvmNode leader) {
+    leader.operate("switchover", "--force");
   }
 
   @Override

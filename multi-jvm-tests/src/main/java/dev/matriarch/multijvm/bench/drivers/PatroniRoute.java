@@ -12,7 +12,7 @@ import dev.matriarch.multijvm.drivers.Application;
 import dev.matriarch.multijvm.drivers.Driver;
 import dev.matriarch.multijvm.drivers.DriverLoad;
 import dev.matriarch.multijvm.os.UncheckedFiles;
-import java.util.stream.Stream;
+import java.util.List;
 
 /**
  * The same programs as they are usually set up with Patroni, which controls no PgBouncer: each
@@ -87,13 +87,13 @@ final class PatroniRoute implements PooledRoute {
   }
 
   @Override
-  public DriverLoad startApplications(int run) {
+  public DriverLoad startApplications(List<Driver> drivers, String suffix) {
     var primary = awaitReady();
     return DriverLoad.start(
         hosts,
         NodeFile.PASSWORD,
-        Stream.of(Driver.values())
-            .map(it -> Application.writing(it.option() + "-" + run, it, dsn(primary, it)))
+        drivers.stream()
+            .map(it -> Application.writing(it.option() + suffix, it, dsn(primary, it)))
             .toList());
   }
 
@@ -108,6 +108,16 @@ final class PatroniRoute implements PooledRoute {
         .errorsTo(hosts.logs().resolve("dsn.log"))
         .require()
         .strip();
+  }
+
+  @Override
+  public void switchOver(JvmNode leader) {
+    var request = "{\"leader\": \"%s\"}".formatted(leader.name());
+    var answer = leader.rest().post("/switchover", request, TestCluster.TIMEOUT);
+    if (!answer.ok()) {
+      throw new IllegalStateException(
+          "the switchover from %s failed: %s".formatted(leader, answer));
+    }
   }
 
   @Override

@@ -2,7 +2,9 @@ package dev.matriarch.multijvm.bench.drivers;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.drivers.Driver;
 import dev.matriarch.multijvm.drivers.DriverLoad;
+import java.util.List;
 
 /** A cluster of three with a PgBouncer on each member, and HAProxy on the clients' host. */
 sealed interface PooledRoute extends AutoCloseable permits MatriarchRoute, PatroniRoute {
@@ -14,8 +16,10 @@ sealed interface PooledRoute extends AutoCloseable permits MatriarchRoute, Patro
   /** Waits until all members are healthy and HAProxy knows it, and returns the primary. */
   JvmNode awaitReady();
 
-  /** Starts one writing application for each driver. */
-  DriverLoad startApplications(int run);
+  /** Starts one writing application for each driver. The suffix makes their names unique. */
+  DriverLoad startApplications(List<Driver> drivers, String suffix);
+
+  void switchOver(JvmNode leader);
 
   void powerOff(JvmNode host);
 

@@ -362,6 +362,13 @@ public final class TestCluster implements AutoCloseable {
     return Arrays.stream(network().processes(number(node))).filter(OsProcess::isAlive).toArray();
   }
 
+  /** The host falls silent: its peers get no reset. */
+  public void powerOff(JvmNode node) {
+    network().unplug(number(node));
+    OsProcess.signal("KILL", processes(node));
+    node.crash();
+  }
+
   /** Starts every agent that is not running. */
   public void startAll() {
     nodes.stream().filter(it -> !it.isAgentAlive()).forEach(JvmNode::start);

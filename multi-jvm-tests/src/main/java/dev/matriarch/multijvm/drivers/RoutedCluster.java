@@ -9,7 +9,6 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.cluster.Unpacked;
 import dev.matriarch.multijvm.cluster.VirtualIp;
 import dev.matriarch.multijvm.os.LogFile;
-import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -161,13 +160,6 @@ public final class RoutedCluster implements AutoCloseable {
 
   public DriverLoad run(List<Application> applications) {
     return DriverLoad.start(hosts, PASSWORD, applications);
-  }
-
-  /** The host falls silent: its peers get no reset. */
-  public void powerOff(JvmNode node) {
-    hosts.network().unplug(hosts.number(node));
-    OsProcess.signal("KILL", hosts.processes(node));
-    node.crash();
   }
 
   /** Boots a host that is off. */

@@ -127,7 +127,7 @@ class VirtualIpTest {
       failOver(it -> eachWayTo(it, network::cutWay), it -> eachWayTo(it, network::openWay));
       failOver(JvmNode::killAgent, JvmNode::start);
       failOver(JvmNode::freezeAgent, JvmNode::thawAgent);
-      failOver(this::powerOff, this::powerOn);
+      failOver(cluster::powerOff, this::powerOn);
       awaitLeader();
     });
   }
@@ -259,7 +259,7 @@ class VirtualIpTest {
     var answer = first.rest().post("/switchover", "{\"leader\": \"%s\"}".formatted(first), TIMEOUT);
     assertThat(answer.ok()).as(answer.body()).isTrue();
     awaitWrites(cluster.awaitPrimary(cluster.others(first), TIMEOUT));
-    failOver(this::powerOff, _ -> {});
+    failOver(cluster::powerOff, _ -> {});
   }
 
   private void failOver(Consumer<JvmNode> fault, Consumer<JvmNode> repair) {
@@ -271,12 +271,6 @@ class VirtualIpTest {
 
   private void eachWayTo(JvmNode node, BiConsumer<Integer, Integer> action) {
     cluster.others(node).forEach(it -> action.accept(cluster.number(it), cluster.number(node)));
-  }
-
-  private void powerOff(JvmNode node) {
-    cluster.network().unplug(cluster.number(node));
-    OsProcess.signal("KILL", cluster.processes(node));
-    node.crash();
   }
 
   private void powerOn(JvmNode node) {

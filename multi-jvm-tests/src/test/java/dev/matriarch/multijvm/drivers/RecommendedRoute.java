@@ -74,7 +74,7 @@ abstract class RecommendedRoute extends WithApplications {
               toRepair(() -> hosts.leader().operate("maintenance", member.name(), "off"));
               member.operate("maintenance", member.name(), "on", "--drain", "--timeout", "2min");
               member.stop(TestCluster.TIMEOUT);
-              cluster.powerOff(member);
+              hosts.powerOff(member);
               cluster.powerOn(member);
               hosts.await("the agent", TestCluster.TIMEOUT, () -> hosts.isJoined(hosts.nodes()));
               repairAndAwait();

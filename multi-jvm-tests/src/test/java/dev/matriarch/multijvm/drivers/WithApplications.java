@@ -127,7 +127,7 @@ abstract class WithApplications {
   }
 
   protected final void powerOff(JvmNode node) {
-    cluster.powerOff(node);
+    hosts.powerOff(node);
     toRepair(() -> cluster.powerOn(node));
   }
 

@@ -230,9 +230,7 @@ public final class BackupBench {
     for (var row = 0; row < 100; row++) {
       primary.execute("INSERT INTO commits VALUES (%d)".formatted(row));
     }
-    hosts.network().unplug(hosts.number(primary));
-    OsProcess.signal("KILL", hosts.processes(primary));
-    primary.crash();
+    hosts.powerOff(primary);
     var history = newcomer.dataDir().resolve("pg_wal").resolve(HISTORY);
     figures.add("failover: promotion", await("the promotion", () -> Files.exists(history)));
 

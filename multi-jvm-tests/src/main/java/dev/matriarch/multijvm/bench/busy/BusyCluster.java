@@ -5,7 +5,6 @@ import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.Launch;
-import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.store.EtcdServers;
 import dev.matriarch.multijvm.store.PatroniMember;
 import java.time.Duration;
@@ -73,12 +72,6 @@ public final class BusyCluster implements AutoCloseable {
 
   void killAgent(JvmNode node) {
     member(node).ifPresentOrElse(PatroniMember::killPatroni, node::killAgent);
-  }
-
-  public void powerOff(JvmNode node) {
-    hosts.network().unplug(hosts.number(node));
-    OsProcess.signal("KILL", hosts.processes(node));
-    node.crash();
   }
 
   public void powerOn(JvmNode node) {

@@ -184,7 +184,7 @@ public final class ClientsBench {
       case AGENT_STOP -> primary.stop(TestCluster.TIMEOUT);
       case ROLLING_RESTART -> primary.operate("restart", "--rolling", "--force");
       case LONG_TRANSACTION -> switchOverInVain(primary);
-      case DEAD_HOST -> cluster.powerOff(primary);
+      case DEAD_HOST -> hosts.powerOff(primary);
     }
   }
 

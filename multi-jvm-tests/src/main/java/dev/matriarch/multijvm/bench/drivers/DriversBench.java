@@ -86,7 +86,7 @@ public final class DriversBench {
     var from = Instant.now();
     switch (event) {
       case SWITCHOVER, SWITCHOVER_ALONE -> route.switchOver(subject);
-      case DEAD_LEADER, DEAD_STANDBY -> route.powerOff(subject);
+      case DEAD_LEADER, DEAD_STANDBY -> hosts.powerOff(subject);
     }
     load.awaitProgress();
     if (!event.isPlanned()) {

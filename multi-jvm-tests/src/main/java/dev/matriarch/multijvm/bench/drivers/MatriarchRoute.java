@@ -33,11 +33,6 @@ record MatriarchRoute(RoutedCluster cluster) implements PooledRoute {
   }
 
   @Override
-  public void powerOff(JvmNode host) {
-    cluster.powerOff(host);
-  }
-
-  @Override
   public void powerOn(JvmNode host) {
     cluster.powerOn(host);
   }

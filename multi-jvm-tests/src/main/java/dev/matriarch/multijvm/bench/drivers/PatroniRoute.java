@@ -121,11 +121,6 @@ final class PatroniRoute implements PooledRoute {
   }
 
   @Override
-  public void powerOff(JvmNode host) {
-    cluster.powerOff(host);
-  }
-
-  @Override
   public void powerOn(JvmNode host) {
     cluster.powerOn(host);
     startPgBouncer(host);

@@ -21,8 +21,6 @@ sealed interface PooledRoute extends AutoCloseable permits MatriarchRoute, Patro
 
   void switchOver(JvmNode leader);
 
-  void powerOff(JvmNode host);
-
   void powerOn(JvmNode host);
 
   @Override

@@ -114,7 +114,7 @@ public final class ThroughputBench {
         if (prewarms && number == runs) {
           measureCost(application, runs);
         }
-        var dead = measure("dead host", cluster::powerOff);
+        var dead = measure("dead host", cluster.hosts()::powerOff);
         if (number < runs) {
           cluster.powerOn(dead);
         }

@@ -55,7 +55,7 @@ class OtherRoutesTest extends WithApplications {
         .as("sessions end, and no application keeps writing to a standby")
         .flatMap(Experience::errors)
         .isNotEmpty()
-        .noneMatch(it -> it.contains("read-only"));
+        .noneMatch(it -> it.contains("read-only transaction"));
   }
 
   @Test

@@ -39,7 +39,6 @@ public final class ClientsBench {
       Map<Product, Integer> runs, int switchovers, Map<String, String> set, Duration suspicion) {}
 
   private final Product product;
-  private final BusyCluster cluster;
   private final TestCluster hosts;
   private final Installation installation;
   private final ClientsResults results;
@@ -55,7 +54,6 @@ public final class ClientsBench {
       ClientsResults results,
       JsonLines lines) {
     this.product = product;
-    this.cluster = cluster;
     hosts = cluster.hosts();
     this.installation = installation;
     this.results = results;

@@ -57,8 +57,9 @@ public final class DriversBench {
 
   private void measure(int run) {
     try (var load = route.startApplications(List.of(Driver.values()), "-" + run)) {
-      measure(Event.DEAD_STANDBY, run, load);
+      // First, because a pool may find a dead host's idle connections only during the next pause.
       measure(Event.SWITCHOVER, run, load);
+      measure(Event.DEAD_STANDBY, run, load);
       Await.pauseUntil(forgotten);
       measure(Event.DEAD_LEADER, run, load);
     }

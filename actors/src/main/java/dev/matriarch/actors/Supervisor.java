@@ -280,7 +280,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       journal.ended(result, before);
       failovers.ended(result, now);
     }
-    server.ifPresent(it -> it.routeClients(node));
+    server.ifPresent(it -> it.routeClients(node, publisher.shown()));
     step.effects().forEach(effect -> perform(effect, input.now()));
   }
 

@@ -49,6 +49,7 @@ final class ConsoleWork implements AutoCloseable {
   /** The text that PgBouncer is taken to have loaded. Before 1.24 each RELOAD renews all TLS. */
   private Optional<String> loaded = Optional.empty();
 
+  private boolean isCutOff;
   private boolean isNewLogin;
   private boolean isOutdated;
   private boolean includesLogins;
@@ -84,6 +85,11 @@ final class ConsoleWork implements AutoCloseable {
     return undo.takeOver()
         .map(it -> PoolerState.takingOver(it.hold(), it.deadline(), HostClock.now()))
         .orElse(PoolerState.INITIAL);
+  }
+
+  /** Whether this member cannot reach the primary, and no failover will change that. */
+  void noteCutOff(boolean cutOff) {
+    isCutOff = cutOff;
   }
 
   PoolerResult perform(PoolerAction.Work work) {
@@ -136,7 +142,7 @@ final class ConsoleWork implements AutoCloseable {
     if (isUnchanged && undo.isEmpty()) {
       holds.look(open, HostClock.now());
       if (primary.isPresent()) {
-        endRefusedLookups(primary.get());
+        endFutileWaits(primary.get());
       }
     }
     if (isUnchanged) {
@@ -145,11 +151,14 @@ final class ConsoleWork implements AutoCloseable {
     return found.target();
   }
 
-  private void endRefusedLookups(Endpoint primary) throws IOException {
-    var refused = refusedLookups.find(console(), config, primary);
-    if (!refused.isEmpty()) {
+  private void endFutileWaits(Endpoint primary) throws IOException {
+    var futile =
+        isCutOff
+            ? evictions().awaitingLogin(primary)
+            : refusedLookups.find(console(), config, primary);
+    if (!futile.isEmpty()) {
       try {
-        evictions().kill(refused);
+        evictions().kill(futile);
       } finally {
         resume();
       }

@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -83,6 +85,26 @@ record Evictions(Console console, PendingUndo undo) {
           var _ = console.run("SET %s = '%s'".formatted(LOGIN_TIMEOUT, millis / 1000.0));
           return isDone.holds();
         });
+  }
+
+  /**
+   * The databases whose pools wait for a connection to this server. Once that has failed, a pool
+   * rejects clients until a later attempt succeeds, which TCP can delay for seconds after the
+   * network has returned. Only KILL makes it forget.
+   */
+  Set<String> awaitingLogin(Endpoint server) throws IOException {
+    var waiting =
+        console
+            .run(
+                "SHOW POOLS",
+                it -> !"0".equals(it.get("sv_login")) || !"0".equals(it.get("cl_waiting")))
+            .stream()
+            .map(it -> it.getOrDefault("database", ""))
+            .collect(Collectors.toSet());
+    return console.run("SHOW DATABASES", it -> waiting.contains(it.get("name"))).stream()
+        .filter(it -> DatabasesFile.targetOf(it).equals(Optional.of(server)))
+        .map(it -> it.getOrDefault("name", ""))
+        .collect(Collectors.toSet());
   }
 
   private static void log(StaleConnections stale) {

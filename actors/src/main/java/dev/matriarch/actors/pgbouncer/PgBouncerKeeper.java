@@ -53,6 +53,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
   private Optional<BackgroundTask> refreshing = Optional.empty();
   private Duration routedAt = HostClock.now();
   private volatile boolean isMisrouted;
+  private volatile boolean isCutOff;
   private volatile Optional<NodeState> latest = Optional.empty();
   private volatile PoolerGoal goal = PoolerGoal.NONE;
   private volatile PgBouncerSettings settings = PgBouncerSettings.NONE;
@@ -98,7 +99,8 @@ public final class PgBouncerKeeper implements AutoCloseable {
   }
 
   /** Called after each step of the node machine. */
-  public void look(NodeState node) {
+  public void look(NodeState node, boolean cutOff) {
+    isCutOff = cutOff;
     latest = Optional.of(node);
     var next = threads.isEmpty() ? goal : PoolerView.of(node, host.settings().connectAddress());
     if (!next.equals(goal)) {
@@ -176,6 +178,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
           case PoolerAction.Wait(var until) ->
               LockSupport.parkNanos(until.minus(HostClock.now()).toNanos());
           case PoolerAction.Work work -> {
+            console.noteCutOff(isCutOff);
             var result = console.perform(work);
             var before = state;
             state = PoolerRules.after(state, work, result, HostClock.now());

@@ -54,6 +54,8 @@ import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.ArchiveRepair;
 import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.PrimaryContact;
 import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
@@ -190,11 +192,11 @@ public final class LocalServer {
   }
 
   /** Called after each step of the node machine, before its effects. */
-  public void routeClients(NodeState node) {
+  public void routeClients(NodeState node, Optional<NodeView> view) {
     var settings = EffectiveRouting.of(host.agent(), node.dynamic());
     addresses.configure(settings.virtualIps());
     pgBouncer.configure(settings.pgBouncer());
-    pgBouncer.look(node);
+    pgBouncer.look(node, view.filter(it -> new PrimaryContact(it).isCutOff()).isPresent());
   }
 
   public void perform(NodeEffect.OnAddress order) {

@@ -15,6 +15,9 @@ abstract class RecommendedRoute extends WithApplications {
   /** Less than the TCP timeouts, which end a session even if HAProxy's checks have not. */
   private static final Duration BEFORE_TCP = Duration.ofSeconds(10);
 
+  /** With the time that the sessions take to end, more than PgBouncer's 15 s. */
+  private static final Duration BEYOND_CONNECT_TIMEOUT = Duration.ofSeconds(9);
+
   protected final Application writing(String route, Driver driver) {
     return cluster.writing(name(route, driver), driver, "--route=" + route);
   }
@@ -128,7 +131,8 @@ abstract class RecommendedRoute extends WithApplications {
 
     assertThat(on("pooled", all)).anyMatch(it -> !it.errors().isEmpty());
     assertNoError(on("direct", all));
-    assertThat(on("read", through("standby still cut off", () -> {})))
+    assertThat(
+            on("read", through("standby still cut off", () -> Await.pause(BEYOND_CONNECT_TIMEOUT))))
         .flatMap(Experience::servers)
         .doesNotContain(standby.place().host());
     assertNoError(on("pooled", through("return of the standby", this::repairAndAwait)));

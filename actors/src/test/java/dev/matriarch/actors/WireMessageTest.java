@@ -50,6 +50,7 @@ import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.ArchiveRepair;
 import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.DiskSpace;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverPhase;
@@ -552,7 +553,10 @@ class WireMessageTest {
                         Optional.of(new BackupReport.Backup("20270314-010000F", "full", 1, 2)),
                         Optional.of("00000002.history"),
                         Optional.empty(),
-                        Optional.empty())),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(
+                            List.of(new BackupReport.Backup("20270314-010000F", "full", 1, 2))))),
                 Optional.of(new BackupReport.ArchiverFailure("00000003.history", 3)),
                 Optional.of(
                     new BackupReport.Job(
@@ -586,7 +590,8 @@ class WireMessageTest {
                 List.of(),
                 Optional.empty(),
                 Optional.of(SegmentRange.ALL),
-                List.of())));
+                List.of())),
+        Optional.of(List.of(new DiskSpace("data", 1, 2))));
   }
 
   private static MemberStatus emptyStatus() {

@@ -131,6 +131,7 @@ class GuardedApiTest {
         .doesNotContain("XX", "/doctor", "/unknown");
     assertThat(get("/event-log"))
         .contains("PATCH /config on db2 was accepted", "\"requesters_hidden\": true")
+        .contains("A request to change the configuration was accepted on db2")
         .doesNotContain("admin", "127.0.0.1", "ttl", "ticket");
     requiresTls = true;
     asAdmin("POST", "/reload", "");

@@ -96,6 +96,7 @@ public final class Views {
   private Optional<Lsn> leaderEnd = Optional.empty();
   private Optional<Map<String, Object>> scheduledRestart = Optional.empty();
   private boolean hangs;
+  private boolean allStream;
   private Optional<String> trouble = Optional.empty();
   private Optional<SlotReport> slots = Optional.empty();
   private Optional<List<PoolerReport>> poolers = Optional.empty();
@@ -341,6 +342,12 @@ public final class Views {
         0);
   }
 
+  /** Otherwise db3 is stopped, and the leader does not know db2. */
+  public Views allStreaming() {
+    allStream = true;
+    return this;
+  }
+
   public Views pendingRestart() {
     pendingRestart = true;
     return this;
@@ -362,6 +369,9 @@ public final class Views {
     var members = new TreeMap<NodeId, MemberStatus>();
     members.put(DB1, leaderStatus());
     members.put(DB3, stopped());
+    if (allStream) {
+      Stream.of(DB2, DB3).forEach(it -> members.put(it, streaming(it)));
+    }
     members.put(self, status);
     return new NodeView(
         "main",
@@ -446,6 +456,19 @@ public final class Views {
         Optional.empty(),
         Optional.empty(),
         new Tags(Map.of("zone", "a")));
+  }
+
+  private MemberStatus streaming(NodeId node) {
+    var end = Optional.of(LEADER_LSN);
+    return member(
+        node,
+        PgState.RUNNING,
+        PgRole.REPLICA,
+        Optional.empty(),
+        end,
+        end,
+        Optional.of("streaming"),
+        Tags.NONE);
   }
 
   private MemberStatus stopped() {

@@ -134,7 +134,8 @@ final class RepositoryWatch {
           known.flatMap(Repository::hole),
           Optional.of(reason(e)),
           known.flatMap(Repository::others),
-          known.flatMap(Repository::damage));
+          known.flatMap(Repository::damage),
+          known.flatMap(Repository::recent));
     }
   }
 
@@ -175,7 +176,8 @@ final class RepositoryWatch {
                     .formatted(stanza.name()))
             : BackupRules.problem(stanza, mismatch(stanza)),
         last.map(it -> BackupRules.others(stanza, primary, it, hole)),
-        BackupRules.newestIfDamaged(stanza, primary).map(this::damage));
+        BackupRules.newestIfDamaged(stanza, primary).map(this::damage),
+        Optional.of(BackupRules.recent(stanza, primary)));
   }
 
   /** A manifest can be large, so it is read once. */

@@ -179,7 +179,8 @@ public final class StatusPublisher {
             upkeep.backup(),
             upkeep.files().serverLog(),
             warmth.get(),
-            upkeep.archiveRepair());
+            upkeep.archiveRepair(),
+            upkeep.files().disks());
     var status = MemberReport.of(node, details, now);
     if (!toldMembers.equals(Optional.of(status))) {
       toldMembers = Optional.of(status);

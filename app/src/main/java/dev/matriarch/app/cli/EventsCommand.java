@@ -13,6 +13,7 @@ import dev.matriarch.app.cli.table.OutputFormat;
 import dev.matriarch.app.cli.table.Table;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
+import dev.matriarch.protocol.status.RequestText;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -148,7 +149,7 @@ public final class EventsCommand extends ClusterCommand {
         Stream.of("request", "user", "address", "reason")
             .filter(event.fields()::containsKey)
             .map(it -> "; %s: %s".formatted(it, event.get(it)))
-            .collect(Collectors.joining("", event.get("text"), ""));
+            .collect(Collectors.joining("", RequestText.of(event.get("text")), ""));
     var cells =
         List.of(
             TIME.format(event.at()),

@@ -89,9 +89,6 @@ final class EventStreams {
 
   private synchronized boolean endsAfter(Duration deserted) {
     watching = !readers.isEmpty() || deserted.compareTo(LINGER) < 0;
-    if (!watching) {
-      newest = Optional.empty();
-    }
     return !watching;
   }
 
@@ -109,7 +106,9 @@ final class EventStreams {
 
     void run() {
       while (!endsAfter(now().minus(readAt))) {
-        if (!readers.isEmpty()) {
+        if (readers.isEmpty()) {
+          forget();
+        } else {
           readAt = now();
           look();
         }
@@ -123,6 +122,10 @@ final class EventStreams {
      */
     private void look() {
       var view = sources.views().get();
+      if (view.filter(it -> !Overview.isCurrent(it, sources.clock().get())).isPresent()) {
+        forget(); // without a heartbeat, clients switch to another agent
+        return;
+      }
       var isDue = now().minus(shownAt).compareTo(HEARTBEAT) >= 0;
       if (view.isEmpty() || (view.equals(shown) && !isDue)) {
         if (isDue) {
@@ -148,6 +151,12 @@ final class EventStreams {
       newest = Optional.of(event);
       newestOffer = offer;
       send(event);
+    }
+
+    /** A new client must not begin with an outdated overview. */
+    private void forget() {
+      newest = Optional.empty();
+      last = "";
     }
 
     private void remember(String text) {

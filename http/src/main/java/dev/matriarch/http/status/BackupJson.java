@@ -16,9 +16,10 @@ final class BackupJson {
     return new BackupStatus(
         BackupText.summary(report, now),
         report.recovered(),
+        repository.flatMap(it -> it.last()).map(BackupJson::backup),
         repository
-            .flatMap(it -> it.last())
-            .map(it -> new BackupStatus.Backup(it.label(), it.type(), time(it.finishedAt()))),
+            .flatMap(it -> it.recent())
+            .map(all -> all.stream().map(BackupJson::backup).toList()),
         repository.flatMap(it -> it.hole()),
         repository.flatMap(it -> it.error()),
         report.archiver().map(it -> time(it.since())),
@@ -28,6 +29,10 @@ final class BackupJson {
             .flatMap(RestoreTestReport::current)
             .map(it -> new BackupStatus.TestResult(it.member(), time(it.finishedAt()), it.error())),
         report.tests().flatMap(RestoreTestReport::job).map(BackupJson::testJob));
+  }
+
+  private static BackupStatus.Backup backup(BackupReport.Backup backup) {
+    return new BackupStatus.Backup(backup.label(), backup.type(), time(backup.finishedAt()));
   }
 
   private static BackupStatus.TestJob testJob(RestoreTestReport.Job job) {

@@ -1,10 +1,12 @@
 package dev.matriarch.http.status;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.actors.event.Event;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.status.RequestText;
 import java.util.LinkedHashMap;
 
 /**
@@ -42,7 +44,12 @@ public final class EventLogJson {
         !showsRequesters && events.stream().anyMatch(it -> !it.equals(it.withoutRequester())));
     body.put(
         "events",
-        events.stream().map(it -> (showsRequesters ? it : it.withoutRequester()).json()).toList());
+        events.stream().map(it -> json(showsRequesters ? it : it.withoutRequester())).toList());
     return Answer.json(200, body);
+  }
+
+  private static JsonNode json(Event event) {
+    var shown = RequestText.of(event.get("text"));
+    return shown.equals(event.get("text")) ? event.json() : event.json().put("display_text", shown);
   }
 }

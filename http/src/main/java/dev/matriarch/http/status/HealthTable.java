@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Decides the health checks by which load balancers route connections.
@@ -47,6 +48,17 @@ final class HealthTable {
     }
     var isUnconfirmed = snapshot.filter(it -> it.mayBeReplaced(UNCONFIRMED_MIN)).isPresent();
     return Answer.code(healthy && !isUnconfirmed);
+  }
+
+  /** Whether the checks of this member's role pass. A witness has none. */
+  static boolean passesOwnChecks(NodeSnapshot snapshot) {
+    Predicate<String> passes =
+        path -> status(path, Query.parse(""), Optional.of(snapshot)) == Answer.code(true);
+    return snapshot.view().self().postgres().isEmpty()
+        || (passes.test("/health")
+            && (!snapshot.holdsLock()
+                || passes.test("/primary")
+                || passes.test("/standby-leader")));
   }
 
   /** A standby in maintenance fails its check, but may keep its sessions. */

@@ -12,12 +12,15 @@ import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.explain.HealthAssessment;
+import dev.matriarch.protocol.explain.MemberHealth;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ConditionReport;
+import dev.matriarch.protocol.status.DiskSpace;
 import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -43,10 +46,15 @@ public final class Overview {
     var all = new LinkedHashMap<String, Object>();
     all.put("seen_by", seenBy.name().value());
     all.put("version", seenBy.version());
-    all.put("wellbeing", json(HealthAssessment.of(view, snapshot.limits(), now)));
+    all.put(
+        "wellbeing",
+        json(
+            HealthAssessment.of(
+                view, snapshot.limits(), now, HealthTable.passesOwnChecks(snapshot))));
     all.put("cluster", ClusterJson.cluster(snapshot));
     all.put("explain", ExplanationText.members(Explanation.of(view, snapshot.limits(), now)));
     all.put("lease", lease(snapshot));
+    all.put("disks", disks(view));
     view.record().ifPresent(it -> addRecord(all, it));
     var failovers = FailoverJson.of(view);
     // The web UI has no table of causes of its own.
@@ -61,6 +69,12 @@ public final class Overview {
         "failovers",
         failovers.subList(Math.max(0, failovers.size() - FAILOVERS_MAX), failovers.size()));
     return all;
+  }
+
+  /** Whether the agent still renews its view, as {@code /liveness} judges it. */
+  public static boolean isCurrent(NodeView view, Duration now) {
+    return HealthTable.isLive(
+        Optional.of(new NodeSnapshot(view, now)), now, now, view.settings().ttl());
   }
 
   /** The cluster in an overview that was sent as JSON. */
@@ -80,6 +94,16 @@ public final class Overview {
       lease.put("left_ms", snapshot.leaseLeft().toMillis());
     }
     return lease;
+  }
+
+  private static Map<String, List<DiskSpace>> disks(NodeView view) {
+    var disks = new TreeMap<String, List<DiskSpace>>();
+    for (var node : view.allMembers()) {
+      view.statusIfReachable(node)
+          .flatMap(MemberStatus::disks)
+          .ifPresent(it -> disks.put(node.value(), it));
+    }
+    return disks;
   }
 
   private static void addRecord(Map<String, Object> all, ClusterRecord record) {
@@ -116,10 +140,25 @@ public final class Overview {
 
   private static Map<String, Object> json(HealthAssessment healthAssessment) {
     var json = new LinkedHashMap<String, Object>();
-    json.put("weight", healthAssessment.weight().map(Severity::text).orElse("well"));
+    json.put("weight", text(healthAssessment.weight()));
     json.put("headline", healthAssessment.headline());
     json.put("concerns", healthAssessment.concerns().stream().map(Overview::json).toList());
+    var members = new LinkedHashMap<String, Object>();
+    healthAssessment.members().forEach((node, it) -> members.put(node.value(), json(it)));
+    json.put("members", members);
     return json;
+  }
+
+  private static JsonNode json(MemberHealth member) {
+    return ResponseJson.MAPPER
+        .createObjectNode()
+        .put("weight", text(member.weight()))
+        .put("state", member.state())
+        .put("link", member.link().name().toLowerCase(Locale.ROOT));
+  }
+
+  private static String text(Optional<Severity> weight) {
+    return weight.map(Severity::text).orElse("well");
   }
 
   private static JsonNode json(Condition concern) {

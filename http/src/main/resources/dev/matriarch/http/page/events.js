@@ -46,7 +46,7 @@ function item(event) {
   const details = ['request', 'user', 'address', 'reason'].filter((it) => event[it]).map((it) => `${it}: ${event[it]}`);
   return el('li', {},
     el('time', { datetime: event.at }, time(event.at)),
-    el(event.severity === 'note' ? 'span' : 'b', {}, [event.text, ...details].join('; ')));
+    el(event.severity === 'note' ? 'span' : 'b', {}, [event.display_text ?? event.text, ...details].join('; ')));
 }
 
 /**

@@ -1,4 +1,5 @@
 // Puts the newest picture of the cluster on the page.
+import { backups } from './backups.js';
 import { el, show } from './dom.js';
 import { followEvents } from './events.js';
 import { Live } from './live.js';
@@ -14,32 +15,26 @@ let newest;
 function wellbeing(picture) {
   const { weight, headline, concerns } = picture.wellbeing;
   const forecast = picture.cluster.if_leader_lost;
-  const backup = picture.cluster.members.find((it) => it.role === 'leader')?.backup?.text;
   return [
     el('p', { class: `mark ${weight}`, 'aria-hidden': 'true' }, MARKS[weight]),
     el('div', {},
       el('h1', {}, headline),
-      recent(picture) && el('p', {}, recent(picture)),
-      forecast && el('p', { class: forecast.successor ? 'forecast' : 'forecast nobody' }, `${forecast.text}.`),
-      backup && el('p', { class: 'backup' }, `${backup}.`),
-      concerns.some((it) => it.text !== forecast?.text) && el('ul', { class: 'concerns' },
-        concerns.filter((it) => it.text !== forecast?.text).map((it) =>
+      concerns.length > 0 && el('ul', { class: 'concerns' },
+        concerns.map((it) =>
           el('li', { class: it.weight }, el('b', {}, `${it.text}.`), ' ', it.advice ?? '', ' ',
-            it.code && el('small', {}, it.since ? `(${it.code}, since ${time(it.since)})` : `(${it.code})`))))),
+            it.code && el('small', {}, it.since ? `(${it.code}, since ${time(it.since)})` : `(${it.code})`)))),
+      forecast && concerns.every((it) => it.text !== forecast.text) && el('p', { class: 'forecast' }, `${forecast.text}.`),
+      recent(picture) && el('p', { class: 'forecast' }, recent(picture))),
   ];
 }
 
 function facts(picture) {
   const { synchronous, lease, cluster } = picture;
-  const waits = synchronous?.copies > 1
-    ? `each commit is stored on ${synchronous.copies} of ${synchronous.members.join(', ')} before it is acknowledged`
-    : 'there is no synchronous standby';
   return [
-    el('p', {}, `Term ${picture.term ?? 0}${picture.timeline ? `, timeline ${picture.timeline}` : ''}; ${waits}.`),
-    el('p', {}, lease.holder
-      ? `${lease.holder} holds the leader lease (ttl ${lease.ttl_ms / 1000} s) and renews it continuously.`
-      : 'No member holds the leader lease.'),
-    el('p', {}, `Matriarch ${picture.version}. Cluster ${cluster.scope} as seen by ${picture.seen_by}.`),
+    el('p', {}, synchronous?.copies > 1
+      ? `Each commit is stored on ${synchronous.copies} of ${synchronous.members.join(', ')} before it is acknowledged.`
+      : 'There is no synchronous standby.'),
+    el('p', {}, `Cluster ${cluster.scope} (ttl ${lease.ttl_ms / 1000} s) as seen by ${picture.seen_by}. Matriarch ${picture.version}.`),
   ];
 }
 
@@ -61,28 +56,27 @@ function draw(picture) {
   document.body.dataset.weight = weight;
   show(at('cluster'), cluster.scope);
   show(at('source'), `live from ${picture.seen_by}`);
-  at('source').className = 'source live';
   show(at('wellbeing'), ...wellbeing(picture));
   show(at('orders'),
     switchover(picture),
     cluster.pause ? button('resume', 'Resume …') : button('pause', 'Pause …'),
     (picture.settings || picture.tls === 'required') && button('settings', 'Configuration …'));
   show(at('members'), ...members(picture));
+  show(at('backups'), ...backups(cluster.members));
   show(at('failovers'), ...failovers(picture));
   show(at('facts'), ...facts(picture));
 }
 
 const live = new Live(draw, (failed, known) => {
-  at('source').className = 'source lost';
+  const headline = failed < known ? 'State unknown: the agent does not respond' : 'State unknown: no agent responds';
+  document.title = `? ${headline}`;
+  document.body.dataset.weight = 'unknown';
   show(at('source'), failed < known ? 'connecting to another member …' : 'disconnected');
-  if (failed >= known) {
-    document.body.dataset.weight = 'alarm';
-    show(at('wellbeing'),
-      el('p', { class: 'mark alarm', 'aria-hidden': 'true' }, '?'),
-      el('div', {},
-        el('h1', {}, 'No member is reachable'),
-        el('p', {}, 'The information below is out of date. Check the network connection to the members, and their matriarch services or containers.')));
-  }
+  show(at('wellbeing'),
+    el('p', { class: 'mark alarm', 'aria-hidden': 'true' }, '?'),
+    el('div', {},
+      el('h1', {}, headline),
+      el('p', {}, 'The information below is out of date. Check the network connection to the members, and their matriarch services or containers.')));
 });
 
 listen(() => newest, () => live.base);

@@ -11,26 +11,25 @@ function behind(lag) {
   return lag === 0 ? 'no lag' : `lag ${bytes(lag)}`;
 }
 
-/** What runs from the leader to a member. */
-function line(member, waits) {
-  if (member.state === 'not heard') {
-    return { kind: 'broken', text: 'unreachable' };
-  }
-  if (!member.host) {
-    return { kind: 'vote', text: 'votes only' };
-  }
-  if (member.progress) {
-    return { kind: 'copy', text: member.state };
-  }
-  if (member.state === 'waiting' || (member.tags?.nostream && member.state === 'in archive recovery')) {
-    return { kind: 'copy', text: `${member.state} · ${behind(member.replay_lag)}` };
-  }
-  if (member.state !== 'streaming') {
-    return { kind: 'broken', text: member.state };
-  }
-  return waits
-    ? { kind: 'waits', text: `synchronous · ${behind(member.receive_lag)}` }
-    : { kind: 'streams', text: behind(member.receive_lag) };
+/** An agent of an earlier version does not judge the members, so they get no color. */
+function health(member, picture) {
+  const state = member.state === 'not heard' ? 'unreachable' : member.state;
+  return picture.wellbeing.members?.[member.name] ?? { weight: 'unknown', state, link: 'none' };
+}
+
+function lag(member, link) {
+  return member.progress ? undefined : { streaming: behind(member.receive_lag), indirect: behind(member.replay_lag) }[link];
+}
+
+function disks(all = []) {
+  const isSame = (a, b) => a.free_bytes === b.free_bytes && a.size_bytes === b.size_bytes;
+  return all.filter((disk) => all.find((it) => isSame(it, disk)) === disk).map((disk) => {
+    const name = all.filter((it) => isSame(it, disk)).map((it) => it.volume.replace(/^wal$/, 'WAL')).join(', ');
+    const percent = Math.ceil(100 - 100 * disk.free_bytes / disk.size_bytes);
+    return el('div', { class: 'disk' },
+      el('p', {}, `Disk (${name}): ${percent}% used, ${bytes(disk.free_bytes)} free`),
+      el('p', { class: 'usage', 'aria-hidden': 'true' }, el('span', { grow: percent }), el('span', { grow: 100 - percent })));
+  });
 }
 
 function progress(member) {
@@ -44,25 +43,17 @@ function progress(member) {
       `${replays ? 'replaying WAL, ' : ''}${bytes(copied)} of ${bytes(total)}, ${percent} %${left}`));
 }
 
-function why(question, verdict) {
-  return el('div', {},
-    el('dt', { class: verdict.holds ? 'yes' : 'no' }, question),
-    el('dd', {}, verdict.because.replace(/^it (is the leader|leads); /, '')));
+function why(summary, verdict) {
+  return el('details', {}, el('summary', {}, summary), el('p', {}, verdict.because));
 }
 
-function reasons(member, explained) {
-  if (!explained) {
-    return undefined;
-  }
-  const { leader, candidate, synchronous, source } = explained;
-  return el('dl', { class: 'why' },
-    member.role.endsWith('leader')
-      ? why('Leader', leader)
-      : why(candidate.holds ? 'Failover candidate' : 'Not a failover candidate', candidate),
-    !member.role.endsWith('leader') && member.host &&
-      why(synchronous.holds ? 'Synchronous' : 'Not synchronous', synchronous),
-    source && why('WAL source', source),
-    member.role.endsWith('leader') && why('Replication', { holds: true, because: synchronous.because }));
+function reasons(member, picture) {
+  const { candidate, synchronous, source } = picture.explain.find((it) => it.name === member.name) ?? {};
+  const mayBeSynchronous = picture.synchronous?.mode !== 'off';
+  return candidate && member.host && member.state !== 'not heard' && el('div', { class: 'why' },
+    why(candidate.holds ? 'Failover candidate' : 'Not a failover candidate', candidate),
+    mayBeSynchronous && !synchronous.holds && why('Not synchronous', synchronous),
+    source && why('WAL source', source));
 }
 
 function facts(member) {
@@ -112,27 +103,24 @@ function parent(member, all) {
 function card(member, picture) {
   const all = picture.cluster.members;
   const children = all.filter((it) => parent(it, all) === member);
-  const explained = picture.explain.find((it) => it.name === member.name);
   const leads = member.role.endsWith('leader');
-  const wire = line(member, ['sync_standby', 'quorum_standby'].includes(member.role));
+  const { weight, state, link } = health(member, picture);
+  const waits = link === 'streaming' && ['sync_standby', 'quorum_standby'].includes(member.role);
   return el('article', {
     id: `member-${member.name}`,
-    class: leads ? 'member leads' : `member ${wire.kind}`,
+    class: ['member', weight, leads ? 'leads' : link, waits && 'waits'].filter(Boolean).join(' '),
     'aria-label': member.name,
   },
-  !leads && el('p', { class: 'wire' }, el('span', {}, wire.text)),
+  !leads && el('p', { class: 'wire' }, el('span', {}, [state, lag(member, link)].filter(Boolean).join(' · '))),
   el('div', { class: 'card' },
     el('header', {},
-      el('h3', {}, member.name),
-      el('p', { class: 'role' }, role(member))),
-    leads && member.state !== 'running' && el('p', { class: 'notice' }, `PostgreSQL state: ${member.state}`),
-    member.trouble && el('p', { class: 'notice' }, member.trouble),
-    member.rehearsal_failure && el('p', { class: 'notice' }, `This standby ${member.rehearsal_failure}`),
-    ...(member.problems ?? []).map((problem) => el('p', { class: 'notice' }, `This member ${problem}`)),
+      el('h3', {}, member.name, ['warning', 'alarm'].includes(weight) && el('span', { class: 'flag' }, weight)),
+      el('p', { class: 'role' }, leads ? `${role(member)} · ${state}` : role(member))),
     member.progress && progress(member),
     member.pending_restart && pending(member),
     facts(member),
-    reasons(member, explained),
+    disks(picture.disks?.[member.name]),
+    !leads && reasons(member, picture),
     orders(member, candidates(picture).includes(member.name))),
   children.length > 0 && el('div', { class: 'below' }, children.map((it) => card(it, picture))));
 }

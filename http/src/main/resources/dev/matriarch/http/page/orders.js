@@ -191,7 +191,7 @@ function ask(order, base, picture) {
         (data.has('username') ? password : name).focus();
         show(trouble, data.has('username') ? 'Incorrect user name or password.' : 'Authentication is required.');
       } else {
-        show(trouble, `${answer.text} (HTTP status ${answer.status})`);
+        show(trouble, answer.text);
       }
     } catch (failure) {
       show(trouble, failure instanceof SyntaxError

@@ -65,5 +65,5 @@ export function recent(picture) {
     return undefined;
   }
   const after = last.until_writable_ms === undefined ? '' : ` after ${milliseconds(last.until_writable_ms)}`;
-  return `At ${time(last.at)}, ${last.to} took over from ${last.from}${after}: ${cause(last)}.`;
+  return `Last change of leader: at ${time(last.at)}, ${last.to} took over from ${last.from}${after}: ${cause(last)}.`;
 }

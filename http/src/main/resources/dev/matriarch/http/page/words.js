@@ -16,11 +16,11 @@ export function milliseconds(number) {
   return number < 1000 ? `${number} ms` : `${(number / 1000).toFixed(number < 10000 ? 2 : 1)} s`;
 }
 
-/** Today's times without the day. */
 export function time(text) {
   const at = new Date(text);
-  const clock = at.toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' });
-  return at.toDateString() === new Date().toDateString() ? clock : `${at.toLocaleDateString()} ${clock}`;
+  const local = new Date(at - at.getTimezoneOffset() * 60000).toISOString();
+  const zone = new Intl.DateTimeFormat([], { timeZoneName: 'short' }).formatToParts(at).find((it) => it.type === 'timeZoneName');
+  return `${local.slice(0, 10)} ${local.slice(11, 19)} ${zone.value}`;
 }
 
 const ROLES = {

@@ -136,7 +136,7 @@ class BackupTest extends WithPgBackRest {
     assumeTrue(Browser.program().isPresent(), "without chromium");
     try (var browser = Browser.start(Files.createDirectory(cluster.folder().resolve("browser")))) {
       browser.open("http://%s/ui".formatted(leader.place().rest()));
-      browser.awaitText("#wellbeing .backup", "Last good backup: 0 min ago (incr");
+      browser.awaitText("#backups .backup", "Last good backup: 0 min ago (incr");
     }
   }
 

@@ -17,16 +17,16 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 
 /** Agents with the real pgBackRest and a shared repository. */
-abstract class WithPgBackRest {
+public abstract class WithPgBackRest {
   /** Files in the shared folder make the command fail, or discard WAL. */
   private static final String ARCHIVE_COMMAND =
       "'test -e $SHARED/discard || { test ! -e $SHARED/down && pgbackrest --stanza=main"
           + " archive-push %p; }'";
 
-  TestCluster cluster;
+  protected TestCluster cluster;
   Path shared;
 
-  void configure(String name, int size) throws IOException {
+  protected void configure(String name, int size) throws IOException {
     cluster =
         TestCluster.onLoopback(
             name,
@@ -71,7 +71,7 @@ abstract class WithPgBackRest {
   }
 
   @AfterEach
-  void end() {
+  protected void end() {
     cluster.close();
   }
 
@@ -86,7 +86,7 @@ abstract class WithPgBackRest {
     assumeTrue(!trial.contains("unexpected control version"), trial);
   }
 
-  void createStanza(JvmNode node, Path data) {
+  protected void createStanza(JvmNode node, Path data) {
     stanzaCreate(node, data).require();
   }
 

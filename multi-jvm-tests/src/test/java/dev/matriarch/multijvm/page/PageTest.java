@@ -118,7 +118,7 @@ class PageTest {
     assertThat(browser.text("dialog .go")).isEqualTo("Apply changes");
     browser.click("dialog .go");
     browser.awaitText("#said", "The configuration was changed");
-    browser.awaitText("#happened", "PUT /config on ");
+    browser.awaitText("#happened", "A request to change the configuration was accepted on ");
     browser.awaitText("#facts", "(ttl 7 s)");
   }
 

@@ -11,6 +11,9 @@ import java.util.stream.IntStream;
 
 /** Decides whether a stanza could restore the primary's present state. */
 public final class BackupRules {
+  /** The leader sends these with each status, also to etcd. */
+  private static final int RECENT_MAX = 5;
+
   private BackupRules() {}
 
   /**
@@ -19,6 +22,14 @@ public final class BackupRules {
    */
   public static Optional<Stanza.Backup> lastGood(Stanza stanza, Lineage primary) {
     return good(stanza, primary).reversed().stream().findFirst();
+  }
+
+  /** The last few good backups, newest first. */
+  public static List<BackupReport.Backup> recent(Stanza stanza, Lineage primary) {
+    return good(stanza, primary).reversed().stream()
+        .limit(RECENT_MAX)
+        .map(Stanza.Backup::summary)
+        .toList();
   }
 
   /** Oldest first, by WAL position, because the clocks of the members can differ. */

@@ -28,6 +28,7 @@ import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.ArchiveRepair;
 import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.DiskSpace;
 import dev.matriarch.protocol.status.DisplayText;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -68,7 +69,8 @@ public final class MemberReport {
       Optional<BackupReport> backup,
       Optional<String> serverLog,
       Optional<Warmth> warmth,
-      Optional<ArchiveRepair> archiveRepair) {}
+      Optional<ArchiveRepair> archiveRepair,
+      List<DiskSpace> disks) {}
 
   public static MemberStatus of(NodeState node, Agent agent, Duration now) {
     var status = node.postgres().status();
@@ -149,6 +151,7 @@ public final class MemberReport {
         .serverLog(agent.serverLog())
         .warmth(agent.warmth())
         .archiveRepair(agent.archiveRepair())
+        .disks(Optional.of(agent.disks().stream().map(DiskSpace::rounded).toList()))
         .build();
   }
 

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.response;
 
+import java.util.List;
 import java.util.Optional;
 
 /** A member's {@code backup} field in {@code /cluster} and {@code /patroni}. */
@@ -7,6 +8,7 @@ public record BackupStatus(
     Optional<String> text,
     Optional<String> recovered,
     Optional<Backup> last,
+    Optional<List<Backup>> recent,
     Optional<String> hole,
     Optional<String> error,
     Optional<String> archiveFailingSince,

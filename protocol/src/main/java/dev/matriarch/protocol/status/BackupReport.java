@@ -48,21 +48,23 @@ public record BackupReport(
    * @param error why the stanza cannot be read or used; the other values may then be outdated
    * @param others the repositories that do not have {@code last}; absent from earlier agents
    * @param damage the newest backup, if it has invalid page checksums
+   * @param recent the last few good backups, newest first; absent from earlier agents
    */
   public record Repository(
       Optional<Backup> last,
       Optional<String> hole,
       Optional<String> error,
       Optional<List<Other>> others,
-      Optional<Damage> damage) {
+      Optional<Damage> damage,
+      Optional<List<Backup>> recent) {
 
-    /** Without damage. */
+    /** Without damage, and without the list of backups. */
     public Repository(
         Optional<Backup> last,
         Optional<String> hole,
         Optional<String> error,
         Optional<List<Other>> others) {
-      this(last, hole, error, others, Optional.empty());
+      this(last, hole, error, others, Optional.empty(), Optional.empty());
     }
   }
 

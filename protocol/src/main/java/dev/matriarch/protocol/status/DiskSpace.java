@@ -15,6 +15,15 @@ public record DiskSpace(String volume, long freeBytes, long sizeBytes) {
   /** A tenth of a very large disk is still plenty. */
   private static final long AMPLE_BYTES = 50L << 30;
 
+  /** Rounded down by less than 2%, so that a member's status does not change with each write. */
+  public DiskSpace rounded() {
+    return new DiskSpace(volume, rounded(freeBytes), rounded(sizeBytes));
+  }
+
+  private static long rounded(long bytes) {
+    return bytes - bytes % Math.max(1, Long.highestOneBit(bytes) >> 6);
+  }
+
   /** Names only the fullest volume, because several are usually on one file system. */
   public static Optional<Condition> shortage(List<DiskSpace> disks) {
     return disks.stream()

@@ -64,6 +64,7 @@ import java.util.Set;
  * @param serverLog the path of PostgreSQL's log
  * @param warmth only on a standby that prewarms its cache
  * @param archiveRepair only while the WAL archive has a gap, or this member has WAL set aside
+ * @param disks those of its PostgreSQL, {@linkplain DiskSpace#rounded rounded}
  */
 public record MemberStatus(
     NodeId node,
@@ -107,7 +108,8 @@ public record MemberStatus(
     Optional<List<Condition>> conditions,
     Optional<String> serverLog,
     Optional<Warmth> warmth,
-    Optional<ArchiveRepair> archiveRepair) {
+    Optional<ArchiveRepair> archiveRepair,
+    Optional<List<DiskSpace>> disks) {
 
   /** The replication state of a delayed replica that replays what it holds before it connects. */
   public static final String WAITING = "waiting";
@@ -230,7 +232,8 @@ public record MemberStatus(
         conditions,
         serverLog,
         warmth,
-        archiveRepair);
+        archiveRepair,
+        disks);
   }
 
   /** Whether its PostgreSQL is running on this timeline. */

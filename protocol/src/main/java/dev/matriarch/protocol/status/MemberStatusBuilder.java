@@ -57,6 +57,7 @@ public final class MemberStatusBuilder {
   private Optional<String> serverLog = Optional.empty();
   private Optional<Warmth> warmth = Optional.empty();
   private Optional<ArchiveRepair> archiveRepair = Optional.empty();
+  private Optional<List<DiskSpace>> disks = Optional.empty();
 
   MemberStatusBuilder(NodeId node) {
     this.node = node;
@@ -267,6 +268,11 @@ public final class MemberStatusBuilder {
     return this;
   }
 
+  public MemberStatusBuilder disks(Optional<List<DiskSpace>> value) {
+    disks = value;
+    return this;
+  }
+
   public MemberStatus build() {
     return new MemberStatus(
         node,
@@ -310,6 +316,7 @@ public final class MemberStatusBuilder {
         conditions,
         serverLog,
         warmth,
-        archiveRepair);
+        archiveRepair,
+        disks);
   }
 }

@@ -47,6 +47,16 @@ class BackupRulesTest {
   }
 
   @Test
+  void theRecentBackupsAreTheGoodOnesNewestFirst() {
+    var newest = backup(2, 0x100, 0x101);
+    var abandoned = backup(3, 0x102, 0x102);
+    var stanza = new Stanza("main", List.of(OURS), List.of(FIRST, newest, abandoned), List.of());
+
+    assertThat(BackupRules.recent(stanza, PRIMARY))
+        .containsExactly(newest.summary(), FIRST.summary());
+  }
+
+  @Test
   void theFirstBackupIsTakenOnlyIfAReadableStanzaOfThisDataHasNone() {
     var damaged =
         new Stanza.Backup(

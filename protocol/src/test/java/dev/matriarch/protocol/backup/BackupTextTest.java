@@ -70,7 +70,13 @@ class BackupTextTest {
   void aDamagedBackupIsReportedOnceAndAlsoByTheNextLeader() {
     var damage = BackupReport.Damage.of("2F", List.of("a", "b", "c", "d", "e", "f", "g"));
     var repository =
-        new Repository(GOOD.last(), GOOD.hole(), GOOD.error(), GOOD.others(), Optional.of(damage));
+        new Repository(
+            GOOD.last(),
+            GOOD.hole(),
+            GOOD.error(),
+            GOOD.others(),
+            Optional.of(damage),
+            Optional.empty());
     var job = new Job(3_000_000, 100, failure(BackupText.damaged(damage, GOOD.last())));
 
     assertThat(problems(report(repository, Optional.of(job)), END))

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 class HealthAssessmentTest {
   private static HealthAssessment of(Members members) {
-    return HealthAssessment.of(members.view(), new Limits(100, SyncPolicy.ASYNCHRONOUS), NOW);
+    return HealthAssessment.of(members.view(), new Limits(100, SyncPolicy.ASYNCHRONOUS), NOW, true);
   }
 
   private static List<String> texts(Members members) {
@@ -33,8 +33,10 @@ class HealthAssessmentTest {
 
   @Test
   void aClusterInWhichAllStreamIsWell() {
-    assertThat(of(healthy()))
-        .isEqualTo(new HealthAssessment(Optional.empty(), "Healthy", List.of()));
+    var health = of(healthy());
+    assertThat(health.headline()).isEqualTo("Healthy");
+    assertThat(health.weight()).isEmpty();
+    assertThat(health.concerns()).isEmpty();
   }
 
   @Test

@@ -29,9 +29,9 @@ class OlderPatroniTest {
   @Test
   void itIsNotSaidToBeCutOffWhereItsVersionDoesNotTell() {
     var silent = mixed().hears(new One(B).patroni("3.0.2").broken());
-    assertThat(HealthAssessment.of(silent.view(), limits(SyncMode.OFF), NOW).concerns()).isEmpty();
+    assertThat(ClusterConditions.of(silent.view(), limits(SyncMode.OFF), NOW)).isEmpty();
     var telling = mixed().hears(new One(C).patroni("4.0.0").broken());
-    assertThat(HealthAssessment.of(telling.view(), limits(SyncMode.OFF), NOW).concerns())
+    assertThat(ClusterConditions.of(telling.view(), limits(SyncMode.OFF), NOW))
         .extracting(Condition::text)
         .containsExactly("c is not streaming");
   }
@@ -66,7 +66,7 @@ class OlderPatroniTest {
                 + " acknowledged commits. Set synchronous_mode to on, or replace the Patroni"
                 + " agent");
     assertThat(explained.get(2).candidate().because()).doesNotContain("Patroni");
-    assertThat(HealthAssessment.of(mixed().view(), limits(SyncMode.QUORUM), NOW).concerns())
+    assertThat(ClusterConditions.of(mixed().view(), limits(SyncMode.QUORUM), NOW))
         .singleElement()
         .satisfies(it -> {
           assertThat(it.text())
@@ -76,7 +76,6 @@ class OlderPatroniTest {
           assertThat(it.advice())
               .contains("Set synchronous_mode to on, or replace the Patroni agent");
         });
-    assertThat(HealthAssessment.of(mixed().view(), limits(SyncMode.PRIORITY), NOW).concerns())
-        .isEmpty();
+    assertThat(ClusterConditions.of(mixed().view(), limits(SyncMode.PRIORITY), NOW)).isEmpty();
   }
 }

@@ -99,7 +99,7 @@ class RehearsalReasonsTest {
     var members = healthy().hears(noFence(B));
     assertThat(loss(members).successor()).contains(C);
     assertThat(candidateB(healthy().hears(noFence(B)).leader(Optional.empty())).holds()).isTrue();
-    assertThat(HealthAssessment.of(members.view(), LIMITS, NOW).concerns())
+    assertThat(ClusterConditions.of(members.view(), LIMITS, NOW))
         .extracting(Condition::text)
         .containsExactly("b cannot be fenced: no login");
   }

@@ -103,7 +103,8 @@ class OperationResultRulesTest {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            Optional.empty());
+            Optional.empty(),
+            List.of());
     assertThat(MemberReport.of(node.state, agent, node.now).rebuilding())
         .contains(new Rebuilding(false, B, why, copied));
 

@@ -12,6 +12,14 @@ class DiskSpaceTest {
   }
 
   @Test
+  void aSmallWriteDoesNotChangeTheRoundedSpace() {
+    var before = new DiskSpace("data", (100L << 30) + (900 << 20), 200L << 30);
+    var after = new DiskSpace("data", (100L << 30) + (16 << 20), 200L << 30);
+    assertThat(before.rounded()).isEqualTo(after.rounded()).isEqualTo(disk("data", 100, 200));
+    assertThat(disk("wal", 0, 1).rounded()).isEqualTo(disk("wal", 0, 1));
+  }
+
+  @Test
   void theFullestVolumeIsNamedOnceLittleIsLeft() {
     assertThat(DiskSpace.shortage(List.of(disk("data", 500, 10_000), disk("wal", 1, 10))))
         .isEmpty();

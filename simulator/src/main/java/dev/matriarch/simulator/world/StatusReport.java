@@ -106,7 +106,8 @@ final class StatusReport {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            Optional.empty());
+            Optional.empty(),
+            List.of());
     return MemberReport.of(node, details, host.now());
   }
 }

@@ -73,9 +73,10 @@ final class LiveCluster implements AutoCloseable {
     Thread.ofVirtual().name("silence").start(() -> endIfSilent(events, over));
     try (events) {
       events.forEach(this::take);
-    } catch (UncheckedIOException lost) {
-      seen = new Seen(seen.overview(), Optional.of("connecting to another member"));
+    } catch (UncheckedIOException _) {
+      // The same as the end of the stream.
     } finally {
+      seen = new Seen(seen.overview(), Optional.of("connecting to another member"));
       over.set(true);
       then.run();
     }

@@ -24,7 +24,8 @@ import java.util.stream.StreamSupport;
  * Renders the screen. The most important lines come first, so that they fit on a small terminal.
  */
 final class TopScreen {
-  private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss");
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss z", Locale.ROOT);
   private static final String PLAIN = "\033[0m";
   private static final String BOLD = "\033[1m";
   private static final String GREEN = "\033[32m";
@@ -63,7 +64,7 @@ final class TopScreen {
       return screen.withFoot(below);
     }
     screen.wellbeing(picture, cluster.get(), trouble);
-    screen.members(cluster.get().members(), chosen);
+    screen.members(picture, cluster.get().members(), chosen);
     screen.failovers(picture.path("failovers"));
     screen.happened(picture.path("happened"));
     return screen.withFoot(below);
@@ -71,54 +72,76 @@ final class TopScreen {
 
   private void wellbeing(JsonNode picture, ClusterReport cluster, Optional<String> trouble) {
     var wellbeing = picture.path("wellbeing");
-    var color = color(wellbeing.path("weight").asText());
-    var from = trouble.orElse("live from " + picture.path("seen_by").asText());
+    var color = color(wellbeing);
     addWrapped(
-        trouble.isPresent() ? RED : color + BOLD,
-        "%s: %s (%s)".formatted(cluster.scope(), wellbeing.path("headline").asText(), from));
-    var forecast = cluster.ifLeaderLost().map(ClusterReport.Forecast::text).orElse("");
-    if (!forecast.isEmpty()) {
-      addWrapped("", forecast);
+        trouble.isPresent() ? RED : (color.isEmpty() ? GREEN : color) + BOLD,
+        trouble
+            .map(it ->
+                "%s: State unknown (%s). The information below is out of date."
+                    .formatted(cluster.scope(), it))
+            .orElse(
+                "%s: %s (live from %s)"
+                    .formatted(
+                        cluster.scope(),
+                        wellbeing.path("headline").asText(),
+                        picture.path("seen_by").asText())));
+    var concerns = wellbeing.path("concerns");
+    for (var it : concerns) {
+      addWrapped(
+          color(it), "! %s. %s".formatted(it.path("text").asText(), it.path("advice").asText()));
     }
+    cluster
+        .ifLeaderLost()
+        .map(ClusterReport.Forecast::text)
+        .filter(it -> !concerns.findValuesAsText("text").contains(it))
+        .ifPresent(it -> addWrapped("", it));
     for (var member : cluster.members()) {
       member.backup().flatMap(BackupStatus::text).ifPresent(it -> addWrapped("", it));
     }
-    for (var it : wellbeing.path("concerns")) {
-      if (!it.path("text").asText().equals(forecast)) {
-        addWrapped(
-            color(it.path("weight").asText()),
-            "! %s. %s".formatted(it.path("text").asText(), it.path("advice").asText()));
-      }
-    }
   }
 
-  private static String color(String weight) {
-    return switch (weight) {
+  /** Empty unless the cluster, member or condition has a warning or an alarm. */
+  private static String color(JsonNode judged) {
+    return switch (judged.path("weight").asText()) {
       case "alarm" -> RED;
       case "warning" -> YELLOW;
-      default -> GREEN;
+      default -> "";
     };
   }
 
-  private void members(List<ClusterReport.Member> members, String chosen) {
+  private void members(JsonNode picture, List<ClusterReport.Member> members, String chosen) {
     var width = members.stream().mapToInt(it -> it.name().length()).max().orElse(0);
-    var form = "%-" + Math.max(width, "MEMBER".length()) + "s  %-19s %-18s %4s %10s  %s";
+    var form = "%-" + Math.max(width, "MEMBER".length()) + "s  %-14s %-21s %3s %9s %4s  %s";
     add("", "");
-    add(FAINT, form.formatted("MEMBER", "ROLE", "STATE", "TL", "LAG", "ADDRESS"));
+    add(FAINT, form.formatted("MEMBER", "ROLE", "STATE", "TL", "LAG", "DISK", "ADDRESS"));
     for (var it : members) {
       var name = it.name();
       var isChosen = name.equals(chosen);
+      var health = picture.path("wellbeing").path("members").path(name);
       add(
-          (isChosen ? REVERSED : "") + (it.leads() ? BOLD : ""),
+          (isChosen ? REVERSED : "") + (it.leads() ? BOLD : "") + color(health),
           form.formatted(
               name,
               it.role().replace('_', ' '),
-              DisplayText.memberState(it.state()),
+              health.path("state").asText(DisplayText.memberState(it.state())),
               it.timeline().map(String::valueOf).orElse(""),
               it.receiveLag().orElse("") instanceof Number lag ? bytes(lag.longValue()) : "",
+              fullest(picture.path("disks").path(name)),
               it.postgres().map(Endpoint::format).orElse("")));
       it.progress().ifPresent(this::progress);
     }
+  }
+
+  private static String fullest(JsonNode disks) {
+    return elements(disks).stream()
+        .map(it ->
+            100
+                - 100
+                    * it.path("free_bytes").asLong()
+                    / Math.max(1, it.path("size_bytes").asLong()))
+        .max(Long::compare)
+        .map(it -> it + "%")
+        .orElse("");
   }
 
   private void progress(CloneProgress work) {
@@ -157,7 +180,7 @@ final class TopScreen {
                   took,
                   DisplayText.cause(it.path("cause").asText())));
       if (!phases.isEmpty()) {
-        add(FAINT, "          " + phases);
+        add(FAINT, INDENT + phases);
       }
     }
   }
@@ -175,7 +198,7 @@ final class TopScreen {
     try {
       return OffsetDateTime.parse(at).atZoneSameInstant(ZoneId.systemDefault()).format(TIME);
     } catch (DateTimeException unknown) {
-      return "        ";
+      return "";
     }
   }
 

@@ -16,7 +16,9 @@ class TopScreenTest {
       """
       {"seen_by": "db2",
        "wellbeing": {"weight": "warning", "headline": "It works, and one thing needs you",
-         "concerns": [{"weight": "warning", "text": "db3 is being copied", "advice": "Wait"}]},
+         "concerns": [{"weight": "warning", "text": "db3 is being copied", "advice": "Wait"}],
+         "members": {"db2": {"weight": "warning", "state": "no primary"}}},
+       "disks": {"db1": [{"free_bytes": 90, "size_bytes": 100}, {"free_bytes": 3, "size_bytes": 8}]},
        "cluster": {"scope": "main", "if_leader_lost": {"text": "If db1 were lost now, db2 would lead"},
          "members": [
          {"name": "db1", "role": "leader", "state": "running", "timeline": 3, "host": "10.0.0.1", "port": 5432},
@@ -52,19 +54,27 @@ class TopScreenTest {
         .startsWith(
             """
             main: It works, and one thing needs you (live from db2)
-            If db1 were lost now, db2 would lead
             ! db3 is being copied. Wait
+            If db1 were lost now, db2 would lead
 
-            MEMBER  ROLE                STATE                TL        LAG  ADDRESS
-            db1     leader              running               3             10.0.0.1:5432
-            db2     quorum standby      streaming             3     1.5 MB  10.0.0.2:5432
-            db3     replica             creating replica                    10.0.0.3:5432
+            MEMBER  ROLE           STATE                  TL       LAG DISK  ADDRESS
+            db1     leader         running                 3            63%  10.0.0.1:5432
+            db2     quorum standby no primary              3    1.5 MB       10.0.0.2:5432
+            db3     replica        creating replica                          10.0.0.3:5432
               from db1: [#####---------------] 25% of 4.0 GB; no  [31m data
             """)
         .contains("db1 took over from db2 after 830 ms: the leader was lost")
         .contains("detection 511, promotion 319")
         .contains("db3 is heard")
         .endsWith("q quit");
+  }
+
+  @Test
+  void anOutdatedPictureHasNoHeadline() {
+    var trouble = Optional.of("no member is reachable");
+    assertThat(plain(TopScreen.lines(picture(), trouble, "", Optional.empty(), new Size(100, 24))))
+        .startsWith("main: State unknown (no member is reachable)")
+        .doesNotContain("It works");
   }
 
   @Test

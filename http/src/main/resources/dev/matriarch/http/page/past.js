@@ -42,7 +42,7 @@ function one(it, isNewest) {
       it.at && el('time', { datetime: it.at }, time(it.at))),
     el('p', {},
       it.kind in KINDS && `${KINDS[it.kind_text ?? it.kind]} · `,
-      took !== undefined && el('strong', {}, `${milliseconds(took)} without writes`),
+      took !== undefined && el('strong', {}, `took ${milliseconds(took)}`),
       took !== undefined && ' · ', cause(it)),
     phases.length > 0 && bar(phases),
     phases.length > 0 && (isNewest
@@ -64,6 +64,6 @@ export function recent(picture) {
   if (!isRecent || last.to !== picture.lease.holder) {
     return undefined;
   }
-  const after = last.until_writable_ms === undefined ? '' : ` after ${milliseconds(last.until_writable_ms)}`;
+  const after = last.until_writable_ms === undefined ? '' : ` in ${milliseconds(last.until_writable_ms)}`;
   return `Last change of leader: at ${time(last.at)}, ${last.to} took over from ${last.from}${after}: ${cause(last)}.`;
 }

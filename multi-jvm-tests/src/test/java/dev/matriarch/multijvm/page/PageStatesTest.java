@@ -47,6 +47,7 @@ class PageStatesTest extends WithPgBackRest {
 
       crashPostgres(browser, leader);
 
+      // The page stays with its agent, whichever member is now the leader.
       cluster.others(leader).forEach(JvmNode::crash);
       browser.awaitText("#wellbeing", "The cluster has no leader: no quorum");
       look(browser, "no-quorum");

@@ -30,6 +30,7 @@ import dev.matriarch.actors.upkeep.SyncKeeper;
 import dev.matriarch.actors.upkeep.UnarchivedWalWatch;
 import dev.matriarch.actors.upkeep.VolumeWatch;
 import dev.matriarch.actors.upkeep.WalReceiverRetry;
+import dev.matriarch.actors.upkeep.WraparoundWatch;
 import dev.matriarch.actors.upkeep.WriteAttempts;
 import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.postgres.PostgresHost;
@@ -104,6 +105,7 @@ public final class LocalServer {
   private final RehearsalWatch rehearsals;
   private final RewindLoginWatch rewindLogin;
   private final CommitSettingsWatch commitSettings;
+  private final WraparoundWatch wraparound;
   private final StreamTlsWatch streamTls;
   private final StandbyIdentityWatch identity;
   private final Problems problems;
@@ -147,6 +149,7 @@ public final class LocalServer {
     rehearsals = new RehearsalWatch(host, reports, operations::fenceWith);
     rewindLogin = new RewindLoginWatch(host, problems);
     commitSettings = new CommitSettingsWatch(host, problems);
+    wraparound = new WraparoundWatch(host, problems);
     streamTls = new StreamTlsWatch(host, problems);
     identity = new StandbyIdentityWatch(host, problems);
     sync = new SyncKeeper(host, problems, reports);
@@ -321,6 +324,7 @@ public final class LocalServer {
     chores.look(node, now);
     rewindLogin.look(node, now);
     commitSettings.look(node, now);
+    wraparound.look(node, now);
     streamTls.look(node, now);
     identity.look(node, now);
     stalls.look(node, now);

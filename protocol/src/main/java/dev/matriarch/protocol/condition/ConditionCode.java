@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 public enum ConditionCode {
   // Causes of an outage.
   DISK_FULL(Severity.WARNING),
+  DCS_QUOTA(Severity.WARNING),
   DCS_FAILING(Severity.WARNING),
   DATA_REJECTED(Severity.WARNING),
   PRIMARY_UNREACHABLE(Severity.ALARM),
@@ -18,6 +19,8 @@ public enum ConditionCode {
   LOGINS_FAILING(Severity.WARNING),
   LOGIN_REFUSED(Severity.WARNING),
   OVERLOADED(Severity.WARNING),
+  WRAPAROUND_REACHED(Severity.ALARM),
+  WRAPAROUND_NEAR(Severity.WARNING),
   COMMITS_FAILING(Severity.ALARM),
   MEMBER_UNREACHABLE(Severity.WARNING),
   OPERATION_FAILED(Severity.WARNING),

@@ -36,6 +36,7 @@ import dev.matriarch.app.cli.transport.ApplyTlsCommand;
 import dev.matriarch.app.container.ContainerConfigCommand;
 import dev.matriarch.app.demo.DemoCheckCommand;
 import dev.matriarch.app.demo.DemoScreenCommand;
+import dev.matriarch.app.doctor.AcknowledgeCommand;
 import dev.matriarch.app.setup.CertificateCommand;
 import dev.matriarch.app.setup.InitCommand;
 import dev.matriarch.app.setup.InstallCommand;
@@ -58,6 +59,7 @@ final class Commands {
               new Entry(ListCommand.class, "List the members"),
               new Entry(TopCommand.class, "Monitor and control the cluster interactively"),
               new Entry(DoctorCommand.class, "Check a cluster or a host for problems"),
+              new Entry(AcknowledgeCommand.class, "Accept a warning of doctor, with a reason"),
               new Entry(EventsCommand.class, "Show failovers, conditions and requests, in order"),
               new Entry(ExplainCommand.class, "Explain the role of each member"),
               new Entry(HistoryCommand.class, "Show past failovers and switchovers"),

@@ -6,6 +6,7 @@ import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.table.FormatOption;
 import dev.matriarch.app.doctor.Account;
+import dev.matriarch.app.doctor.Acknowledgements;
 import dev.matriarch.app.doctor.Check;
 import dev.matriarch.app.doctor.ClusterChecks;
 import dev.matriarch.app.doctor.Diagnosis;
@@ -51,7 +52,9 @@ final class DoctorCommand extends ClusterCommand {
 
   @Option(
       names = "--strict",
-      description = "Also exit with status 1 on a warning, or if a check could not be performed.")
+      description =
+          "Also exit with status 1 on a warning that is not acknowledged, or if a check could not"
+              + " be performed.")
   private boolean strict;
 
   @Option(
@@ -81,6 +84,7 @@ final class DoctorCommand extends ClusterCommand {
     var findings = new ArrayList<Finding>();
     Optional<AgentClient> client = Optional.empty();
     Optional<MemberAgents> agents = Optional.empty();
+    Optional<Acknowledgements> acknowledged;
     try {
       try {
         client = Optional.of(agents());
@@ -96,10 +100,15 @@ final class DoctorCommand extends ClusterCommand {
                     + " matriarch`, or the container's log."));
       }
       findings.addAll(examine(source, agents));
+      acknowledged =
+          agents
+              .map(MemberAgents::client)
+              .filter(it -> it.config().isPresent())
+              .map(it -> Acknowledgements.in(TargetCluster.settings(it, List.of())));
     } finally {
       client.ifPresent(AgentClient::close);
     }
-    var diagnosis = new Diagnosis(findings);
+    var diagnosis = new Diagnosis(findings, acknowledged);
     out().println(diagnosis.render(format.get(), verbose));
     return diagnosis.fails(strict) ? 1 : 0;
   }
@@ -123,11 +132,7 @@ final class DoctorCommand extends ClusterCommand {
             .or(() -> Optional.of("(unnamed)").filter(_ -> agents.isEmpty()))
             .filter(name -> agents.filter(it -> it.answers(name)).isEmpty());
     local.ifPresent(name -> reports.put(name, thisHost(source.orElseThrow(), name, agents)));
-    var findings = new ArrayList<Finding>();
-    reports.forEach((name, it) -> findings.addAll(ClusterChecks.reportedBy(name, it, agents)));
-    findings.addAll(ClusterChecks.compare(reports));
-    agents.ifPresent(it -> findings.addAll(ClusterChecks.of(it, local)));
-    return findings;
+    return ClusterChecks.all(reports, agents, local);
   }
 
   /** Reads the member name, even from a configuration that is otherwise invalid. */

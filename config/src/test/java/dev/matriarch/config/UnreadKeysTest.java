@@ -106,6 +106,7 @@ class UnreadKeysTest {
     assertThat(keys)
         .filteredOn(key -> keys.stream().noneMatch(it -> it.startsWith(key + ".")))
         .filteredOn(key -> !key.startsWith("ctl.")) // the commands read these
+        .filteredOn(key -> !key.endsWith(DynamicSettingsReader.ACKNOWLEDGED)) // and this
         .filteredOn(key -> files.stream().noneMatch(it -> isRead(it, key)))
         .isEmpty();
   }

@@ -23,6 +23,22 @@ public final class ClusterChecks {
 
   private ClusterChecks() {}
 
+  /**
+   * The members' findings, and those about the cluster.
+   *
+   * @param checkedLocally the member that the command has checked in place of its agent
+   */
+  public static List<Finding> all(
+      Map<String, MemberReport> reports,
+      Optional<MemberAgents> agents,
+      Optional<String> checkedLocally) {
+    var findings = new ArrayList<Finding>();
+    reports.forEach((name, it) -> findings.addAll(reportedBy(name, it, agents)));
+    findings.addAll(compare(reports));
+    agents.ifPresent(it -> findings.addAll(of(it, checkedLocally)));
+    return findings;
+  }
+
   /** The versions and certificates of these members against each other. */
   public static List<Finding> compare(Map<String, MemberReport> reports) {
     var postgres = new TreeMap<String, String>();
@@ -51,7 +67,7 @@ public final class ClusterChecks {
    * The findings of one agent. If it alone has lost the leader, its view of the cluster and of the
    * other members is replaced by one finding about itself.
    */
-  public static List<Finding> reportedBy(
+  private static List<Finding> reportedBy(
       String name, MemberReport report, Optional<MemberAgents> agents) {
     var isCutOff =
         agents.stream()
@@ -72,12 +88,7 @@ public final class ClusterChecks {
         .toList();
   }
 
-  /**
-   * Checks a running cluster.
-   *
-   * @param checkedLocally the member that the command has checked in place of its agent
-   */
-  public static List<Finding> of(MemberAgents agents, Optional<String> checkedLocally) {
+  private static List<Finding> of(MemberAgents agents, Optional<String> checkedLocally) {
     var findings = new ArrayList<Finding>();
     agents.missing().stream()
         .filter(it -> !checkedLocally.equals(Optional.of(it)))

@@ -10,14 +10,19 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** All findings, as they are printed. */
-public record Diagnosis(List<Finding> findings) {
+/**
+ * All findings, as they are printed.
+ *
+ * @param acknowledged empty without a running cluster, which stores them
+ */
+public record Diagnosis(List<Finding> findings, Optional<Acknowledgements> acknowledged) {
   private static final List<String> COLUMNS =
-      List.of("Member", "Check", "Status", "Finding", "Hint");
+      List.of("Member", "Check", "Status", "Finding", "Hint", "ID", "Acknowledged");
 
   /** Removes duplicates, because several agents report the same cluster-wide findings. */
   public Diagnosis {
@@ -46,7 +51,12 @@ public record Diagnosis(List<Finding> findings) {
   }
 
   private long count(Status status) {
-    return findings.stream().filter(it -> it.status() == status).count();
+    return findings.stream().filter(it -> it.status() == status && reason(it).isEmpty()).count();
+  }
+
+  /** Why the finding is acknowledged. */
+  private Optional<String> reason(Finding finding) {
+    return acknowledged.flatMap(it -> it.of(finding)).map(Acknowledgements.Entry::reason);
   }
 
   /**
@@ -61,14 +71,22 @@ public record Diagnosis(List<Finding> findings) {
                 COLUMNS,
                 findings.stream()
                     .sorted(Comparator.comparing(Finding::member))
-                    .map(Diagnosis::row)
+                    .map(this::row)
                     .toList(),
                 true)
             .render(format, "");
   }
 
-  private static SequencedMap<String, JsonNode> row(Finding it) {
-    var cells = List.of(it.member(), it.check(), it.status().text(), it.text(), it.hint());
+  private SequencedMap<String, JsonNode> row(Finding it) {
+    var cells =
+        List.of(
+            it.member(),
+            it.check(),
+            it.status().text(),
+            it.text(),
+            it.hint(),
+            it.id().orElse(""),
+            reason(it).orElse(""));
     var row = new LinkedHashMap<String, JsonNode>();
     for (var i = 0; i < cells.size(); i++) {
       row.put(COLUMNS.get(i), TextNode.valueOf(cells.get(i)));
@@ -92,15 +110,22 @@ public record Diagnosis(List<Finding> findings) {
             lines.add("  ok       " + String.join(", ", passed));
           }
           own.stream()
-              .filter(it -> verbose || it.status() != Status.OK)
+              .filter(it -> (verbose || it.status() != Status.OK) && reason(it).isEmpty())
               .sorted(Comparator.comparing(it -> isCondition(it) ? Status.OK : it.status()))
               .forEach(it -> {
                 lines.add("  %-8s %s: %s".formatted(it.status().text(), it.check(), it.text()));
                 if (!it.hint().isEmpty()) {
                   lines.add("           Hint: " + it.hint());
                 }
+                acknowledged
+                    .flatMap(_ -> it.id())
+                    .map(
+                        "           To accept it: matriarch acknowledge %s --reason TEXT"
+                            ::formatted)
+                    .ifPresent(lines::add);
               });
         });
+    acknowledged.filter(it -> !it.byId().isEmpty()).ifPresent(it -> lines.addAll(text(it)));
     lines.add(
         "Errors: %d, warnings: %d, not checked: %d, passed: %d"
             .formatted(
@@ -109,6 +134,24 @@ public record Diagnosis(List<Finding> findings) {
                 count(Status.UNKNOWN),
                 count(Status.OK)));
     return String.join("\n", lines);
+  }
+
+  /** Also lists those that no longer apply, so that they can be withdrawn. */
+  private List<String> text(Acknowledgements all) {
+    var lines = new ArrayList<>(List.of("Acknowledged"));
+    all.byId()
+        .forEach((id, entry) -> {
+          var members =
+              findings.stream()
+                  .filter(it -> it.id().equals(Optional.of(id)) && reason(it).isPresent())
+                  .map(it -> it.member().isEmpty() ? "cluster" : it.member())
+                  .collect(Collectors.joining(", "));
+          lines.add(
+              "  %s (%s): %s"
+                  .formatted(id, members.isEmpty() ? "no longer found" : members, entry.finding()));
+          lines.add("           Reason: " + entry.reason());
+        });
+    return lines;
   }
 
   /** The checks whose findings are all OK. */

@@ -2,10 +2,13 @@ package dev.matriarch.app.doctor;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.protocol.model.PlainText;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
+import java.util.zip.CRC32;
 
 /**
  * One result of a check, on one line.
@@ -38,6 +41,17 @@ public record Finding(String member, String check, Status status, String text, S
 
   public Finding about(String name) {
     return new Finding(name, check, status, text, hint);
+  }
+
+  /**
+   * The name by which a warning is acknowledged; other findings have none. It depends on the whole
+   * text, so a warning that changes in any way is a new one.
+   */
+  Optional<String> id() {
+    var sum = new CRC32();
+    sum.update(text.getBytes(StandardCharsets.UTF_8));
+    return Optional.of("%s-%08x".formatted(check, sum.getValue()))
+        .filter(_ -> status == Status.WARNING);
   }
 
   Map<String, String> json() {

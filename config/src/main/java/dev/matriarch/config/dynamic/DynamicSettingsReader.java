@@ -40,6 +40,9 @@ import java.util.stream.Collectors;
  * commit_timeout}, {@code on_disk_full} and {@code disk_full_leads_at_least}.
  */
 public final class DynamicSettingsReader {
+  /** The key that {@code acknowledge} writes and {@code doctor} reads. Agents only store it. */
+  public static final String ACKNOWLEDGED = "acknowledged_findings";
+
   private static final String START_TIMEOUT = "3 s in synchronous mode, else 300 s";
   private static final Duration TTL = Duration.ofSeconds(5);
   private static final Duration TTL_MIN = Duration.ofSeconds(2);
@@ -147,6 +150,7 @@ public final class DynamicSettingsReader {
             security(root, unused),
             hostPercent(postgresql),
             prewarmRate(root));
+    root.object(ACKNOWLEDGED);
     postgresql.finish(unusedOfPostgres(), unused);
     root.finish(UNUSED, unused);
     return new Reading(settings, warnings, unused);

@@ -12,7 +12,7 @@ public final class ChangeConnection extends Connection {
   private Optional<String> reason = Optional.empty();
 
   @Override
-  Optional<String> reason() {
+  public Optional<String> reason() {
     return reason;
   }
 }

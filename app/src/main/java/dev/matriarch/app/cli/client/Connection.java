@@ -72,7 +72,7 @@ public class Connection {
   }
 
   /** The value of {@code --reason}; empty for read-only commands. */
-  Optional<String> reason() {
+  public Optional<String> reason() {
     return Optional.empty();
   }
 

@@ -30,6 +30,7 @@ import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.DiskSpace;
 import dev.matriarch.protocol.status.EtcdReport;
+import dev.matriarch.protocol.status.EtcdSpace;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.FailoverPhase;
@@ -551,7 +552,7 @@ public final class Views {
 
   /** The cluster uses etcd, which answers. */
   public Views withEtcd() {
-    store = Optional.of(new EtcdReport(Optional.empty(), Optional.empty()));
+    store = Optional.of(new EtcdReport(Optional.empty(), Optional.empty(), EtcdSpace.UNKNOWN));
     return this;
   }
 

@@ -27,6 +27,7 @@ import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.EtcdReport;
+import dev.matriarch.protocol.status.EtcdSpace;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Silence;
 import java.time.Duration;
@@ -86,6 +87,8 @@ public final class EtcdElection extends AbstractBehavior<EtcdElection.Command> {
 
   private record CheckMembers() implements Command {}
 
+  private record SpaceMeasured(EtcdSpace space) implements Command {}
+
   /**
    * An input from another thread that lacks only its time, which this actor supplies on receipt.
    */
@@ -117,6 +120,7 @@ public final class EtcdElection extends AbstractBehavior<EtcdElection.Command> {
   private final FailoverWatch failovers = new FailoverWatch();
   private final EtcdFailures failures = new EtcdFailures();
   private Optional<ElectionView> shown = Optional.empty();
+  private EtcdSpace space = EtcdSpace.UNKNOWN;
   private Map<String, Object> timedBy;
   private long nextId = 1;
 
@@ -196,7 +200,11 @@ public final class EtcdElection extends AbstractBehavior<EtcdElection.Command> {
   private Behavior<Command> on(Command command) {
     switch (command) {
       case Wake() -> take(new EtcdInput.Tick(now()));
-      case CheckMembers() -> checkMembers();
+      case CheckMembers() -> {
+        checkMembers();
+        measureSpace();
+      }
+      case SpaceMeasured(var measured) -> space = measured;
       case Ended(var input) -> take(input.apply(now()));
       case Requested(var request) -> take(input(request));
       case Publish(var status) -> take(new EtcdInput.Announce(now(), status));
@@ -238,6 +246,15 @@ public final class EtcdElection extends AbstractBehavior<EtcdElection.Command> {
         e -> LOG.error("could not query the other members", e));
   }
 
+  private void measureSpace() {
+    var self = getContext().getSelf();
+    BlockingWork.start(
+        "store-space",
+        store::space,
+        it -> self.tell(new SpaceMeasured(it)),
+        e -> LOG.error("could not read the size of etcd", e));
+  }
+
   private EtcdInput input(LeadershipRequest request) {
     return switch (request) {
       case LeadershipRequest.Report(var local) -> new EtcdInput.LocalChanged(now(), local);
@@ -267,7 +284,7 @@ public final class EtcdElection extends AbstractBehavior<EtcdElection.Command> {
       with.exit().tell(new EtcdMigration.EtcdState(state));
     }
     var view = machine.electionView(state, now());
-    with.node().report().set(Optional.of(new EtcdReport(failures.current(), waiting())));
+    with.node().report().set(Optional.of(new EtcdReport(failures.current(), waiting(), space)));
     failovers
         .look(state, view.lease(), now())
         .map(EtcdMigration.EtcdWon::new)

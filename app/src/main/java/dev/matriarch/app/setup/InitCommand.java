@@ -6,6 +6,7 @@ import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.protocol.model.ShellWords;
+import dev.matriarch.protocol.status.EtcdSpace;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,6 +104,11 @@ public final class InitCommand implements Callable<Integer> {
     target.create(cluster, members, options);
     if (members.size() == 2 && !options.etcd().isGiven()) {
       warn(SettingsWarnings.TWO_MEMBERS);
+    }
+    if (options.etcd().isGiven()) {
+      warn(
+          "the members write to etcd every second, which fills its default quota of 2 GB within days unless etcd runs with %s. A full etcd allows no failover."
+              .formatted(EtcdSpace.COMPACTION));
     }
     var steps =
         project.isPresent()

@@ -354,7 +354,9 @@ class SetupCommandsTest {
     succeeds("install --force --to ./node1 ./c/node1");
 
     assertThat(printed)
-        .contains("could not check that etcd has no keys below /service/main/")
+        .contains(
+            "could not check that etcd has no keys below /service/main/",
+            "--auto-compaction-retention=1h")
         .doesNotContain(SettingsWarnings.TWO_MEMBERS);
     var settings = loaded(text("node1/matriarch.yml"));
     var etcd = settings.store().orElseThrow();

@@ -68,6 +68,10 @@ class SingleMemberEtcdTest {
           "the cause in explain",
           TestCluster.TIMEOUT,
           () -> node.rest().get("/explain").body().contains("its database is full"));
+      cluster.await(
+          "the condition",
+          TestCluster.TIMEOUT,
+          () -> node.rest().get("/cluster").body().contains("alarm NOSPACE"));
       var leaseEnd = System.nanoTime() + TTL.toNanos();
       cluster.await(
           "a primary after the end of the last lease that a write confirmed",

@@ -15,10 +15,13 @@ import dev.matriarch.protocol.etcd.key.EtcdWrite;
 import dev.matriarch.protocol.etcd.key.EtcdWrite.Condition;
 import dev.matriarch.protocol.etcd.key.EtcdWrite.Outcome;
 import dev.matriarch.protocol.etcd.key.KeyLease;
+import dev.matriarch.protocol.status.EtcdSpace;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.regex.Pattern;
 
 /**
  * A cluster's keys in etcd 3.4 or later. If an etcd member does not respond in time, the next one
@@ -139,6 +142,36 @@ public final class EtcdStore implements Store {
   @Override
   public void watch(Runnable onChange) {
     etcd.watch(prefix, onChange);
+  }
+
+  /** Only the metrics have the quota before etcd 3.6, and they need no administrator's login. */
+  @Override
+  public EtcdSpace space() {
+    var servers = new ArrayList<EtcdSpace.Server>();
+    etcd.metrics()
+        .forEach((url, page) -> {
+          var size = gauge(page, "etcd_mvcc_db_total_size_in_bytes");
+          var quota = gauge(page, "etcd_server_quota_backend_bytes");
+          if (quota > 0) {
+            servers.add(new EtcdSpace.Server(url.toString(), size, quota));
+          }
+        });
+    return new EtcdSpace(List.copyOf(servers), hasSpaceAlarm());
+  }
+
+  private static long gauge(String page, String name) {
+    var line = Pattern.compile("(?m)^" + name + " (\\d+(?:\\.\\d+)?(?:e\\+\\d+)?)$").matcher(page);
+    return line.find() ? (long) Double.parseDouble(line.group(1)) : 0;
+  }
+
+  private boolean hasSpaceAlarm() {
+    try {
+      return etcd.ask("/v3/maintenance/alarm", JSON.createObjectNode().put("action", "GET"))
+          .findValuesAsText("alarm")
+          .contains("NOSPACE");
+    } catch (EtcdException _) {
+      return false; // the next write reveals a full etcd too
+    }
   }
 
   /** Deletes all keys of the cluster. */

@@ -3,6 +3,7 @@ package dev.matriarch.persistence.etcd;
 import dev.matriarch.protocol.etcd.key.EtcdKeys;
 import dev.matriarch.protocol.etcd.key.EtcdWrite;
 import dev.matriarch.protocol.etcd.key.KeyLease;
+import dev.matriarch.protocol.status.EtcdSpace;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -39,6 +40,9 @@ public interface Store extends AutoCloseable {
    * has to read the keys.
    */
   void watch(Runnable onChange);
+
+  /** Reads the size of etcd's databases. What etcd does not reveal is left out. */
+  EtcdSpace space();
 
   @Override
   void close();

@@ -83,6 +83,13 @@ class EtcdUsersTest {
   }
 
   @Test
+  void anOrdinaryUserLearnsTheQuota() {
+    try (var store = as("agent", "secret")) {
+      assertThat(store.space().servers()).map(it -> it.quota() >> 30).containsExactly(2L);
+    }
+  }
+
+  @Test
   void aUserReadsWritesAndWatchesAlsoAfterEtcdHasForgottenIt() throws EtcdCallException {
     var bell = new Semaphore(0);
     try (var store = as("agent", "secret")) {

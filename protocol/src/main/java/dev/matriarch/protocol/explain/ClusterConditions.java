@@ -54,6 +54,7 @@ public final class ClusterConditions {
   }
 
   private void leadership() {
+    view.store().flatMap(it -> it.space().condition()).ifPresent(found::add);
     cluster
         .storeFailure()
         .ifPresent(it ->
@@ -68,9 +69,7 @@ public final class ClusterConditions {
               .of(
                   "The cluster has no leader"
                       + cluster.storeFailure().or(cluster::tooFew).map(": "::concat).orElse(""))
-              .advise(
-                  "A failover takes a few seconds. If no leader is elected, run: matriarch"
-                      + " explain"));
+              .advise(withoutLeader()));
     } else if (!view.pause()) {
       cluster
           .record()
@@ -82,6 +81,23 @@ public final class ClusterConditions {
           .map(it -> ConditionCode.NO_FAILOVER_CANDIDATE.of(it.text()))
           .ifPresent(it -> found.add(view.allMembers().size() == 1 ? it.with(Severity.NOTE) : it));
     }
+  }
+
+  /** Promises a failover only if one is possible. */
+  private String withoutLeader() {
+    if (cluster.storeFailure().isPresent()) {
+      return "No leader can be elected until etcd is available";
+    }
+    if (cluster.tooFewReachable().isPresent()) {
+      return "No leader can be elected until more members are reachable. Start their agents, or"
+          + " repair the network";
+    }
+    if (view.pause()) {
+      return "No leader is elected while the cluster is paused";
+    }
+    return view.allMembers().stream().anyMatch(it -> CandidateReasons.of(cluster, it).holds())
+        ? "A failover takes a few seconds. If no leader is elected, run: matriarch explain"
+        : "No member can be elected at present. For the reasons, run: matriarch explain";
   }
 
   private void quorum(VoterSet voters) {

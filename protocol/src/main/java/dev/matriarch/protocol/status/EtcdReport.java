@@ -8,4 +8,4 @@ import java.util.Optional;
  * @param failure why calls to etcd fail; absent: they succeed
  * @param waiting why this node does not take the free leader key; absent: it is not waiting
  */
-public record EtcdReport(Optional<String> failure, Optional<String> waiting) {}
+public record EtcdReport(Optional<String> failure, Optional<String> waiting, EtcdSpace space) {}

@@ -8,6 +8,7 @@ import static dev.matriarch.protocol.explain.Members.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.explain.Members.One;
@@ -49,6 +50,26 @@ class HealthAssessmentTest {
             "a is unreachable",
             "b is unreachable",
             "The cluster has no leader: no quorum (1 of 3 members reachable, 2 required)");
+  }
+
+  @Test
+  void aFailoverIsPromisedOnlyIfOneIsPossible() {
+    var paused = healthy();
+    paused.paused = true;
+    var down = Members.withoutPrimary().hears(new One(B).stopped()).hears(new One(C).stopped());
+
+    assertThat(withoutLeader(healthy().silent(A))).startsWith("A failover takes a few seconds");
+    assertThat(withoutLeader(healthy().silent(A).silent(B))).contains("Start their agents");
+    assertThat(withoutLeader(paused)).contains("while the cluster is paused");
+    assertThat(withoutLeader(down)).startsWith("No member can be elected");
+  }
+
+  private static String withoutLeader(Members members) {
+    return of(members.leader(Optional.empty())).concerns().stream()
+        .filter(it -> it.has(ConditionCode.NO_LEADER))
+        .findFirst()
+        .flatMap(Condition::advice)
+        .orElseThrow();
   }
 
   @Test

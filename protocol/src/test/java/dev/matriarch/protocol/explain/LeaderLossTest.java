@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.status.EtcdReport;
+import dev.matriarch.protocol.status.EtcdSpace;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +33,9 @@ class LeaderLossTest {
   @Test
   void noSuccessorIsPromisedWhileEtcdFails() {
     var members = healthy();
-    members.store = Optional.of(new EtcdReport(Optional.of("etcd is full"), Optional.empty()));
+    members.store =
+        Optional.of(
+            new EtcdReport(Optional.of("etcd is full"), Optional.empty(), EtcdSpace.UNKNOWN));
 
     assertThat(loss(members).successor()).isEmpty();
     assertThat(text(members)).contains("a failover might not succeed: etcd");

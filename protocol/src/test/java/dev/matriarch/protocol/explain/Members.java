@@ -23,6 +23,7 @@ import dev.matriarch.protocol.settings.Security;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.EtcdReport;
+import dev.matriarch.protocol.status.EtcdSpace;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -166,7 +167,7 @@ public final class Members {
 
   /** Only the members that have a key are known. */
   Members withEtcd() {
-    store = Optional.of(new EtcdReport(Optional.empty(), Optional.empty()));
+    store = Optional.of(new EtcdReport(Optional.empty(), Optional.empty(), EtcdSpace.UNKNOWN));
     voters = new VoterSet(new TreeMap<>());
     all = List.of(A);
     return this;

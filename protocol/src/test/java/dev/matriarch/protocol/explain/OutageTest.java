@@ -13,6 +13,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.EtcdReport;
+import dev.matriarch.protocol.status.EtcdSpace;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.Map;
@@ -96,11 +97,12 @@ class OutageTest {
     var members = healthy();
     var waiting = Optional.of("the last leader's lease may not have ended");
 
-    members.store = Optional.of(new EtcdReport(Optional.empty(), waiting));
+    members.store = Optional.of(new EtcdReport(Optional.empty(), waiting, EtcdSpace.UNKNOWN));
     assertThat(reason(members))
         .isEqualTo("a cannot acquire the leader key: the last leader's lease may not have ended");
 
-    members.store = Optional.of(new EtcdReport(Optional.of("etcd is full"), waiting));
+    members.store =
+        Optional.of(new EtcdReport(Optional.of("etcd is full"), waiting, EtcdSpace.UNKNOWN));
     assertThat(reason(members)).isEqualTo("etcd is full");
   }
 

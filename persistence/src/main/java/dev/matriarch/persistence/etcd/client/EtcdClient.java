@@ -77,6 +77,15 @@ public final class EtcdClient implements AutoCloseable {
     call("/v3/kv/deleterange", new Range(prefix).request(), false);
   }
 
+  /** The Prometheus metrics of each member that serves them. */
+  public Map<URI, String> metrics() {
+    var pages = new LinkedHashMap<URI, String>();
+    for (var member : members.inOrder()) {
+      gateway.text(member, "/metrics", FIRST_TIMEOUT).ifPresent(it -> pages.put(member, it));
+    }
+    return pages;
+  }
+
   private JsonNode call(String path, JsonNode question, boolean repeatable) throws EtcdException {
     var failures = new LinkedHashMap<URI, String>();
     var term = raftTerms.newest();

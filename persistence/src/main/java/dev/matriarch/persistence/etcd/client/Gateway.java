@@ -82,6 +82,23 @@ final class Gateway implements AutoCloseable {
     return answer(HttpRequest.newBuilder(URI.create(member + path)).build(), timeout, () -> true);
   }
 
+  /** Sends a GET request for a page that is not JSON; empty if it fails. */
+  Optional<String> text(URI member, String path, Duration timeout) {
+    try {
+      var pending =
+          http()
+              .sendAsync(
+                  HttpRequest.newBuilder(URI.create(member + path)).build(),
+                  BodyHandlers.limiting(BodyHandlers.ofString(), ANSWER_MAX_BYTES));
+      return Optional.of(await(pending, timeout, () -> false))
+          .filter(it -> it.statusCode() == OK)
+          .map(it -> it.body());
+    } catch (UnusableFiles | ExecutionException | TimeoutException e) {
+      LOG.debug("could not read {}{}: {}", member, path, e.toString());
+      return Optional.empty();
+    }
+  }
+
   private Answer answer(HttpRequest request, Duration minimum, BooleanSupplier isSent) {
     var adaptive = timeouts.computeIfAbsent(request.uri(), _ -> new AdaptiveTimeout());
     var timeout = adaptive.atLeast(minimum);

@@ -88,6 +88,9 @@ public final class ReinitCommand extends ChangeCommand {
         await(before.stream().filter(it -> done.contains(it.member())).toList(), dialect(), out());
       }
       if (!dialect().isPatroni()) {
+        if (!waits && !done.isEmpty()) {
+          out().println("The copy has only begun. `matriarch list` shows its progress or failure.");
+        }
         EachMember.requireAll("reinitialized", chosen, done);
       }
     }
@@ -165,7 +168,7 @@ public final class ReinitCommand extends ChangeCommand {
               + ChosenMembers.names(starts.stream().map(ServerStart::member).toList()));
     }
     for (var start : starts) {
-      new Waiting(out, Optional.empty()).until(start::notStreaming);
+      new Waiting(out, Optional.empty(), start.agents()).until(start::notStreaming);
       var name = start.member().name();
       out.println(
           dialect.isPatroni()

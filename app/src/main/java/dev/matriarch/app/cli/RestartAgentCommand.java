@@ -90,7 +90,7 @@ public final class RestartAgentCommand extends ChangeCommand {
     var leader = agents.cluster().leader().map(Member::name);
     out.println(agents.restartAgent(member.name(), AgentClient.addressOf(member)));
     try {
-      new Waiting(out, Optional.of(BACK_WITHIN))
+      new Waiting(out, Optional.of(BACK_WITHIN), agents)
           .until(() -> AgentRolloutRules.notBack(before, agents.status(member)));
     } catch (CliFailure late) {
       throw new CliFailure(

@@ -78,11 +78,9 @@ public final class RestartCommand extends ChangeCommand {
     if (rolling && any) {
       throw new CliFailure("--rolling and --any cannot be used together");
     }
-    var waiting =
-        new Waiting(
-            out(),
-            Optional.of(timeout.map(Waiting::timeout).orElse(MemberRestart.DEFAULT_TIMEOUT)));
+    var limit = timeout.map(Waiting::timeout).orElse(MemberRestart.DEFAULT_TIMEOUT);
     try (var agents = agents()) {
+      var waiting = new Waiting(out(), Optional.of(limit), agents);
       var cluster = agents.cluster();
       MemberListing.print(cluster, dialect(), out());
       if (asPatroni) {

@@ -14,7 +14,10 @@ class MaintenanceTest {
         """
         {"scope": "main", "members": [
           {"name": "db1", "role": "leader", "state": "running", "api_url": "http://AGENT/patroni"},
-          {"name": "db2", "role": "replica", "tags": {"maintenance": true}, %s}]}\
+          {"name": "db2", "role": "replica", "tags": {"maintenance": true}, %s}],
+         "conditions": [
+          {"code": "task_failing", "severity": "warning", "text": "db1: a task keeps failing"},
+          {"code": "restart_pending", "severity": "note", "text": "db1 has a pending restart"}]}\
         """
             .formatted(fields);
     try (var agent =
@@ -66,6 +69,23 @@ class MaintenanceTest {
     var drain = run(fields, "on --drain --timeout 1");
     assertThat(drain.status()).isEqualTo(1);
     assertThat(drain.err()).contains(error);
+  }
+
+  @Test
+  void onlyAChangeThatTheMemberHasAppliedIsASuccess() throws IOException {
+    var ignored = run("\"state\": \"streaming\"", "off --timeout 1");
+    assertThat(ignored.status()).isEqualTo(1);
+    assertThat(ignored.err()).contains("db2 has not applied the change yet");
+    assertThat(ignored.out())
+        .containsOnlyOnce("WARNING task_failing: db1: a task keeps failing")
+        .doesNotContain("Success", "pending restart");
+
+    assertThat(run("\"state\": \"streaming\"", "on --no-wait").out())
+        .contains("has not confirmed it")
+        .doesNotContain("Success");
+    assertThat(run("\"state\": \"not heard\"", "off").out())
+        .contains("applies it when it returns")
+        .doesNotContain("Success");
   }
 
   @Test

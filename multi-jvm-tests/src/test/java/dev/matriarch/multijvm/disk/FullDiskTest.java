@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -106,6 +107,35 @@ class FullDiskTest {
         assertThat(cluster.leader()).isEqualTo(leader);
         assertThat(cluster.timeline()).isEqualTo(timeline);
         assertDataAreKept(leader);
+      }
+    }
+  }
+
+  @Test
+  void theFailoverThatTheAlarmOfANewLeaderOffersWorks() throws Exception {
+    try (var cluster = TestCluster.inQuorumMode("full-disk-manual", 3)) {
+      var disks = SmallDisk.underAll(cluster);
+      cluster.startAll();
+      try (var trial = Trial.on(cluster)) {
+        var old = cluster.leader();
+        var disk = disks.get(cluster.number(old) - 1);
+        cluster.awaitQuorum(old, 2);
+        fill(cluster, old, disk, "matriarch failover");
+        var offer = Pattern.compile("`matriarch failover --candidate (\\w+)`").matcher("");
+        cluster.await(
+            "the offer",
+            TestCluster.TIMEOUT,
+            () -> offer.reset(old.rest().get("/cluster").body()).find());
+
+        cluster
+            .others(old)
+            .getFirst()
+            .operate("failover", "--candidate", offer.group(1), "--force");
+
+        assertThat(cluster.awaitPrimary(cluster.others(old), TestCluster.TIMEOUT).name())
+            .isEqualTo(offer.group(1));
+        disk.makeRoom();
+        trial.verify();
       }
     }
   }

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.explain;
 
 import dev.matriarch.protocol.candidate.Ranking;
+import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
@@ -48,6 +49,19 @@ record ExplanationFacts(
 
   Optional<MemberStatus> status(NodeId node) {
     return view.statusIfReachable(node);
+  }
+
+  /** What a member reports about itself. */
+  Stream<Condition> conditions(NodeId node) {
+    return status(node).flatMap(MemberStatus::conditions).stream().flatMap(List::stream);
+  }
+
+  /** Why the member's agent does not start or stop PostgreSQL. */
+  Optional<String> unmanaged(MemberStatus status) {
+    return view.pause()
+        ? Optional.of("the cluster is paused")
+        : Optional.of("the member is in maintenance mode")
+            .filter(_ -> view.settings().maintenance().contains(status.node()));
   }
 
   Optional<ClusterRecord> record() {

@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.explain;
 
+import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.explain.Explanation.Verdict;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -30,12 +32,25 @@ final class LeaderReasons {
             .map(it ->
                 ExplanationFacts.serves(it)
                     ? (ExplanationFacts.isPrimary(it) ? "" : "; this is a standby cluster")
-                    : "; PostgreSQL does not accept writes yet (%s, %s)"
-                        .formatted(it.role().text(), it.state().text()))
+                    : notServing(cluster, it))
             .orElse("; its PostgreSQL state is unknown");
     var commits = cluster.status(node).flatMap(MemberStatus::trouble).map(it -> "; " + it);
     var store = cluster.storeFailure().filter(_ -> cluster.isSelf(node)).map(it -> "; " + it);
-    return how + postgres + commits.orElse("") + store.orElse("");
+    var refusals =
+        cluster
+            .conditions(node)
+            .filter(it -> it.severity() == Severity.ALARM || it.has(ConditionCode.OPERATION_FAILED))
+            .map(it -> "; " + it.text())
+            .collect(Collectors.joining());
+    return how + postgres + commits.orElse("") + refusals + store.orElse("");
+  }
+
+  private static String notServing(ExplanationFacts cluster, MemberStatus status) {
+    var state = "(%s, %s)".formatted(status.role().text(), status.state().text());
+    return cluster
+        .unmanaged(status)
+        .map(it -> "; PostgreSQL does not accept writes %s, and %s".formatted(state, it))
+        .orElse("; PostgreSQL does not accept writes yet " + state);
   }
 
   private static String whyItDoesNot(ExplanationFacts cluster, NodeId node) {
@@ -55,7 +70,8 @@ final class LeaderReasons {
             : "";
     var primary =
         cluster.status(node).filter(ExplanationFacts::isPrimary).isPresent()
-            ? "; its PostgreSQL is still running as primary and is being stopped"
+            ? "; its PostgreSQL is still running as primary"
+                + (cluster.view().pause() ? ", and the cluster is paused" : " and is being stopped")
             : "";
     var why = cluster.leader().isEmpty() ? cluster.tooFew().map(it -> "; " + it).orElse("") : "";
     var replaced =

@@ -126,10 +126,12 @@ final class MemberConditions {
           ConditionCode.NOT_REPLICATING
               .of("is not replicating (PostgreSQL state: %s)".formatted(status.state().text()))
               .advise(
-                  cluster.view().pause()
-                      ? "The agent does not start PostgreSQL while the cluster is paused"
-                      : "The agent restarts PostgreSQL automatically. If that fails, check the"
-                          + " agent's log"));
+                  cluster
+                      .unmanaged(status)
+                      .map("The agent does not start PostgreSQL while "::concat)
+                      .orElse(
+                          "The agent restarts PostgreSQL automatically. If that fails, check the"
+                              + " agent's log")));
     } else if (!ExplanationFacts.streams(status) && !status.replicates()) {
       // An agent without a session does not know.
       if (found.stream().noneMatch(it -> it.has(ConditionCode.LOGIN_REFUSED))) {

@@ -4,13 +4,13 @@ import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.explain.Explanation.Verdict;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
 
 /** Why a member is or is not a synchronous standby. */
@@ -24,7 +24,7 @@ final class SynchronousReasons {
       return Verdict.no(
           mode == SyncMode.OFF
               ? "synchronous_mode is off"
-              : refused(cluster).orElse("the leader has not enabled synchronous replication yet"));
+              : progress(cluster, node, "the leader has not enabled synchronous replication yet"));
     }
     if (cluster.leads(node)) {
       return Verdict.no(ofLeader(cluster, set.get()));
@@ -32,11 +32,12 @@ final class SynchronousReasons {
     var status = cluster.status(node);
     return status.filter(it -> it.isIn(set.get())).isPresent()
             || (status.isEmpty() && names(set.get(), node))
-        ? Verdict.yes(inSet(cluster, set.get(), status))
+        ? Verdict.yes(inSet(cluster, set.get(), node))
         : Verdict.no(status.map(it -> outside(cluster, set.get(), it)).orElse(SILENT));
   }
 
   private static final String SILENT = "its agent is unreachable";
+  private static final String TURNED_OFF = "synchronous_mode is being turned off";
 
   private static boolean names(SyncSet set, NodeId node) {
     return set.copies() > 1 && set.names(node);
@@ -58,12 +59,11 @@ final class SynchronousReasons {
         .formatted(set.copies(), ExplanationFacts.names(set.members()));
   }
 
-  private static String inSet(
-      ExplanationFacts cluster, SyncSet set, Optional<MemberStatus> status) {
-    var doubt = status.map(SynchronousReasons::doubt).orElse("; " + SILENT);
+  private static String inSet(ExplanationFacts cluster, SyncSet set, NodeId node) {
+    var doubt = cluster.status(node).map(SynchronousReasons::doubt).orElse("; " + SILENT);
     var ends =
         cluster.limits().synchronous().mode() == SyncMode.OFF
-            ? "; synchronous_mode is being turned off"
+            ? "; " + progress(cluster, node, TURNED_OFF)
             : "";
     return copies(set) + doubt + ends;
   }
@@ -81,7 +81,7 @@ final class SynchronousReasons {
       return "it is a witness, which does not run PostgreSQL";
     }
     if (policy.mode() == SyncMode.OFF) {
-      return "synchronous_mode is being turned off";
+      return progress(cluster, status.node(), TURNED_OFF);
     }
     if (status.tags().syncPriority() <= 0) {
       return Boolean.TRUE.equals(status.tags().values().get("nosync"))
@@ -110,16 +110,34 @@ final class SynchronousReasons {
     return lag(cluster, status)
         .or(() -> another(set, status))
         .or(() -> chosen(cluster, set))
-        .or(() -> refused(cluster))
-        .orElse("it is streaming, and the leader is adding it to the synchronous set");
+        .orElseGet(() ->
+            progress(
+                cluster,
+                status.node(),
+                "it is streaming, and the leader is adding it to the synchronous set"));
   }
 
-  private static Optional<String> refused(ExplanationFacts cluster) {
-    return cluster.leader().flatMap(cluster::status).flatMap(MemberStatus::conditions).stream()
-        .flatMap(List::stream)
-        .filter(it -> it.subject().equals(ConditionCode.subjectOfTask(StandbyNames.TASK)))
-        .map(it -> "on the leader, " + it.text())
-        .findFirst();
+  /** Says that a change of the synchronous set is under way, unless something prevents it. */
+  private static String progress(ExplanationFacts cluster, NodeId node, String change) {
+    if (cluster.record().filter(ClusterRecord::followsSource).isPresent()) {
+      return "a standby cluster has no synchronous replication";
+    }
+    var primary = cluster.leader().flatMap(cluster::status).filter(ExplanationFacts::isPrimary);
+    if (primary.isEmpty()) {
+      return "the synchronous set cannot change without a running primary";
+    }
+    return cluster
+        .conditions(primary.get().node())
+        .filter(it ->
+            it.subject().equals(ConditionCode.subjectOfTask(StandbyNames.TASK))
+                || (it.has(ConditionCode.FOREIGN_STANDBY)
+                    && IncarnationName.parse(it.subject())
+                        .filter(name -> name.node().equals(node))
+                        .isPresent()))
+        .map(it ->
+            (it.has(ConditionCode.FOREIGN_STANDBY) ? "the leader " : "on the leader, ") + it.text())
+        .findFirst()
+        .orElse(change);
   }
 
   private static Optional<String> lag(ExplanationFacts cluster, MemberStatus status) {

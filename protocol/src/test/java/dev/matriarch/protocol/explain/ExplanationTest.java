@@ -16,9 +16,11 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Hindrance;
+import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
@@ -383,6 +385,24 @@ class ExplanationTest {
       assertThat(synchronous(members, QUORUM, C))
           .isEqualTo(Verdict.no("on the leader, the version is too old"));
     }
+  }
+
+  @Test
+  void aStandbyThatTheLeaderCannotAddIsNotShownAsBeingAdded() {
+    var leader = new One(A).primary();
+    leader.conditions =
+        Optional.of(
+            List.of(
+                ConditionCode.FOREIGN_STANDBY
+                    .of("does not use c")
+                    .withSubject(IncarnationName.format(new Incarnation(C, 1)))));
+    var members = healthy().set(Optional.of(set(1, A))).hears(leader);
+    members.self = leader;
+    assertThat(synchronous(members, QUORUM, C).because()).isEqualTo("the leader does not use c");
+    assertThat(synchronous(members, QUORUM, B).because()).contains("the leader is adding it");
+
+    assertThat(synchronous(members.leader(Optional.empty()), QUORUM, B).because())
+        .isEqualTo("the synchronous set cannot change without a running primary");
   }
 
   private static String outside(One c) {

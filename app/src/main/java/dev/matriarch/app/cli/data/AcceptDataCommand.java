@@ -81,7 +81,7 @@ public final class AcceptDataCommand extends ChangeCommand {
       out().flush();
       new Waiting(out(), Optional.empty()).until(() -> proposal(agents, first));
       agents.prefer(AgentClient.addressOf(first));
-      new Waiting(out(), Optional.of(ELECTION))
+      new Waiting(out(), Optional.of(ELECTION), agents)
           .until(
               agents::members,
               it -> RoleChangeRules.notInRole(it, agents.leaderStatus(it), PgRole.PRIMARY));

@@ -28,9 +28,7 @@ public final class MaintenanceCommand extends ChangeCommand {
     off
   }
 
-  @Option(
-      names = "--no-wait",
-      description = "Do not wait until the member has stopped being a synchronous standby.")
+  @Option(names = "--no-wait", description = "Do not wait until the member has applied the change.")
   private boolean atOnce;
 
   @Option(
@@ -44,7 +42,7 @@ public final class MaintenanceCommand extends ChangeCommand {
       names = "--timeout",
       paramLabel = "TIME",
       description =
-          "Fail if a wait takes longer, such as 30 or 2min. The member stays in maintenance mode"
+          "Fail if a wait takes longer, such as 30 or 2min. The change stays in effect"
               + " (default: no limit).")
   private Optional<String> timeout = Optional.empty();
 
@@ -64,20 +62,29 @@ public final class MaintenanceCommand extends ChangeCommand {
     if (drains && (mode == Mode.off || atOnce)) {
       throw new CliFailure("--drain cannot be used with off or --no-wait");
     }
-    var waiting = new Waiting(out(), timeout.map(Waiting::timeout));
+    var limit = timeout.map(Waiting::timeout);
     try (var agents = agents()) {
+      var waiting = new Waiting(out(), limit, agents);
       var member = member(agents);
       if (mode == Mode.on && member.leads()) {
         throw new CliFailure("%s is the leader. Run `matriarch switchover` first.".formatted(name));
       }
       MaintenanceList.set(agents, name, mode == Mode.on);
-      if (mode == Mode.on && !atOnce) {
-        member = waiting.until(() -> member(agents), this::stillUsed);
-        if (drains) {
-          drain(agents, member, waiting);
-        } else {
-          Drain.clients(member).map(this::remaining).ifPresent(out()::println);
-        }
+      if (!atOnce) {
+        member = waiting.until(() -> member(agents), this::notApplied);
+      }
+      if (drains) {
+        drain(agents, member, waiting);
+      } else if (atOnce || member.isUnreachable()) {
+        out()
+            .printf(
+                "Maintenance mode is set to %s for %s, which %s.%n",
+                mode,
+                name,
+                atOnce ? "has not confirmed it" : "is unreachable and applies it when it returns");
+        return 0;
+      } else if (mode == Mode.on) {
+        Drain.clients(member).map(this::remaining).ifPresent(out()::println);
       }
       out()
           .println(
@@ -120,13 +127,16 @@ public final class MaintenanceCommand extends ChangeCommand {
                     .formatted(name, String.join(", ", all.stream().map(Member::name).toList()))));
   }
 
-  private Optional<String> stillUsed(Member now) {
+  private Optional<String> notApplied(Member now) {
     if (now.isUnreachable()) {
       return Optional.empty();
     }
-    if (!Boolean.TRUE.equals(now.tags().get(KEY)) || Drain.isBeingCounted(now)) {
+    var isOn = mode == Mode.on;
+    if (Boolean.TRUE.equals(now.tags().get(KEY)) != isOn || (isOn && Drain.isBeingCounted(now))) {
       return Optional.of(name + " has not applied the change yet");
     }
-    return now.isSynchronous() ? Optional.of("commits still wait for " + name) : Optional.empty();
+    return isOn && now.isSynchronous()
+        ? Optional.of("commits still wait for " + name)
+        : Optional.empty();
   }
 }

@@ -40,7 +40,7 @@ record PauseSwitch(AgentClient agents, Dialect dialect, PrintWriter out, boolean
               .formatted(on ? "pause" : "resume"));
     }
     if (waits) {
-      var waiting = new Waiting(out, Optional.empty());
+      var waiting = new Waiting(out, Optional.empty(), agents);
       for (var member : agents.cluster().members()) {
         if (member.isUnreachable()) {
           out.println(

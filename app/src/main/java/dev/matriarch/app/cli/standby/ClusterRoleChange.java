@@ -53,7 +53,7 @@ record ClusterRoleChange(AgentClient agents, List<String> scopes, PrintWriter ou
 
     var role = section.isPresent() ? PgRole.STANDBY_LEADER : PgRole.PRIMARY;
     var cluster =
-        new Waiting(out, Optional.empty())
+        new Waiting(out, Optional.empty(), agents)
             .until(
                 agents::members,
                 it -> RoleChangeRules.notInRole(it, agents.leaderStatus(it), role));

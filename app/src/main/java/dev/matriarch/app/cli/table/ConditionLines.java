@@ -42,7 +42,7 @@ public final class ConditionLines {
         && !NOT_FOR_SCRIPTS.contains(condition.code());
   }
 
-  private static Stream<String> lines(ConditionReport condition) {
+  public static Stream<String> lines(ConditionReport condition) {
     var since = condition.since().map(it -> TIME.format(Instant.parse(it)));
     var first =
         " %s %s: %s%s"

@@ -44,7 +44,7 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
           .answering()
           .forEach(it -> await(it, "to find the leader", status -> !status.clusterUnlocked()));
       // A restarted agent briefly reports the last known leader before it has reached any member.
-      new Waiting(out, Optional.of(EACH_STEP)).until(this::unreachable);
+      new Waiting(out, Optional.of(EACH_STEP), agents.client()).until(this::unreachable);
       if (pauses) {
         pause(false);
       }
@@ -88,7 +88,7 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
   }
 
   private void await(Agent agent, String what, Predicate<AgentReport> condition) {
-    new Waiting(out, Optional.of(EACH_STEP))
+    new Waiting(out, Optional.of(EACH_STEP), agents.client())
         .until(() ->
             agents.client().status(agent.address()).filter(condition).isPresent()
                 ? Optional.empty()

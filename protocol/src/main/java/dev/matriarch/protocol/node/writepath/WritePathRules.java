@@ -254,8 +254,8 @@ public final class WritePathRules {
     return view.ledFor().compareTo(view.leadsAtLeast()) < 0
         ? new WritePathVerdict.RemainLeader(
             problem
-                + "; this member has been the leader for less than %s (disk_full_leads_at_least), so it does not step down yet. Free some disk space."
-                    .formatted(shown(view.leadsAtLeast())))
+                + "; this member has been the leader for less than %s (disk_full_leads_at_least), so it does not step down yet. Free some disk space, or run `matriarch failover --candidate %s`."
+                    .formatted(shown(view.leadsAtLeast()), view.successorWithSpace().get()))
         : new WritePathVerdict.StepDown(view.successorWithSpace().get(), problem, false);
   }
 

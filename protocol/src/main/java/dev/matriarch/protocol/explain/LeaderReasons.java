@@ -50,7 +50,9 @@ final class LeaderReasons {
     return cluster
         .unmanaged(status)
         .map(it -> "; PostgreSQL does not accept writes %s, and %s".formatted(state, it))
-        .orElse("; PostgreSQL does not accept writes yet " + state);
+        .orElse(
+            "; PostgreSQL does not accept writes %s%s"
+                .formatted(status.trouble().isPresent() ? "" : "yet ", state));
   }
 
   private static String whyItDoesNot(ExplanationFacts cluster, NodeId node) {

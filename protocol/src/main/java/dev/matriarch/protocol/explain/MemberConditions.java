@@ -84,7 +84,7 @@ final class MemberConditions {
       var text =
           isStandbyCluster
               ? "is the leader, but PostgreSQL is not running as a standby yet"
-              : "is the leader, but does not accept writes yet";
+              : "is the leader, but does not accept writes" + (isFailing() ? "" : " yet");
       var megabytes = status.toReplay() >> 20;
       add(
           ConditionCode.LEADER_NOT_READY.of(
@@ -92,6 +92,13 @@ final class MemberConditions {
                   ? "%s: it has %d MB of WAL left to replay".formatted(text, megabytes)
                   : text));
     }
+  }
+
+  /** Whether waiting may not help. */
+  private boolean isFailing() {
+    return found.stream()
+        .anyMatch(
+            it -> it.has(ConditionCode.COMMITS_FAILING) || it.has(ConditionCode.OPERATION_FAILED));
   }
 
   private void source(boolean isStandbyCluster) {

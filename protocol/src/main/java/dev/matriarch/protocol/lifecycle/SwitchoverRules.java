@@ -62,6 +62,7 @@ final class SwitchoverRules {
     var request = asked.request();
     var self = node.self();
     Consumer<OperatorAnswer> refuse = it -> turn.emitLast(new NodeEffect.Answer(asked.id(), it));
+    var replacing = request.forced().filter(_ -> WriteRules.remainsWithoutCommits(node, turn.now));
     if (node.switchover().isPresent()) {
       refuse.accept(OperatorAnswer.busy());
     } else if (asked.elsewhere()) {
@@ -69,6 +70,13 @@ final class SwitchoverRules {
     } else if (node.leader().isEmpty() && request.forced().equals(Optional.of(self))) {
       SwitchoverPolicy.obstacleToForce(self, MemberReport.tags(node))
           .ifPresentOrElse(refuse, () -> start(turn, asked, self, SwitchoverStep.WITHOUT_LEADER));
+    } else if (replacing.filter(it -> WriteRules.couldSucceed(node, it)).isPresent()) {
+      start(turn, asked, replacing.get(), SwitchoverStep.ON_FAILED_LEADER);
+    } else if (replacing.isPresent() && !node.servesAsLeader()) {
+      refuse.accept(
+          OperatorAnswer.notPossible(
+              "failover is not possible: %s cannot take over from %s. See `matriarch explain`."
+                  .formatted(replacing.get(), self)));
     } else {
       var steps =
           node.followsSource() ? SwitchoverStep.ON_STANDBY_LEADER : SwitchoverStep.ON_LEADER;

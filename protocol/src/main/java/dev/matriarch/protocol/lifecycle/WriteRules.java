@@ -3,6 +3,8 @@ package dev.matriarch.protocol.lifecycle;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.commit.Writes;
+import dev.matriarch.protocol.lifecycle.state.request.Switchover;
+import dev.matriarch.protocol.lifecycle.state.request.SwitchoverStep;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.node.state.WritePathVerdict;
@@ -19,6 +21,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Collects what {@link WritePathRules} need to judge a leader that cannot write. */
 public final class WriteRules {
@@ -90,6 +93,14 @@ public final class WriteRules {
         && (!(instance instanceof Instance.Primary) || !node.work().isIdle())) {
       return stepDown;
     }
+    var ordered =
+        node.switchover()
+            .map(Switchover::plan)
+            .filter(it -> it.steps().equals(SwitchoverStep.ON_FAILED_LEADER))
+            .filter(it -> it.term() == node.term());
+    if (ordered.isPresent()) {
+      return new WritePathVerdict.StepDown(ordered.get().successor(), "manual failover", false);
+    }
     var dynamic = node.dynamic();
     var downtime = node.writes().downtime();
     var busy = node.work().busy();
@@ -98,7 +109,7 @@ public final class WriteRules {
     if (isHealthy) {
       return new WritePathVerdict.Fine();
     }
-    var successor = successor(node, tenure, false);
+    var successor = successor(node, tenure, false, _ -> true);
     var handsOverFaster =
         node.isSynchronous()
             && successor
@@ -126,17 +137,32 @@ public final class WriteRules {
                 dynamic.primaryStartTimeout(), node.isSynchronous(), handsOverFaster),
             now.minus(tenure.since()),
             successor,
-            successor(node, tenure, true)));
+            successor(node, tenure, true, _ -> true)));
+  }
+
+  /** Whether this leader cannot commit and stays, so that only an operator can move the lease. */
+  static boolean remainsWithoutCommits(NodeState node, Duration now) {
+    return node.writes().verdict() instanceof WritePathVerdict.RemainLeader
+        && !node.dynamic().pause()
+        && !(node.servesAsLeader() && isCalm(node, now));
+  }
+
+  /** Whether an automatic failover would accept this member, apart from its free space. */
+  static boolean couldSucceed(NodeState node, NodeId member) {
+    return node.writes()
+        .tenure()
+        .flatMap(it -> successor(node, it, false, member::equals))
+        .isPresent();
   }
 
   /** While etcd is full, no member could take over a released lease. */
   private static Optional<NodeId> successor(
-      NodeState node, Writes.Tenure tenure, boolean needsRoom) {
+      NodeState node, Writes.Tenure tenure, boolean needsRoom, Predicate<NodeId> among) {
     if (node.election().view().dcsFull()) {
       return Optional.empty();
     }
     return WritePathRules.successor(
-        node.members().all().values(),
+        node.members().all().values().stream().filter(it -> among.test(it.node())).toList(),
         new WritePathRules.Requirements(
             node.self(),
             tenure.end(),

@@ -3,11 +3,16 @@ package dev.matriarch.simulator.election;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.simulator.world.Postgres;
 import dev.matriarch.simulator.world.ServerFaults.Disk;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -16,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Full and hung disks, slow servers, and shutdowns that the agent did not request. */
 @Tag("simulation")
@@ -66,6 +72,33 @@ class ServerFaultsTest {
     second.postgres.faults.disk = Disk.FULL;
     second.postgres.died();
     assertThat(timeUntil(() -> second.lease().isEmpty())).isBetween(ofSeconds(9), ofSeconds(12));
+  }
+
+  /** The delays cover one cycle of a failing start and the wait before the next. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aManualFailoverReplacesALeaderThatStaysOnAFullDisk(boolean synchronous) {
+    for (var millis = 20_000; millis < 24_500; millis += 300) {
+      var leader = start(synchronous, STAY);
+      var candidate = cluster.await(it -> it != leader && it.postgres.runs());
+      leader.postgres.faults.disk = Disk.FULL;
+      leader.postgres.died();
+      run(Duration.ofMillis(millis));
+
+      assertThat(failOver(leader, new NodeId("nobody"))).contains("nobody cannot take over");
+      assertThat(failOver(leader, candidate.id)).as("after %d ms", millis).startsWith("Success");
+      assertThat(candidate.postgres.isManagedPrimary()).isTrue();
+    }
+  }
+
+  private String failOver(ElectionHost leader, NodeId candidate) {
+    var answers = new ArrayList<OperatorAnswer>();
+    var request =
+        new SwitchoverRequest(
+            SwitchoverRequest.Kind.FAILOVER, Optional.empty(), Optional.of(candidate));
+    leader.agent.supervisor().switchOver(request, answers::add);
+    cluster.await(_ -> !answers.isEmpty());
+    return answers.getFirst().text();
   }
 
   @Test

@@ -41,6 +41,10 @@ public enum SwitchoverStep {
           AWAIT_PRIMARY);
   public static final List<SwitchoverStep> ON_STANDBY_LEADER =
       List.of(AWAIT_PREWARM, CHECK_SUCCESSOR, STEP_DOWN, AWAIT_PRIMARY);
+
+  /** The leader leaves as in an automatic failover, because its primary cannot commit. */
+  public static final List<SwitchoverStep> ON_FAILED_LEADER = List.of(AWAIT_PRIMARY);
+
   public static final List<SwitchoverStep> WITHOUT_LEADER = List.of(FORCE_ELECTION, AWAIT_PRIMARY);
   public static final List<SwitchoverStep> THROUGH_ETCD = List.of(AWAIT_OTHER_AGENT);
 

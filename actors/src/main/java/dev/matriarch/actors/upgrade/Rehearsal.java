@@ -120,8 +120,10 @@ final class Rehearsal {
     old.runScript(script).stream()
         .filter(it -> !it.equals("role \"%s\" already exists".formatted(old.facts().installUser())))
         .findFirst()
-        .ifPresent(
-            it -> notes.accept("The rehearsal lacks a part of the schema: %s.".formatted(it)));
+        .ifPresent(it ->
+            notes.accept(
+                "The rehearsal does not test a part of the schema, which it could not copy: %s. The upgrade itself does not need this copy."
+                    .formatted(it)));
     return time(() -> new PgUpgrade(old, next, false).run(_ -> {}));
   }
 

@@ -18,7 +18,7 @@ import java.util.TreeSet;
  *
  * @param installUser the role that initdb created
  * @param initdbOptions those that pg_upgrade requires to be equal, except for checksums
- * @param settings those that the tables or the control file can depend on
+ * @param settings those that the schema, the tables or the control file can depend on
  */
 record ServerFacts(
     String installUser,
@@ -31,7 +31,7 @@ record ServerFacts(
         'dynamic_library_path', 'max_active_replication_origins', 'max_connections',
         'max_locks_per_transaction', 'max_prepared_transactions', 'max_replication_slots',
         'max_wal_senders', 'shared_preload_libraries', 'track_commit_timestamp', 'wal_level',
-        'wal_log_hints', 'output_plugin_libraries')
+        'wal_log_hints', 'output_plugin_libraries', 'cron.database_name')
       """;
 
   /** The columns of pg_database differ between versions. */

@@ -1,9 +1,13 @@
 package dev.matriarch.actors.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.matriarch.postgres.TestPrograms;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +35,29 @@ class RehearsalTest {
       var real =
           Rehearsal.time(() -> new PgUpgrade(server.stopFor(next), next, false).run(_ -> {}));
       System.out.printf("estimated %s as %s, and took %s%n", estimate.total(), estimate, real);
+    }
+  }
+
+  /** pg_cron can be created only in the database that its setting names. */
+  @Test
+  void theCopyOfTheSchemaCanHavePgCronInAnotherDatabase() throws Exception {
+    assumeTrue(
+        Files.exists(TestPrograms.unpacked("postgresql", "15").resolve("../lib/pg_cron.so")),
+        "without pg_cron for PostgreSQL 15");
+    try (var server =
+        OldServer.start("15", ", shared_preload_libraries: pg_cron, cron.database_name: app", "")) {
+      var host = server.host().postgres;
+      var work = server.directories().createDirectory(server.directories().work());
+      var copy =
+          new ScratchCluster(
+              Programs.of(host, 15), ServerFacts.of(host), server.directories().next(), work);
+      copy.create(Optional.empty());
+      var script =
+          Files.writeString(
+              work.resolve("schema.sql"),
+              "CREATE DATABASE app;\n\\connect app\nCREATE EXTENSION pg_cron;\n");
+
+      assertThat(copy.runScript(script)).isEmpty();
     }
   }
 

@@ -190,11 +190,21 @@ public record SettingsWork(
     }
   }
 
-  /** Before 19, PostgreSQL does not start with a logical slot and a lower {@code wal_level}. */
+  /** Before 19, a logical slot needs {@code wal_level = logical}, or PostgreSQL does not start. */
   private List<String> walLevelInUse(ClusterRecord record, SettingsChange.Proposed proposed) {
     var before = DynamicSettingsReader.read(record.config()).settings();
-    if (!decodes(before) || decodes(proposed.settings()) || decodesOnDemand()) {
+    if (decodes(proposed.settings()) || decodesOnDemand()) {
       return List.of();
+    }
+    var configured =
+        proposed.settings().slots().logical().keySet().stream()
+            .filter(it -> decodes(before) || !before.slots().logical().containsKey(it))
+            .map(it ->
+                "slots.%s is not accepted: a logical slot requires postgresql.parameters.wal_level: logical before PostgreSQL 19"
+                    .formatted(it))
+            .toList();
+    if (!configured.isEmpty() || !decodes(before)) {
+      return configured;
     }
     return view.get().stream()
         .flatMap(it -> SlotOverview.of(it).slots().stream())

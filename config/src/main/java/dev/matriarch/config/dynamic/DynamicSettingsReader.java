@@ -140,7 +140,7 @@ public final class DynamicSettingsReader {
             members(root.lines("maintenance")),
             postgresql.flag("use_pg_rewind", true),
             useSlots,
-            SlotKeys.read(root, useSlots, parameters, warnings, unused),
+            SlotKeys.read(root, useSlots, warnings, unused),
             parameters,
             postgresql.lines("pg_hba"),
             scripts(postgresql, unused),

@@ -28,41 +28,21 @@ final class SlotKeys {
   private final SortedMap<String, SlotSettings.Logical> logical = new TreeMap<>();
   private final List<String> warnings;
   private final Map<String, String> unused;
-  private final boolean decodes;
   private final boolean useSlots;
   private final boolean isStandby;
 
   private SlotKeys(
-      List<String> warnings,
-      Map<String, String> unused,
-      boolean decodes,
-      boolean useSlots,
-      boolean isStandby) {
+      List<String> warnings, Map<String, String> unused, boolean useSlots, boolean isStandby) {
     this.warnings = warnings;
     this.unused = unused;
-    this.decodes = decodes;
     this.useSlots = useSlots;
     this.isStandby = isStandby;
   }
 
-  /**
-   * Reads the three keys.
-   *
-   * @param parameters the PostgreSQL parameters of the same configuration
-   */
+  /** Whether {@code wal_level} suffices depends on the version, which the leader checks. */
   static SlotSettings read(
-      DynamicValues root,
-      boolean useSlots,
-      Map<String, String> parameters,
-      List<String> warnings,
-      Map<String, String> unused) {
-    var keys =
-        new SlotKeys(
-            warnings,
-            unused,
-            "logical".equals(parameters.get("wal_level")),
-            useSlots,
-            StandbyCluster.isIn(root.values()));
+      DynamicValues root, boolean useSlots, List<String> warnings, Map<String, String> unused) {
+    var keys = new SlotKeys(warnings, unused, useSlots, StandbyCluster.isIn(root.values()));
     for (var section : SlotSettings.SECTIONS) {
       if (section.equals("slots") || root.mentions(section)) {
         var slots = root.object(section);
@@ -105,8 +85,6 @@ final class SlotKeys {
       refuse(path, "a logical slot requires the name of its database");
     } else if (plugin.isEmpty()) {
       refuse(path, "a logical slot requires the name of its plugin, for example pgoutput");
-    } else if (!decodes) {
-      refuse(path, "a logical slot requires postgresql.parameters.wal_level: logical");
     } else if (!useSlots) {
       refuse(path, "a logical slot requires postgresql.use_slots: true");
     } else {

@@ -62,7 +62,6 @@ class SlotKeysTest {
           {"slots": {"x": {"plugin": "pgoutput"}}} | requires the name of its database
           {"slots": {"x": {"type": "logic"}}} | its type must be physical or logical
           {"slots": {"No Slot); DROP": {}}} | a slot name must consist of
-          {"postgresql": {"parameters": {"wal_level": "replica"}}} | slots.cdc is not accepted: a logical slot requires postgresql.parameters.wal_level: logical
           {"postgresql": {"use_slots": false}} | requires postgresql.use_slots: true
           {"ignore_slots": "x"} | ignore_slots is not accepted: it must be a list
           {"ignore_slots": [{"nmae": "x"}]} | it must have a name, a type

@@ -49,16 +49,22 @@ class LogicalSlotsTest {
   }
 
   @Test
-  void fromPostgres19OnAFailoverSlotNeedsOnlyWalLevelReplica() {
+  void fromPostgres19OnAPermanentSlotNeedsOnlyWalLevelReplica() {
     var programs = PostgresPrograms.of(19);
     try (var cluster = SlotCluster.of("slot-on-demand", programs)) {
       SlotCluster.start(cluster);
+      cluster.leader().operate("edit-config", "--force", "-p", "wal_level=replica");
+      cluster.leader().operate("restart", "--rolling", "--force");
+      SlotCluster.whole(cluster);
+      SlotCluster.configure(cluster, DEFINITION);
       try (var trial = Trial.on(cluster)) {
-        var subscriber = SlotCluster.subscriber(cluster, programs, "failover = true");
+        cluster.await(
+            "the mark",
+            TestCluster.TIMEOUT,
+            () -> cluster.leader().rest().get("/config").body().contains("\"created\": true"));
+        var subscriber =
+            SlotCluster.subscriber(cluster, programs, "create_slot = false, failover = true");
         var leader = SlotCluster.awaitReady(cluster, SLOT);
-        leader.operate("edit-config", "--force", "-p", "wal_level=replica");
-        leader.operate("restart", "--rolling", "--force");
-        leader = SlotCluster.awaitReady(cluster, SLOT);
         subscriber.awaitRowsOf(SlotCluster.failOver(cluster, leader));
         leader.start();
         assertThat(SlotCluster.awaitReady(cluster, SLOT).query("SHOW wal_level"))
@@ -66,6 +72,23 @@ class LogicalSlotsTest {
         trial.verify();
         subscriber.assertEquals(cluster.leader());
       }
+    }
+  }
+
+  @Test
+  void beforePostgres19APermanentSlotRequiresWalLevelLogical() {
+    try (var cluster = TestCluster.inQuorumMode("slot-without-level", 1)) {
+      cluster.node(1).setPrograms(PostgresPrograms.of(15));
+      cluster.startAll();
+      var rest = cluster.awaitHealthy().rest();
+      var refusal = "slots.cdc is not accepted: a logical slot requires";
+      var level = "{\"postgresql\": {\"parameters\": {\"wal_level\": \"%s\"}}}";
+
+      assertThat(rest.patch("/config", DEFINITION, TestCluster.TIMEOUT).body()).contains(refusal);
+      SlotCluster.configure(cluster, level.formatted("logical"));
+      SlotCluster.configure(cluster, DEFINITION);
+      assertThat(rest.patch("/config", level.formatted("replica"), TestCluster.TIMEOUT).body())
+          .contains(refusal);
     }
   }
 

@@ -15,6 +15,7 @@ import dev.matriarch.actors.replacement.NewData;
 import dev.matriarch.actors.upgrade.UpgradedDataSwitch;
 import dev.matriarch.actors.upkeep.AheadWatch;
 import dev.matriarch.actors.upkeep.ArchiveWatch;
+import dev.matriarch.actors.upkeep.CollationWatch;
 import dev.matriarch.actors.upkeep.CommitSettingsWatch;
 import dev.matriarch.actors.upkeep.ConfigurationWatch;
 import dev.matriarch.actors.upkeep.ForeignTimelines;
@@ -106,6 +107,7 @@ public final class LocalServer {
   private final RewindLoginWatch rewindLogin;
   private final CommitSettingsWatch commitSettings;
   private final WraparoundWatch wraparound;
+  private final CollationWatch collations;
   private final StreamTlsWatch streamTls;
   private final StandbyIdentityWatch identity;
   private final Problems problems;
@@ -150,6 +152,7 @@ public final class LocalServer {
     rewindLogin = new RewindLoginWatch(host, problems);
     commitSettings = new CommitSettingsWatch(host, problems);
     wraparound = new WraparoundWatch(host, problems);
+    collations = new CollationWatch(host, problems);
     streamTls = new StreamTlsWatch(host, problems);
     identity = new StandbyIdentityWatch(host, problems);
     sync = new SyncKeeper(host, problems, reports);
@@ -325,6 +328,7 @@ public final class LocalServer {
     rewindLogin.look(node, now);
     commitSettings.look(node, now);
     wraparound.look(node, now);
+    collations.look(node, now);
     streamTls.look(node, now);
     identity.look(node, now);
     stalls.look(node, now);

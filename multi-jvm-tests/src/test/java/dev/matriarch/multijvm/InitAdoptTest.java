@@ -99,6 +99,52 @@ class InitAdoptTest {
         .containsOnly("Asia/Tokyo 7MB 1");
   }
 
+  @Test
+  void thePgHbaLinesOfTheAgentsAndPgBouncerFollowTheHosts() {
+    startServer();
+    local(first, "CREATE USER app PASSWORD 'secret'");
+    install("--pgbouncer");
+    cluster.startAll();
+    awaitAdoption();
+    first.operate("restart", "--force", "trial", first.name());
+    cluster.awaitHealthy();
+    cluster.awaitQuorum(first, 2);
+    var dir = "--dir=" + Initialized.directory(cluster);
+    var lost = cluster.node(1);
+    var oldHost = lost.place().host() + "/32";
+    var original = first.operate("show-config");
+
+    // The first address is a mistake.
+    lost.crash();
+    cluster.move(lost);
+    first.operate("member", "replace", lost.name(), lost.place().host(), dir, "--force");
+    cluster.move(lost);
+    var newHost = lost.place().host() + "/32";
+    assertThat(first.operate("member", "replace", lost.name(), lost.place().host(), dir, "--force"))
+        .contains("+ host all all %s scram-sha-256".formatted(newHost));
+    var replaced = original.replace(oldHost, newHost);
+    assertThat(first.operate("show-config")).isEqualTo(replaced);
+    Initialized.join(cluster, lost, first);
+    lost.start();
+    cluster.awaitHealthy();
+    assertThat(
+            asPostgres(
+                lost,
+                "PGPASSWORD=secret psql -h %s -U app postgres -XAtc 'SELECT inet_client_addr()'"
+                    .formatted(first.place().host())))
+        .isEqualTo(lost.place().host());
+    assertThat(cluster.nodes())
+        .extracting(it -> local(it, "SELECT address || '/32' FROM pg_hba_file_rules"))
+        .allSatisfy(it -> assertThat(it).contains(newHost).doesNotContain(oldHost));
+
+    var added = cluster.addHost().place().host();
+    assertThat(first.operate("member", "add", "node4=" + added, dir))
+        .contains("+ host all all %s/32 scram-sha-256".formatted(added));
+    assertThat(first.operate("member", "remove", "node4", dir, "--force"))
+        .contains("- host all all %s/32 scram-sha-256".formatted(added));
+    assertThat(first.operate("show-config")).isEqualTo(replaced);
+  }
+
   private void awaitAdoption() {
     cluster.await(
         "the adoption",

@@ -49,6 +49,9 @@ class MemberCommandsTest {
       absent.edit(old + ":", absent.place().host() + ":");
       absent.start();
       assertThat(cluster.awaitHealthy()).isEqualTo(added);
+      assertThat(first.operate("show-config"))
+          .contains(absent.place().host() + "/32", added.place().host() + "/32")
+          .doesNotContain(old + "/32");
       assertThat(haproxy).hasContent(first.operate("print-config", "haproxy"));
 
       third.crash();

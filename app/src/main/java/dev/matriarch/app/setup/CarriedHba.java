@@ -2,6 +2,7 @@ package dev.matriarch.app.setup;
 
 import dev.matriarch.actors.backup.StoredConfiguration;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.postgres.conf.MemberHba;
 import dev.matriarch.postgres.conf.PlainHbaLines;
 import dev.matriarch.postgres.conf.RestoredFiles;
 import java.util.LinkedHashSet;
@@ -59,14 +60,14 @@ record CarriedHba(StoredConfiguration stored, List<String> clients, boolean adds
             .toList();
     lines.addAll(ofAgents);
 
-    var kept = old().stream().filter(INCLUDE.asMatchPredicate().negate()).toList();
-    for (var line : addsTls ? PlainHbaLines.requiringTls(kept) : kept) {
-      if (!isOfOldMember(line)) {
-        lines.add(line);
-      } else if (!isOfAgent(line)) {
-        members.forEach(it -> lines.add(line.replace(field(line, 3), it)));
-      }
-    }
+    var oldMembers = oldMembers();
+    var kept =
+        old().stream()
+            .filter(INCLUDE.asMatchPredicate().negate())
+            .filter(it -> !isOfAgent(it) || !oldMembers.contains(field(it, 3)))
+            .toList();
+    lines.addAll(
+        MemberHba.follow(addsTls ? PlainHbaLines.requiringTls(kept) : kept, oldMembers, members));
 
     // PgBouncer connects from the members' hosts.
     var hadPgBouncer = stored.config().containsKey("pgbouncer");
@@ -91,13 +92,14 @@ record CarriedHba(StoredConfiguration stored, List<String> clients, boolean adds
   }
 
   /** The rewind role logs in only from members, which reveals them if no list was stored. */
-  private boolean isOfOldMember(String line) {
-    var address = field(line, 3);
-    return address.matches("[\\d.]+/32|.*/128")
-        && !isLoopback(address)
-        && (stored.hosts().contains(address.replaceFirst("/.*", ""))
-            || old().stream()
-                .anyMatch(it -> field(it, 2).equals(rewindRole()) && field(it, 3).equals(address)));
+  private List<String> oldMembers() {
+    return old().stream()
+        .filter(it ->
+            field(it, 2).equals(rewindRole())
+                || stored.hosts().contains(field(it, 3).replaceFirst("/.*", "")))
+        .map(it -> field(it, 3))
+        .filter(it -> it.matches("[\\d.]+/32|.*/128") && !isLoopback(it))
+        .toList();
   }
 
   private static boolean isLoopback(String address) {

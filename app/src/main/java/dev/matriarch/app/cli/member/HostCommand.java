@@ -118,7 +118,8 @@ abstract class HostCommand extends ChangeCommand {
   }
 
   /** Changes the cluster first, so that a refusal leaves the files alone. */
-  final void apply(MemberChange change, JoiningFolder folder, AgentSettings own) {
+  final void apply(MemberChange change, HbaUpdate hba, JoiningFolder folder, AgentSettings own) {
+    hba.announce(out());
     if (folder.exists()) {
       consent.require(
           "This replaces the files of %s in %s. Continue?"
@@ -127,6 +128,7 @@ abstract class HostCommand extends ChangeCommand {
           out());
     }
     change.apply();
+    hba.run(err());
     var cluster = new CertificateClient(change.agents(), out(), err());
     if (own.cluster().tls().isPresent() && cluster.isSupported()) {
       folder

@@ -59,18 +59,6 @@ final class HostRequirements {
       }
       if (!EffectiveRouting.of(own, dynamic).pgBouncer().sockets().isEmpty()) {
         lines.add("pgbouncer" + version("pgbouncer", "--version"));
-        var local = own.postgresql().orElseThrow();
-        // The agents add lines only for their own roles, and not for the clients of a PgBouncer.
-        var hba = local.pgHba().isEmpty() ? dynamic.pgHba() : local.pgHba();
-        if (hba.stream()
-            .noneMatch(it ->
-                it.matches(
-                    "host\\w* +all +all +(samenet|all|%s/\\d+) .*"
-                        .formatted(Pattern.quote(member.host()))))) {
-          lines.add(
-              "a line in the cluster's pg_hba that admits its PgBouncer from %s, unless one does"
-                  .formatted(member.host()));
-        }
       }
     }
     files.forEach(it -> lines.add("its own " + it));

@@ -86,7 +86,8 @@ abstract class JoinCommand extends HostCommand {
             .flatMap(it -> folder.addCompose(own.name().value(), it))
             .orElseGet(() -> stepsOnHost(member, folder, needs, !installed.isEmpty()));
     var clients = ClientUpdate.before(kind, member.name(), members, agents, directory(own));
-    apply(change, folder, own);
+    var hba = HbaUpdate.of(change, members, member.isWitness());
+    apply(change, hba, folder, own);
     out()
         .print(
             """
@@ -114,7 +115,7 @@ abstract class JoinCommand extends HostCommand {
                   .formatted(own.name()));
     }
     if (!member.isWitness()) {
-      warnOfPooledLogins(member, dynamic, own);
+      warnOfPooledLogins(member, hba.after(), dynamic, own);
     }
     return new Written(folder, file);
   }
@@ -138,14 +139,15 @@ abstract class JoinCommand extends HostCommand {
             install.formatted(member.name()));
   }
 
-  private void warnOfPooledLogins(Member member, DynamicSettings dynamic, AgentSettings own) {
+  /** The members may be admitted by their network, or by lines in their own files. */
+  private void warnOfPooledLogins(
+      Member member, List<String> shared, DynamicSettings dynamic, AgentSettings own) {
+    var postgres = own.postgresql().orElseThrow();
+    var lines = postgres.pgHba().isEmpty() ? shared : postgres.pgHba();
     var refused =
-        own.postgresql()
-            .filter(it -> it.pgHba().isEmpty() && !dynamic.pgHba().isEmpty())
-            .filter(_ -> !EffectiveRouting.of(own, dynamic).pgBouncer().sockets().isEmpty())
-            .flatMap(it ->
-                new PoolerAccess(String.join("\n", dynamic.pgHba()), it)
-                    .refusedRole(member.host()));
+        lines.isEmpty() || EffectiveRouting.of(own, dynamic).pgBouncer().sockets().isEmpty()
+            ? Optional.<String>empty()
+            : new PoolerAccess(String.join("\n", lines), postgres).refusedRole(member.host());
     if (refused.isPresent()) {
       err()
           .println(

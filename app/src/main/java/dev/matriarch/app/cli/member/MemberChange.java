@@ -11,6 +11,7 @@ import dev.matriarch.protocol.response.ClusterReport;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -58,6 +59,16 @@ record MemberChange(AgentClient agents, Kind kind, String member, Optional<Endpo
           "the leader's response is not a list of members. Check that the address is that of an"
               + " agent.");
     }
+  }
+
+  /**
+   * The host at which the cluster expects the member now.
+   *
+   * @throws CliFailure if it is not known, or the member could not be replaced
+   */
+  String currentHost() {
+    var members = new MemberChange(agents, Kind.REPLACE, member, Optional.empty()).check();
+    return Objects.requireNonNull(members.get(member)).host();
   }
 
   void apply() {

@@ -55,11 +55,14 @@ final class RemoveMemberCommand extends ChangeCommand {
       if (remaining.size() == 2 && !usesEtcd) {
         err().println("warning: " + SettingsWarnings.TWO_MEMBERS);
       }
+      var hba = HbaUpdate.of(change, members, false);
+      hba.announce(out());
       consent.require(
           "Are you sure you want to remove member %s permanently?".formatted(name),
           "Aborting, nothing was changed",
           out());
       change.apply();
+      hba.run(err());
       endMaintenance(agents);
       out().println("Removed %s. Members: %s.".formatted(name, String.join(", ", remaining)));
       out()

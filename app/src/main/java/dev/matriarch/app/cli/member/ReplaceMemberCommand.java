@@ -9,7 +9,6 @@ import dev.matriarch.app.setup.Member;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
-import java.util.Objects;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,12 +44,7 @@ final class ReplaceMemberCommand extends JoinCommand {
               + " would receive the new passwords. Nothing was changed.");
     }
     var at =
-        host.orElseGet(() ->
-            Objects.requireNonNull(
-                    new MemberChange(agents, Kind.REPLACE, name, Optional.empty())
-                        .check()
-                        .get(name))
-                .host());
+        host.orElseGet(new MemberChange(agents, Kind.REPLACE, name, Optional.empty())::currentHost);
     var last =
         agents
             .cluster()

@@ -28,10 +28,10 @@ final class SetAddressCommand extends HostCommand {
     var member = Member.parse(name + "=" + host, 0, false);
     var address = address(member, own);
     var change = new MemberChange(agents, Kind.SET_ADDRESS, name, Optional.of(address));
-    var clients =
-        ClientUpdate.before(Kind.SET_ADDRESS, name, change.check(), agents, directory(own));
+    var members = change.check();
+    var clients = ClientUpdate.before(Kind.SET_ADDRESS, name, members, agents, directory(own));
     var folder = folder(member, agents, own);
-    apply(change, folder, own);
+    apply(change, HbaUpdate.of(change, members, false), folder, own);
     out().println("The cluster now expects %s at %s.".formatted(name, address));
     if (tls(own).isPresent()) {
       out().println("Copy its new certificate, and install it there as root:");

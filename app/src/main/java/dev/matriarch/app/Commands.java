@@ -25,6 +25,8 @@ import dev.matriarch.app.cli.password.PasswordCommand;
 import dev.matriarch.app.cli.pause.MaintenanceCommand;
 import dev.matriarch.app.cli.pause.PauseCommand;
 import dev.matriarch.app.cli.pause.ResumeCommand;
+import dev.matriarch.app.cli.pause.StartClusterCommand;
+import dev.matriarch.app.cli.pause.StopClusterCommand;
 import dev.matriarch.app.cli.settings.EditConfigCommand;
 import dev.matriarch.app.cli.settings.ShowConfigCommand;
 import dev.matriarch.app.cli.standby.DemoteClusterCommand;
@@ -38,6 +40,7 @@ import dev.matriarch.app.demo.DemoCheckCommand;
 import dev.matriarch.app.demo.DemoScreenCommand;
 import dev.matriarch.app.doctor.AcknowledgeCommand;
 import dev.matriarch.app.setup.CertificateCommand;
+import dev.matriarch.app.setup.HandBackCommand;
 import dev.matriarch.app.setup.InitCommand;
 import dev.matriarch.app.setup.InstallCommand;
 import dev.matriarch.app.setup.PrintConfigCommand;
@@ -95,6 +98,8 @@ final class Commands {
               new Entry(MaintenanceCommand.class, "Turn maintenance mode on or off for one member"),
               new Entry(PauseCommand.class, "Disable automatic failover"),
               new Entry(ResumeCommand.class, "Enable automatic failover again"),
+              new Entry(StopClusterCommand.class, "Stop PostgreSQL on all members"),
+              new Entry(StartClusterCommand.class, "Start a stopped cluster"),
               new Entry(UpgradeCommand.class, "Upgrade to a later major version of PostgreSQL")),
           group(
               "Back up and recover",
@@ -109,7 +114,8 @@ final class Commands {
               "Migrate",
               new Entry(PromoteClusterCommand.class, "Promote a standby cluster"),
               new Entry(DemoteClusterCommand.class, "Turn the cluster into a standby cluster"),
-              new Entry(LeaveEtcdCommand.class, "Switch from etcd to the built-in election")),
+              new Entry(LeaveEtcdCommand.class, "Switch from etcd to the built-in election"),
+              new Entry(HandBackCommand.class, "Return a member's data to plain PostgreSQL")),
           group(
               "Other",
               new Entry(HelpCommand.class, "Show the options and examples of a command"),

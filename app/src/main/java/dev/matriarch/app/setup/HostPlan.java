@@ -123,11 +123,15 @@ final class HostPlan {
 
   /** Stops a unit that is no longer configured, unless another agent on this host may need it. */
   void disable(String unit) {
-    if (names(etc("matriarch"))
-        .noneMatch(it -> it.endsWith(".yml") && !it.equals(MemberFolder.CONFIGURATION))) {
+    if (!hasOtherAgents()) {
       announce(unit + " will be stopped and disabled, because the cluster does not use it.");
       systemctl("disable", "--now", unit);
     }
+  }
+
+  boolean hasOtherAgents() {
+    return names(etc("matriarch"))
+        .anyMatch(it -> it.endsWith(".yml") && !it.equals(MemberFolder.CONFIGURATION));
   }
 
   /** Makes a unit of the archive known to systemd. A package installs its units itself. */

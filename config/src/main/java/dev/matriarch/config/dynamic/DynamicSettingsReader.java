@@ -6,6 +6,7 @@ import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.callback.Hook;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.Security;
 import java.time.Duration;
@@ -117,6 +118,7 @@ public final class DynamicSettingsReader {
       unused.put("check_timeline", "candidates are always compared by timeline and WAL position");
     }
     var pause = root.flag("pause", false);
+    var _ = root.read(ClusterRecord.STOPPED_LEADER, "", "a member's name", Optional::of);
     var useSlots = postgresql.flag("use_slots", true);
     var backup = BackupKeys.read(root, warnings, unused);
     var parameters = BackupKeys.withArchiving(parameters(postgresql, warnings), backup);

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.CreatedSlots;
 import java.util.Collections;
@@ -85,7 +86,12 @@ public sealed interface SettingsChange {
     }
     var current = ScheduledSwitchover.settings(record);
     var config =
-        keepingCreatedSlots(current, BareSlots.patched(replaces ? Map.of() : current, wanted));
+        new LinkedHashMap<>(
+            keepingCreatedSlots(current, BareSlots.patched(replaces ? Map.of() : current, wanted)));
+    // A stop ends with its pause. Otherwise the next pause would stop the cluster.
+    if (!ClusterRecord.isPause(config)) {
+      config.remove(ClusterRecord.STOPPED_LEADER);
+    }
     var mistakes = SettingsReview.mistakes(current, config);
     return mistakes.isEmpty()
         ? new Proposed(

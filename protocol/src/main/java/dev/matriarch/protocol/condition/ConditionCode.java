@@ -25,6 +25,7 @@ public enum ConditionCode {
   MEMBER_UNREACHABLE(Severity.WARNING),
   OPERATION_FAILED(Severity.WARNING),
   PAUSED(Severity.WARNING),
+  CLUSTER_STOPPED(Severity.WARNING),
 
   // Outages.
   NO_LEADER(Severity.ALARM),

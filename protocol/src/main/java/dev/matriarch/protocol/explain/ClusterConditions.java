@@ -40,17 +40,34 @@ public final class ClusterConditions {
    */
   public static List<Condition> of(NodeView view, Explanation.Limits limits, Duration now) {
     var all = new ClusterConditions(ExplanationFacts.of(view, limits, now));
-    all.leadership();
-    view.allMembers().forEach(all::member);
-    all.sites();
-    all.slots();
-    all.requests();
+    view.record().flatMap(ClusterRecord::stoppedLeader).ifPresentOrElse(all::stopped, all::running);
     return all.found.stream()
         .sorted(CAUSES_FIRST)
         .map(it ->
             it.withSince(
                 it.since().or(() -> Optional.ofNullable(view.conditionsSince().get(it.key())))))
         .toList();
+  }
+
+  private void running() {
+    leadership();
+    view.allMembers().forEach(this::member);
+    sites();
+    slots();
+    requests();
+  }
+
+  /** The other conditions would only list the consequences. */
+  private void stopped(NodeId leader) {
+    found.add(
+        ConditionCode.CLUSTER_STOPPED
+            .of("")
+            .about(leader)
+            .withText("The cluster is stopped; its last leader is " + leader)
+            .advise("To start it, run: matriarch start-cluster"));
+    view.allMembers().stream()
+        .filter(it -> cluster.status(it).isEmpty())
+        .forEach(this::unreachable);
   }
 
   private void leadership() {

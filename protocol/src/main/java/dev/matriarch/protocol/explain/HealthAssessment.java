@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.explain;
 
 import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.model.NodeId;
@@ -54,6 +55,9 @@ public record HealthAssessment(
   }
 
   private static String headline(Severity severity, NodeView view, List<Condition> concerns) {
+    if (concerns.stream().anyMatch(it -> it.has(ConditionCode.CLUSTER_STOPPED))) {
+      return "Stopped";
+    }
     return switch (severity) {
       case NOTE -> "Healthy";
       case WARNING -> "Degraded: " + degradation(view, concerns);

@@ -167,7 +167,9 @@ public record NodeMachine(
     // the only operation allowed is a stop.
     var policy =
         CureRules.amend(turn, view, AheadRules.restrict(turn.node(), view, HaPolicy.decide(view)));
-    var intended = ProcedureRules.restrict(turn, PromotionRules.restrict(turn, view, policy));
+    var wanted =
+        ClusterStopRules.restrict(turn.node(), view, PromotionRules.restrict(turn, view, policy));
+    var intended = ProcedureRules.restrict(turn, wanted);
     var allowed = AdoptionRules.restrict(turn, OutageRules.restrict(turn, intended));
     var decision = RebuildRules.restrict(turn, view.instance(), allowed);
 

@@ -21,6 +21,11 @@ final class RestartRules {
   private RestartRules() {}
 
   static void asked(NodeTurn turn, NodeInput.RestartAsked asked) {
+    if (turn.node().isClusterStopped()) {
+      failed(ClusterStopRules.STOPPED + ". To start it, run: matriarch start-cluster")
+          .ifPresent(it -> turn.emitLast(new NodeEffect.Answer(asked.id(), it)));
+      return;
+    }
     var started = turn.postgres.status().map(InstanceStatus::startedAt);
     turn.restart =
         Optional.of(

@@ -163,6 +163,9 @@ final class SwitchoverRules {
     switch (current.step()) {
       case STEP_DOWN -> {}
       case FORCE_ELECTION -> {
+        if (ClusterStopRules.delaysElection(turn.node()) && !hasLasted(patience)) {
+          return;
+        }
         turn.warn("manual failover: forcing this member to become the leader; commits may be lost");
         // Last, so that the election first learns that this member yields to no other.
         turn.emitLast(

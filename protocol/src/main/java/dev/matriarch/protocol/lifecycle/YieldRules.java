@@ -55,7 +55,7 @@ final class YieldRules {
     var node = turn.node();
     var before = turn.yielding;
     var headStartEnd =
-        node.leader().isPresent()
+        node.leader().isPresent() || node.isClusterStopped()
             ? Optional.<Duration>empty()
             : before.headStartEnd().or(() -> Optional.of(endOfHeadStart(turn, node)));
     var isOver =
@@ -85,8 +85,26 @@ final class YieldRules {
           "%s is the preferred candidate, because %s; waiting for its election"
               .formatted(rival.get().node(), rival.get().preference().text()));
     }
-    turn.yielding =
-        new Yielding(rival.map(Rival::node), observed, turn.yielding.outage(), headStartEnd);
+    var stoppedLeader =
+        node.record()
+            .flatMap(ClusterRecord::stoppedLeader)
+            .or(() -> before.stoppedLeader().filter(_ -> node.leader().isEmpty()));
+    var to =
+        stoppedLeader
+            .filter(it -> mayYield && canReturn(node, it, own))
+            .or(() -> rival.map(Rival::node));
+    turn.yielding = new Yielding(to, observed, turn.yielding.outage(), headStartEnd, stoppedLeader);
+  }
+
+  /** Whether another member, the leader when the cluster was stopped, is fit to be it again. */
+  private static boolean canReturn(NodeState node, NodeId leader, MemberStatus own) {
+    return node.members()
+        .of(leader)
+        .filter(it -> !leader.equals(node.self()) && it.tags().mayLead())
+        .filter(it -> it.role() != PgRole.UNINITIALIZED)
+        .filter(
+            it -> it.newest().flatMap(end -> own.newest().map(end::bytesBehind)).orElse(0L) <= 0)
+        .isPresent();
   }
 
   /** There is a leader, and no sign of an election. */

@@ -54,6 +54,9 @@ public record ClusterRecord(
   /** Keeps the record, which is sent as one message, well below the maximum message size. */
   public static final int HISTORY_MAX = 500;
 
+  /** The key of the dynamic configuration that makes a pause a stop; it names the leader. */
+  public static final String STOPPED_LEADER = "stopped_leader";
+
   /**
    * With the history of earlier generations, half of a message; the other half is for the dynamic
    * configuration. It is reached first only if the reasons or the names are long.
@@ -146,6 +149,16 @@ public record ClusterRecord(
   @JsonIgnore
   public boolean isPaused() {
     return systemIdentifier.isPresent() && isPause(config);
+  }
+
+  /**
+   * The last leader, if the cluster is stopped: paused, with every PostgreSQL to be kept down. With
+   * etcd, a restarted agent knows that member only from the configuration.
+   */
+  public Optional<NodeId> stoppedLeader() {
+    return config.get(STOPPED_LEADER) instanceof String name && !name.isBlank() && isPaused()
+        ? elected.or(() -> Optional.of(new NodeId(name)))
+        : Optional.empty();
   }
 
   /** Whether a dynamic configuration sets {@code pause}, in any accepted spelling of true. */
@@ -340,6 +353,7 @@ public record ClusterRecord(
   ClusterRecord resumed() {
     var changed = new LinkedHashMap<>(config);
     changed.remove("pause");
+    changed.remove(STOPPED_LEADER);
     return withConfig(changed, ttlMs);
   }
 

@@ -6,6 +6,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
@@ -155,6 +156,14 @@ public record ClusterReport(
 
   public Optional<Member> member(String name) {
     return members.stream().filter(it -> it.name().equals(name)).findFirst();
+  }
+
+  /** The name of the last leader, if the cluster is stopped. */
+  public Optional<String> stoppedLeader() {
+    return conditions.orElse(List.of()).stream()
+        .filter(it -> it.code().equals(ConditionCode.CLUSTER_STOPPED.text()))
+        .findFirst()
+        .flatMap(ConditionReport::member);
   }
 
   public boolean verifiesServers() {

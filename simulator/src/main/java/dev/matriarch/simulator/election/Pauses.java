@@ -1,8 +1,10 @@
 package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.world.Postgres;
+import java.util.TreeMap;
 
 /**
  * Occasionally pauses and resumes the cluster. During a pause the primary may run without a lease,
@@ -10,6 +12,7 @@ import dev.matriarch.simulator.world.Postgres;
  */
 final class Pauses {
   private static final long EVERY_US = 5_000_000;
+  private static final double STOP_PROBABILITY = 0.2;
   private static final long ASKED_EVERY_US = 300_000;
 
   /** After this many requests to resume without a leader, the operator stops the primaries. */
@@ -27,8 +30,27 @@ final class Pauses {
 
   void begin() {
     if (world.surroundings.pauses()) {
-      world.repeatDuringFaults(EVERY_US, () -> toggle(world.faults.leaderOrRandomHost()));
+      var dice = world.dice.stream("cluster stops");
+      world.repeatDuringFaults(
+          EVERY_US,
+          () -> {
+            var host = world.faults.leaderOrRandomHost();
+            if (host.lease().isPresent() && dice.hits(STOP_PROBABILITY)) {
+              stopCluster(host);
+            } else {
+              toggle(host);
+            }
+          });
     }
+  }
+
+  /** As {@code matriarch stop-cluster} does. The next resume starts the cluster. */
+  void stopCluster(ElectionHost leader) {
+    var pause = world.change(true, world.setup.ttlMs());
+    var config = new TreeMap<>(pause.config());
+    config.put(ClusterRecord.STOPPED_LEADER, leader.id.value());
+    leader.agent.ask(new RecordChange.Configure(config, pause.ttlMs()));
+    leader.note(() -> "*** an operator stops the cluster");
   }
 
   void toggle(ElectionHost host) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The manual's procedure for stopping and starting the whole cluster. */
+/** Stopping and starting the whole cluster, with its commands and by hand. */
 class ClusterStopScenarioTest {
 
   @ParameterizedTest
@@ -42,6 +42,46 @@ class ClusterStopScenarioTest {
         .isGreaterThanOrEqualTo(end);
     assertThat(world.hosts())
         .allMatch(it -> it.postgres.runs() && it.postgres.timeline() == timeline + 1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "false, false, 0", "false, true, 0", "false, true, 2",
+    "true, false, 0", "true, true, 0", "true, true, 2"
+  })
+  void aStoppedClusterStaysDownAndStartsWithItsLeader(
+      boolean synchronous, boolean reboots, int startedAt) {
+    var cluster = new ScriptedCluster(synchronous);
+    var world = cluster.world;
+    if (synchronous) {
+      new ScenarioVerbs(world).synchronise("2", "a b c");
+    }
+    world.hosts().forEach(ElectionHost::start);
+    pass(world, 20);
+    // The first by name would also win a tie.
+    var first = cluster.await(it -> it.postgres.isManagedPrimary());
+    first.crash(20_000_000);
+    pass(world, 40);
+    var leader = cluster.await(it -> it.postgres.isManagedPrimary());
+    assertThat(leader).isNotSameAs(first);
+    leader.postgres.write(1_000);
+
+    world.pauses.stopCluster(leader);
+    pass(world, 10);
+    var end = leader.postgres.wal.orElseThrow().end();
+    assertThat(world.hosts())
+        .allMatch(it -> !it.postgres.runs() && it.postgres.wal.orElseThrow().end() == end);
+    if (reboots) {
+      world.hosts().forEach(it -> it.crash(60_000_000));
+    }
+    pass(world, 90);
+    assertThat(world.hosts()).allMatch(it -> it.on && !it.postgres.runs());
+
+    world.pauses.toggle(reboots ? world.hosts().get(startedAt) : leader);
+    assertThat(cluster.await(it -> it.postgres.isManagedPrimary())).isSameAs(leader);
+    pass(world, 20);
+    assertThat(leader.postgres.isManagedPrimary()).isTrue();
+    assertThat(world.hosts()).allMatch(it -> it.postgres.runs());
   }
 
   private static void pass(ElectionWorld world, long seconds) {

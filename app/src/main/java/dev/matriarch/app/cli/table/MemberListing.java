@@ -238,7 +238,7 @@ public final class MemberListing {
       cluster
           .ifLeaderLost()
           .map(ClusterReport.Forecast::text)
-          .filter(it -> !shown.contains(it))
+          .filter(it -> !shown.contains(it) && cluster.stoppedLeader().isEmpty())
           .ifPresent(it -> lines.add(" " + it));
     }
     return lines;

@@ -234,6 +234,11 @@ public record NodeState(
     return record().filter(ClusterRecord::isPaused).isPresent();
   }
 
+  /** Whether the whole cluster is stopped, which is a kind of pause. */
+  public boolean isClusterStopped() {
+    return record().flatMap(ClusterRecord::stoppedLeader).isPresent();
+  }
+
   public boolean isInMaintenance() {
     return dynamic.maintenance().contains(self());
   }

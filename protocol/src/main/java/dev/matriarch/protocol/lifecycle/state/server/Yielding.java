@@ -14,17 +14,20 @@ import java.util.Optional;
  * @param outage why clients cannot use the local server. An election disturbs the test connections,
  *     so their verdict under the last leader stands until the next one
  * @param headStartEnd while there is no leader: when a preferred member should have won
+ * @param stoppedLeader the last leader, from a stop of the cluster until the election after it
  */
 public record Yielding(
     Optional<NodeId> to,
     Map<NodeId, MemberStatus> observed,
     Optional<String> outage,
-    Optional<Duration> headStartEnd) {
+    Optional<Duration> headStartEnd,
+    Optional<NodeId> stoppedLeader) {
 
   public static final Yielding NONE =
-      new Yielding(Optional.empty(), Map.of(), Optional.empty(), Optional.empty());
+      new Yielding(
+          Optional.empty(), Map.of(), Optional.empty(), Optional.empty(), Optional.empty());
 
   public Yielding withOutage(Optional<String> why) {
-    return new Yielding(to, observed, why, headStartEnd);
+    return new Yielding(to, observed, why, headStartEnd, stoppedLeader);
   }
 }

@@ -1,0 +1,102 @@
+package dev.matriarch.multijvm.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** {@code stop-cluster} and {@code start-cluster}. */
+@Tag("operations")
+class ClusterStopTest {
+  private final TestCluster cluster = TestCluster.inQuorumMode("cluster-stop", 3);
+
+  @AfterEach
+  void end() {
+    cluster.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theSameLeaderReturnsAlsoAfterAllHostsHaveRebooted(boolean usesEtcd) {
+    if (usesEtcd) {
+      cluster.useOwnEtcd();
+    }
+    var leader = startWithRows();
+    var other = cluster.others(leader).getFirst();
+    var timeline = cluster.awaitTimeline(leader);
+
+    stop(other);
+    assertThatThrownBy(() -> other.operate("restart", "--force", other.name()))
+        .hasMessageContaining("start-cluster");
+    System.out.println(other.operate("start-cluster", "--force"));
+    assertThat(cluster.awaitHealthy()).isEqualTo(leader);
+    if (!usesEtcd) {
+      assertThat(cluster.awaitTimeline(leader)).isEqualTo(timeline);
+    }
+
+    stop(other);
+    cluster.nodes().forEach(JvmNode::crash);
+    cluster.startAll();
+    cluster.await(
+        "all agents",
+        TestCluster.TIMEOUT,
+        () -> cluster.nodes().stream().allMatch(this::knowsStop));
+    assertThat(other.operate("list")).contains("cluster_stopped").doesNotContain("ALARM");
+    assertThat(cluster.nodes()).noneMatch(JvmNode::isPostgresRunning);
+    System.out.println(other.operate("start-cluster", "--force"));
+    assertThat(cluster.awaitHealthy()).isEqualTo(leader);
+    assertThat(leader.query("SELECT count(*) FROM kept")).containsExactly("1000");
+    assertThat(other.operate("show-config")).doesNotContain("stopped_leader", "pause");
+  }
+
+  @Test
+  void aLostLeaderIsReplacedOnlyAtTheOperatorsRequest() {
+    var leader = startWithRows();
+    var others = cluster.others(leader);
+    var next = others.getLast();
+    stop(next);
+    cluster.nodes().forEach(JvmNode::crash);
+    others.forEach(JvmNode::start);
+    cluster.await(
+        "the other agents", TestCluster.TIMEOUT, () -> others.stream().allMatch(this::knowsStop));
+
+    assertThatThrownBy(() -> next.operate("start-cluster", "--force"))
+        .hasMessageContaining("matriarch failover --candidate");
+    assertThat(others).noneMatch(JvmNode::isPostgresRunning);
+
+    System.out.println(next.operate("failover", "--force", "--candidate", next.name()));
+    System.out.println(next.operate("start-cluster", "--force"));
+    assertThat(cluster.awaitHealthy(others)).isEqualTo(next);
+    assertThat(next.query("SELECT count(*) FROM kept")).containsExactly("1000");
+    leader.start();
+    assertThat(cluster.awaitHealthy()).isEqualTo(next);
+  }
+
+  /** The leader is not the first by name, which would win a tie anyway. */
+  private JvmNode startWithRows() {
+    cluster.startAll();
+    var first = cluster.awaitHealthy();
+    cluster.awaitQuorum(first, 2);
+    first.operate("switchover", "--force", "--candidate", cluster.others(first).getLast().name());
+    var leader = cluster.awaitHealthy();
+    // Only the order of the shutdowns brings these rows to the standbys for certain.
+    leader.execute(
+        "SET synchronous_commit = off; CREATE TABLE kept AS SELECT generate_series(1, 1000)");
+    return leader;
+  }
+
+  private void stop(JvmNode from) {
+    System.out.println(from.operate("stop-cluster", "--force"));
+    assertThat(cluster.nodes()).noneMatch(JvmNode::isPostgresRunning);
+  }
+
+  private boolean knowsStop(JvmNode node) {
+    return node.rest().self().filter(it -> it.path("pause").asBoolean()).isPresent();
+  }
+}

@@ -1,0 +1,62 @@
+package dev.matriarch.postgres.conf;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.postgres.file.ParameterText;
+import dev.matriarch.protocol.model.NodeId;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A member's {@code postgresql.conf} as one file for a server without an agent. Texts have one
+ * character for each byte, because the operator's part may be in any encoding.
+ *
+ * @param restoreCommand as configured; the generated one is limited to the timelines known so far
+ */
+public record PlainConf(ConfLocation place, NodeId member, Optional<String> restoreCommand) {
+
+  /** What only an agent would change again, or needs. */
+  private static final Pattern MANAGED =
+      Pattern.compile(
+          "(?md)^(synchronous_standby_names|synchronized_standby_slots|restore_command"
+              + "|recovery_target\\w*|promote_trigger_file|wal_init_zero) = .*\\n");
+
+  /** The standby's name is in a service file that only the agent's server reads. */
+  private static final Pattern SERVICE =
+      Pattern.compile(
+          "(?md)^(primary_conninfo = .* )service=(matriarch:\\S+|''matriarch:.*?'')(?= )");
+
+  /** The file, in which {@code more} overrides all other settings. */
+  public byte[] read(Map<String, String> more) throws IOException {
+    var generated = new String(RootAccess.read(place.main()), ISO_8859_1);
+    var base = place.custom().orElse(place.file(ConfLocation.BASE));
+    var include = bytewise(place.include());
+    var own = generated.contains(include) ? new String(RootAccess.read(base), ISO_8859_1) : "";
+    var name = ParameterText.quote(" " + Conninfo.namePair(member.value(), false) + " ");
+    var settings =
+        SERVICE
+            .matcher(MANAGED.matcher(generated).replaceAll(""))
+            .replaceFirst(
+                "$1" + Matcher.quoteReplacement(bytewise(name.substring(2, name.length() - 2))))
+            .replace(PgConf.HEADER, "")
+            .replace(include, "");
+    var last = new TreeMap<>(more);
+    last.put("synchronous_standby_names", "");
+    restoreCommand.ifPresent(it -> last.put(PgConf.RESTORE_COMMAND, it));
+    return (own
+            + "\n# The settings of the former cluster, which override those above.\n"
+            + settings
+            + bytewise(ParameterText.of(last)))
+        .getBytes(ISO_8859_1);
+  }
+
+  private static String bytewise(String text) {
+    return new String(text.getBytes(UTF_8), ISO_8859_1);
+  }
+}

@@ -1,0 +1,52 @@
+package dev.matriarch.postgres.conf;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.postgres.process.PgVersion;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PlainConfTest {
+
+  @Test
+  void aStandbyKeepsItsSourceAndTheOperatorsBytesButNothingThatNeedsAnAgent(@TempDir Path data)
+      throws IOException {
+    Files.writeString(data.resolve("postgresql.conf"), "log_line_prefix = 'Büro'\n", ISO_8859_1);
+    var conf = new PgConf(data, PgVersion.parse("postgres (PostgreSQL) 17.2").orElseThrow());
+    var source =
+        new Conninfo(new Endpoint("db1", 5432), "copy", "db2.7", data, new TreeMap<>()).byService();
+    var _ =
+        conf.write(
+            new TreeMap<>(
+                Map.of(
+                    "synchronous_standby_names", "ANY 1 (db1, db3)",
+                    "synchronized_standby_slots", "db1",
+                    "restore_command", "limited",
+                    "archive_command", "archive %p")),
+            new PgConf.ServerRole.StandbyOf(
+                Optional.of(source), Optional.of("db2"), RestoreLimit.NONE));
+
+    var plain = new PlainConf(conf.place(), new NodeId("db2"), Optional.of("fetch %f"));
+
+    assertThat(new String(plain.read(Map.of("data_directory", "/data")), ISO_8859_1))
+        .contains(
+            "log_line_prefix = 'Büro'\n",
+            "archive_command = 'archive %p'\n",
+            "'host=db1 port=5432 user=copy application_name=db2 passfile=",
+            "primary_slot_name = 'db2'\n",
+            "restore_command = 'fetch %f'\n",
+            "synchronous_standby_names = ''\n",
+            "data_directory = '/data'\n")
+        .doesNotContain("include", "Do not edit", "db3", "limited", "synchronized_", "service=");
+  }
+}

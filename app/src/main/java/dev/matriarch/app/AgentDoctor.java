@@ -30,6 +30,7 @@ import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.status.ClusterVersion;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -116,7 +117,13 @@ final class AgentDoctor {
       var members = overview.map(Overview::membersIn).orElse(List.of());
       var credentials = next.tls().map(AgentTls::credentials);
       report =
-          new HostChecks(file.source().path(), next.settings(), credentials, dynamic.get(), members)
+          new HostChecks(
+                  file.source().path(),
+                  next.settings(),
+                  credentials,
+                  dynamic.get(),
+                  members,
+                  view.get().flatMap(ClusterVersion::major))
               .inAgent(checks, tls.isPresent());
       own.addAll(notInEffect(next));
       ledger.flatMap(it -> credentials.map(it::ofMember)).ifPresent(own::addAll);

@@ -165,7 +165,8 @@ final class DoctorCommand extends ClusterCommand {
                   settings,
                   file.tls().map(AgentTls::credentials),
                   DynamicSettingsReader.read(dynamic).settings(),
-                  own.map(it -> it.cluster().members()).orElse(List.of()))
+                  own.map(it -> it.cluster().members()).orElse(List.of()),
+                  own.flatMap(MemberAgents::major))
               .beforeStart(account(), Duration.ofSeconds(listenSeconds));
       if (Files.exists(Agent.voterFile(settings))) {
         findings.add(

@@ -55,8 +55,7 @@ public record HostResources(
   public static HostResources of(Supplier<AgentSettings> source, Path guardianProgram) {
     var control = AgentDirectory.control(source.get().cluster().dataDir());
     var settings = source.get().postgresql().orElseThrow();
-    var generation = new Latest<>(Optional.<Generation>empty());
-    var tools = new PostgresInstallation(settings, () -> generation.get().map(Generation::major));
+    var tools = new PostgresInstallation(settings);
     return new HostResources(
         new GuardianHome(guardianProgram, control, settings.dataDir()),
         new RebuildMark(control),
@@ -65,7 +64,7 @@ public record HostResources(
         new SyncSettingWriter(() -> source.get().postgresql().orElseThrow(), tools, control),
         new MemberAddresses(source.get().otherHosts().values()),
         new SlotFiles(settings.dataDir()),
-        generation,
+        new Latest<>(Optional.empty()),
         new Latest<>(Optional.empty()),
         new AtomicBoolean(),
         new Latest<>(Optional.empty()),

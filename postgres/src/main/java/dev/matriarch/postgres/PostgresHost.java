@@ -430,12 +430,16 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     return with(resources.tools().find(), work);
   }
 
-  /** As {@link #withTools}, for work that replaces the data directory by the cluster's data. */
-  public Outcome withToolsForClone(Work work) {
+  /**
+   * As {@link #withTools}, for work that replaces the data directory by the cluster's data.
+   *
+   * @param ofSource see {@link PostgresInstallation#findForClone}
+   */
+  public Outcome withToolsForClone(Supplier<Optional<Integer>> ofSource, Work work) {
     return dataVolume()
         .obstacle()
         .<Outcome>map(Outcome.Failed::new)
-        .orElseGet(() -> with(resources.tools().findForClone(), work));
+        .orElseGet(() -> with(resources.tools().findForClone(ofSource), work));
   }
 
   private static Outcome with(PostgresInstallation.Search search, Work work) {

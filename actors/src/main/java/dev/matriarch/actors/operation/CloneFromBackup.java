@@ -44,19 +44,22 @@ record CloneFromBackup(
       """;
 
   Outcome run(BooleanSupplier mayFollow, Consumer<Guardian> watching) {
-    return host.withToolsForClone(tools -> {
-      var moved = new Remains(host.dataDir()).replace(host.ownDirectories());
-      var filled = moved instanceof Outcome.Failed ? moved : fill(tools);
-      if (filled instanceof Outcome.Failed) {
-        return filled;
-      }
-      var started =
-          mayFollow.getAsBoolean()
-              ? host.standbyOfArchive(tools, dynamic, limit, watching)
-              : host.startStandby(dynamic, Optional.empty(), watching);
-      var replayed = started instanceof Outcome.Failed ? started : awaitReplay();
-      return replayed instanceof Outcome.Failed ? keepCopy(replayed) : replayed;
-    });
+    return host.withToolsForClone(
+        Optional::empty,
+        tools -> {
+          var moved = new Remains(host.dataDir()).replace(host.ownDirectories());
+          var filled = moved instanceof Outcome.Failed ? moved : fill(tools);
+          if (filled instanceof Outcome.Failed) {
+            return filled;
+          }
+          // Without a leader, only the restored data may show the version.
+          var started =
+              mayFollow.getAsBoolean()
+                  ? host.withTools(it -> host.standbyOfArchive(it, dynamic, limit, watching))
+                  : host.startStandby(dynamic, Optional.empty(), watching);
+          var replayed = started instanceof Outcome.Failed ? started : awaitReplay();
+          return replayed instanceof Outcome.Failed ? keepCopy(replayed) : replayed;
+        });
   }
 
   private Outcome fill(Tools tools) {

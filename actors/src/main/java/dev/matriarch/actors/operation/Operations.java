@@ -36,6 +36,7 @@ import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.ClusterVersion;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.timeline.Rejoin;
 import dev.matriarch.protocol.timeline.RestoreLimit;
@@ -129,6 +130,7 @@ public final class Operations {
       Optional<ArchiveBacklog> backlog,
       Consumer<Integer> unarchived) {
     copied.set(Rebuilding.Amount.UNKNOWN);
+    expectVersion(node);
     var work = inCluster(decision, node, backlog, unarchived);
     return switch (decision) {
       case Decision.Follow _ -> () -> notingStandby(fence.following(node, work));
@@ -379,10 +381,17 @@ public final class Operations {
   public void heard(NodeState node) {
     orders.set(node.orders());
     host.resources().generation().set(node.record().flatMap(ClusterRecord::generation));
+    expectVersion(node);
     leader.set(node.upstream());
     if (node.lease() instanceof LeaseView.Mine(_, var until, _)) {
       deadlineMs.set(until.toMillis());
     }
+  }
+
+  private void expectVersion(NodeState node) {
+    host.resources()
+        .tools()
+        .expect(ClusterVersion.major(node.record(), node.members().all().values()));
   }
 
   private Supplier<OperationResult> fetch(

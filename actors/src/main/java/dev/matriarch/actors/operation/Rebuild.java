@@ -6,6 +6,7 @@ import dev.matriarch.postgres.LibpqLogin;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Remains;
 import dev.matriarch.postgres.Upstream;
+import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.BaseBackup;
 import dev.matriarch.postgres.data.CrashRecovery;
 import dev.matriarch.postgres.data.PartialTablespaces;
@@ -18,6 +19,7 @@ import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.sql.ReplicationProtocol;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.SourceRules;
@@ -29,6 +31,7 @@ import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.timeline.Rejoin;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -186,39 +189,53 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       BooleanSupplier mayFollow,
       Consumer<Guardian> watching) {
     var leader = sources.getLast();
-    return host.withToolsForClone(tools -> {
-      var moved = new Remains(host.dataDir()).replace(host.ownDirectories());
-      if (moved instanceof Outcome.Failed) {
-        return moved;
-      }
-      Outcome copied = new Outcome.Failed("no replica creation method is available");
-      for (var method : methods) {
-        for (var from : sources) {
-          copied =
-              copyBy(
-                  method,
-                  tools,
-                  dynamic,
-                  from,
-                  leader,
-                  watch(
-                      "base backup from",
+    return host.withToolsForClone(
+        () -> majorOf(leader, dynamic),
+        tools -> {
+          var moved = new Remains(host.dataDir()).replace(host.ownDirectories());
+          if (moved instanceof Outcome.Failed) {
+            return moved;
+          }
+          Outcome copied = new Outcome.Failed("no replica creation method is available");
+          for (var method : methods) {
+            for (var from : sources) {
+              copied =
+                  copyBy(
+                      method,
+                      tools,
+                      dynamic,
                       from,
                       leader,
-                      leads,
-                      () -> CloneSpace.exhausted(host.dataDir())));
-          if (copied instanceof Outcome.Done || Thread.currentThread().isInterrupted()) {
-            return copied instanceof Outcome.Failed
-                ? copied
-                : rebuilt(tools, dynamic, leader, leads, mayFollow, watching);
+                      watch(
+                          "base backup from",
+                          from,
+                          leader,
+                          leads,
+                          () -> CloneSpace.exhausted(host.dataDir())));
+              if (copied instanceof Outcome.Done || Thread.currentThread().isInterrupted()) {
+                return copied instanceof Outcome.Failed
+                    ? copied
+                    : rebuilt(tools, dynamic, leader, leads, mayFollow, watching);
+              }
+              LOG.warn(
+                  "could not create a replica with this method: {}",
+                  copied instanceof Outcome.Failed(var why) ? why : "");
+            }
           }
-          LOG.warn(
-              "could not create a replica with this method: {}",
-              copied instanceof Outcome.Failed(var why) ? why : "");
-        }
-      }
-      return copied;
-    });
+          return copied;
+        });
+  }
+
+  /** For a server without an agent: a Patroni leader, or the source of a standby cluster. */
+  private Optional<Integer> majorOf(Upstream source, DynamicSettings dynamic) {
+    var role = source.logins(host.agent(), dynamic).replication();
+    try {
+      return Optional.of(new ReplicationProtocol(PgConnection.to(source.postgres(), role)).major());
+    } catch (SQLException e) {
+      // The clone reports that. A script may not even need the connection.
+      LOG.debug("could not read the PostgreSQL version of {}: {}", source.node(), e.getMessage());
+      return Optional.empty();
+    }
   }
 
   /** The failure of a clone that would not fit beside the old data directory. */

@@ -252,7 +252,7 @@ final class RepositoryRebuild {
   /** Empty without the binaries or the data volume: the clone then fails with that reason. */
   private Optional<OperationResult> withTools(Function<Tools, Optional<OperationResult>> work) {
     return host.dataVolume().obstacle().isEmpty()
-            && host.resources().tools().findForClone()
+            && host.resources().tools().findForClone(Optional::empty)
                 instanceof PostgresInstallation.Search.Found(var tools)
         ? work.apply(tools)
         : Optional.empty();

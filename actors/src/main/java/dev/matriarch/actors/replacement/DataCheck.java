@@ -8,6 +8,7 @@ import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.response.DataComparison;
+import dev.matriarch.protocol.status.ClusterVersion;
 import dev.matriarch.protocol.status.NodeView;
 import java.util.Comparator;
 import java.util.List;
@@ -56,12 +57,6 @@ record DataCheck(Optional<OfferedData> data, boolean isAccepted, List<String> pr
         view.members().values().stream()
             .filter(it -> it.systemIdentifier().equals(identifier))
             .toList();
-    var major =
-        running.stream()
-            .flatMap(it -> it.serverVersion().stream())
-            .findFirst()
-            .map(it -> it / 10_000)
-            .or(() -> view.record().flatMap(ClusterRecord::generation).map(Generation::major));
     var end =
         Stream.concat(
                 running.stream().flatMap(it -> it.newest().stream()),
@@ -70,7 +65,7 @@ record DataCheck(Optional<OfferedData> data, boolean isAccepted, List<String> pr
     var current =
         new DataComparison.Data(
             identifier,
-            major,
+            ClusterVersion.major(view),
             view.record().map(ClusterRecord::timeline),
             end.map(Lsn::toString),
             Optional.empty());

@@ -9,6 +9,7 @@ import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.ParameterTrial;
+import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
@@ -42,6 +43,9 @@ record MemberCheck(PostgresHost host, UpgradePlan plan, NodeView view) {
       """;
 
   List<String> problems(List<String> plugins) throws IOException, SQLException {
+    if (PgVersion.majorOf(host.dataDir()).isEmpty() || host.resources().mark().isSet()) {
+      return List.of("it was not checked, because it has no complete data. See `matriarch list`.");
+    }
     var directories = UpgradeDirectories.of(host, plan.suffix());
     var problems = new ArrayList<>(directories.problems());
     var isWritable = problems.isEmpty();

@@ -90,7 +90,11 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
     ofOthers(links)
         .forEach((member, facts) -> {
           if (facts.hasChecksums().isEmpty()) {
-            reasons.put(member, "its agent does not report data_checksums. Upgrade the agent.");
+            reasons.put(
+                member,
+                facts.site().isPresent()
+                    ? "it has no readable control file. See `matriarch list`."
+                    : "its agent does not report data_checksums. Upgrade the agent.");
           } else if (!facts.hasChecksums().equals(own)) {
             reasons.put(member, StandbyWork.OTHER_CHECKSUMS);
           }

@@ -25,13 +25,15 @@ import java.util.function.Supplier;
  * @param file the configuration file; empty if variables are the configuration
  * @param tls what the files of {@code cluster.tls} hold
  * @param members as the cluster reports them; empty if no agent answers
+ * @param major the cluster's PostgreSQL version, if it is known
  */
 public record HostChecks(
     Optional<Path> file,
     AgentSettings settings,
     Optional<Credentials> tls,
     DynamicSettings dynamic,
-    List<Member> members) {
+    List<Member> members,
+    Optional<Integer> major) {
   static final String AFTER_START = "Run `matriarch doctor` again after the start.";
 
   public HostChecks {
@@ -125,8 +127,8 @@ public record HostChecks(
     return findings;
   }
 
-  private static Optional<String> installation(PostgresSettings local, List<Finding> findings) {
-    return switch (new PostgresInstallation(local).find()) {
+  private Optional<String> installation(PostgresSettings local, List<Finding> findings) {
+    return switch (new PostgresInstallation(local).findForClone(() -> major)) {
       case PostgresInstallation.Search.Found(var tools) -> {
         var binaries = tools.binaries();
         findings.add(

@@ -57,6 +57,11 @@ public record MemberAgents(AgentClient client, ClusterReport cluster, List<Agent
         .map(it -> new Agent(it.name(), address, it));
   }
 
+  /** The major version of the leader's PostgreSQL, if that is running. */
+  public Optional<Integer> major() {
+    return client.leaderStatus(cluster).flatMap(AgentReport::serverVersion).map(it -> it / 10_000);
+  }
+
   public boolean answers(String name) {
     return answering.stream().anyMatch(it -> it.name().equals(name));
   }

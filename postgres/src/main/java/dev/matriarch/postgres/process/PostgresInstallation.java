@@ -24,31 +24,30 @@ public final class PostgresInstallation {
   }
 
   private final PostgresSettings settings;
-  private final Supplier<Optional<Integer>> clusterMajor;
   private final Map<Optional<Integer>, Tools> found = new ConcurrentHashMap<>();
   private final AcceptedParameters accepted = new AcceptedParameters();
+  private volatile Optional<Integer> clusterMajor = Optional.empty();
 
   public PostgresInstallation(PostgresSettings settings) {
-    this(settings, Optional::empty);
+    this.settings = settings;
   }
 
-  /**
-   * For a running agent.
-   *
-   * @param clusterMajor the version of the cluster's data, if the record has it
-   */
-  public PostgresInstallation(PostgresSettings settings, Supplier<Optional<Integer>> clusterMajor) {
-    this.settings = settings;
-    this.clusterMajor = clusterMajor;
+  /** Sets the major version of the cluster's data; empty while that is not known. */
+  public void expect(Optional<Integer> major) {
+    clusterMajor = major;
   }
 
   public Search find() {
-    return find(PgVersion.majorOf(settings.dataDir()).or(clusterMajor));
+    return find(PgVersion.majorOf(settings.dataDir()).or(() -> clusterMajor));
   }
 
-  /** For a clone. The data that it replaces may be of the version before an upgrade. */
-  public Search findForClone() {
-    return find(clusterMajor.get().or(() -> PgVersion.majorOf(settings.dataDir())));
+  /**
+   * For a clone. The data that it replaces may be of the version before an upgrade.
+   *
+   * @param ofSource asks the server to be cloned, if no agent has reported the version
+   */
+  public Search findForClone(Supplier<Optional<Integer>> ofSource) {
+    return find(clusterMajor.or(ofSource).or(() -> PgVersion.majorOf(settings.dataDir())));
   }
 
   /** Finds the tools for this major version, or for any version if it is empty. */

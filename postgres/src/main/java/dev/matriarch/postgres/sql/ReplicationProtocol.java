@@ -73,6 +73,13 @@ public record ReplicationProtocol(PgConnection server) {
     }
   }
 
+  /** The server's major version. */
+  public int major() throws SQLException {
+    try (var connection = open()) {
+      return connection.getMetaData().getDatabaseMajorVersion();
+    }
+  }
+
   private Connection open() throws SQLException {
     return server.openReplication(PgConnection.SHORT_JOB, ANSWER_TIMEOUT);
   }

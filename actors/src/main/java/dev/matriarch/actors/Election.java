@@ -80,6 +80,7 @@ public final class Election {
   private final ActorRef<VoterStore.Reply> stored;
   private final Consumer<ElectionView> watcher;
   private final Consumer<Failover> failovers;
+  private final Consumer<String> muted;
   private final Peers<Command> peers;
   private final Map<Long, ActorRef<ElectionEffect.Verdict>> asked = new HashMap<>();
   private ElectionMachine machine;
@@ -115,6 +116,7 @@ public final class Election {
       Peers<Command> peers,
       Consumer<ElectionView> watcher,
       Consumer<Failover> failovers,
+      Consumer<String> muted,
       Optional<Attempt> attempt) {
     this.context = context;
     this.stash = stash;
@@ -124,6 +126,7 @@ public final class Election {
     this.peers = peers;
     this.watcher = watcher;
     this.failovers = failovers;
+    this.muted = muted;
     this.attempt = attempt;
     stored = context.messageAdapter(VoterStore.Reply.class, Stored::new);
   }
@@ -140,13 +143,14 @@ public final class Election {
       Peers<Command> peers,
       Consumer<ElectionView> watcher,
       Consumer<Failover> failovers) {
-    return beside(Optional.empty(), machine, store, peers, watcher, failovers);
+    return beside(Optional.empty(), machine, store, peers, watcher, failovers, _ -> {});
   }
 
   /**
    * Like {@link #create}, for a cluster that may be leaving etcd.
    *
    * @param attempt if present, messages of other attempts are ignored
+   * @param muted receives the reason if this member stops voting
    */
   static Behavior<Command> beside(
       Optional<Attempt> attempt,
@@ -154,7 +158,8 @@ public final class Election {
       ActorRef<VoterStore.Command> store,
       Peers<Command> peers,
       Consumer<ElectionView> watcher,
-      Consumer<Failover> failovers) {
+      Consumer<Failover> failovers,
+      Consumer<String> muted) {
     return Behaviors.withStash(
         STASH_MAX,
         stash ->
@@ -162,7 +167,7 @@ public final class Election {
                 Behaviors.withTimers(timers -> {
                   var election =
                       new Election(
-                          context, stash, timers, machine, store, peers, watcher, failovers,
+                          context, stash, timers, machine, store, peers, watcher, failovers, muted,
                           attempt);
                   store.tell(new VoterStore.Load(election.stored));
                   timers.startSingleTimer(new Wake(), SaveQueue.STALLS_AFTER);
@@ -378,6 +383,7 @@ public final class Election {
         new ElectionEffect.Verdict.Unknown("could not use the voter state file: " + reason);
     asked.values().forEach(it -> it.tell(refused));
     asked.clear();
+    muted.accept(reason);
     watcher.accept(ElectionView.mute(shown));
     return Behaviors.receiveMessage(command -> {
       if (command instanceof Requested(LeadershipRequest.Change(_, var replyTo))) {

@@ -96,7 +96,8 @@ record LeadershipActors(
                   book.follow(view.lease());
                   listeners.leadership().accept(view);
                 },
-                listeners.failovers()),
+                listeners.failovers(),
+                listeners.muted()),
             Node.ELECTION,
             OWN_THREAD);
     var gossip =
@@ -134,7 +135,7 @@ record LeadershipActors(
     var with = new EtcdElection.Surroundings(exit, listeners.silent(), access, note.isPresent());
     var store = context.spawn(source.begin(settings, with), "store", OWN_THREAD);
     List.of(exit, store).forEach(context::watch);
-    var toExit = EtcdMigration.electionListeners(exit, listeners.silent().get());
+    var toExit = EtcdMigration.electionListeners(exit, listeners.muted(), listeners.silent().get());
     exit.tell(
         new EtcdMigration.Begin(
             store, note.map(it -> spawnElection(context, settings, book, toExit, it.beside()))));

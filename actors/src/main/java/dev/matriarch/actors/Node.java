@@ -19,6 +19,7 @@ import dev.matriarch.postgres.HostResources;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
@@ -135,6 +136,8 @@ public final class Node {
       EventRecorder events,
       Problems ofProcess) {}
 
+  private static final String VOTE = "vote";
+
   private final ActorContext<Command> context;
   private final Parts parts;
   private final ActorRef<Joiner.Command> joiner;
@@ -157,11 +160,17 @@ public final class Node {
     AgentDirectory.prepare(settings.cluster().dataDir());
     var silent = new Latest<>(Members.unheard(self, members.keySet(), parts.view().get()));
     var actor = context.getSelf();
+    // A new actor system opens the voter state file again.
+    parts.ofProcess().report(VOTE, Optional.empty());
     var listeners =
         new LeadershipListeners(
             it -> actor.tell(new LeadershipChanged(it)),
             it -> actor.tell(new Won(it)),
             it -> actor.tell(new MembersChanged(new Members.Heard(it))),
+            it ->
+                parts
+                    .ofProcess()
+                    .report(ConditionCode.NO_VOTE, VOTE, Optional.of("has no vote: " + it)),
             silent);
     var access =
         new LeadershipSource.NodeAccess(

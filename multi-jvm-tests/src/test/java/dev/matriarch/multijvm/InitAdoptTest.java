@@ -49,6 +49,9 @@ class InitAdoptTest {
         () ->
             empty.stream()
                 .allMatch(it -> it.rest().self().toString().contains("has the adopted data")));
+    assertThat(empty.getFirst().operate("list"))
+        .contains("until it has adopted the server")
+        .doesNotContainIgnoringCase("alarm");
     first.start();
     awaitAdoption();
     assertThat(local(first, "SELECT pg_postmaster_start_time()")).isEqualTo(started);

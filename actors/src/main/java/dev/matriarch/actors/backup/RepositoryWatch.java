@@ -156,8 +156,7 @@ final class RepositoryWatch {
         FirstBackup.of(stanza, primary).filter(_ -> subject.configured().isPresent() && !hadBackup);
     if (needed.isPresent() && !isArchiving()) {
       throw new PgBackRest.Failure(
-          "archive_mode is off. The first backup starts after: matriarch restart --rolling"
-              + " --pending");
+          "archive_mode is off. The first backup starts after the pending restart");
     }
     first = needed;
     Function<Stanza.Backup, Optional<String>> hole =

@@ -168,11 +168,12 @@ public final class EtcdMigration extends AbstractBehavior<EtcdMigration.Command>
 
   /** Listeners through which the built-in election reports to this actor. */
   public static LeadershipListeners electionListeners(
-      ActorRef<Command> exit, SortedMap<NodeId, Silence> unreachable) {
+      ActorRef<Command> exit, Consumer<String> muted, SortedMap<NodeId, Silence> unreachable) {
     return new LeadershipListeners(
         it -> exit.tell(new ElectionLeadership(it)),
         it -> exit.tell(new ElectionWon(it)),
         it -> exit.tell(new ElectionMembers(it)),
+        muted,
         new Latest<>(unreachable));
   }
 

@@ -15,10 +15,12 @@ import java.util.function.Consumer;
  * @param leadership receives every change of leadership, and every renewal of this member's lease
  * @param failovers receives each failover that this member wins, before {@code leadership} does
  * @param members receives the status of all reachable members
+ * @param muted receives the reason if this member stops voting
  * @param silent is set to the unreachable members
  */
 public record LeadershipListeners(
     Consumer<ElectionView> leadership,
     Consumer<Failover> failovers,
     Consumer<SortedMap<NodeId, MemberStatus>> members,
+    Consumer<String> muted,
     Latest<SortedMap<NodeId, Silence>> silent) {}

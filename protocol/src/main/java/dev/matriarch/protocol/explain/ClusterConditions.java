@@ -3,6 +3,7 @@ package dev.matriarch.protocol.explain;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
+import dev.matriarch.protocol.lifecycle.state.PinnedData;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -80,7 +81,13 @@ public final class ClusterConditions {
                     .of(it)
                     .advise("Check etcd. A failover is not possible without it")
                     .reportedBy(view.self().node())));
-    if (cluster.leader().isEmpty()) {
+    if (awaitsAdoption()) {
+      found.add(
+          ConditionCode.NO_LEADER
+              .of("The cluster has no leader until it has adopted the server")
+              .advise("On that server's host, run: matriarch install --start FOLDER")
+              .with(Severity.WARNING));
+    } else if (cluster.leader().isEmpty()) {
       found.add(
           ConditionCode.NO_LEADER
               .of(
@@ -115,6 +122,15 @@ public final class ClusterConditions {
     return view.allMembers().stream().anyMatch(it -> CandidateReasons.of(cluster, it).holds())
         ? "A failover takes a few seconds. If no leader is elected, run: matriarch explain"
         : "No member can be elected at present. For the reasons, run: matriarch explain";
+  }
+
+  /** The empty members are started first, while the server still serves its clients alone. */
+  private boolean awaitsAdoption() {
+    var withServer =
+        view.members().values().stream().filter(it -> it.postgres().isPresent()).toList();
+    return cluster.leader().isEmpty()
+        && !withServer.isEmpty()
+        && withServer.stream().allMatch(PinnedData::isAwaitedBy);
   }
 
   private void quorum(VoterSet voters) {

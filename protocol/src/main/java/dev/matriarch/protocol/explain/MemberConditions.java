@@ -2,6 +2,7 @@ package dev.matriarch.protocol.explain;
 
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.lifecycle.state.PinnedData;
 import dev.matriarch.protocol.postgres.PendingParameter;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
@@ -118,7 +119,7 @@ final class MemberConditions {
   }
 
   private void follower() {
-    if (status.awaitsRebuild().isPresent()) {
+    if (status.awaitsRebuild().isPresent() || PinnedData.isAwaitedBy(status)) {
       return; // its own condition says why PostgreSQL is stopped
     }
     var details = "For details, run: matriarch explain " + status.node();
@@ -236,14 +237,17 @@ final class MemberConditions {
         .map(Procedure::describe)
         .map(ConditionCode.PROCEDURE_RUNNING::of)
         .ifPresent(this::add);
-    if (cluster.view().lacksVote(status)) {
+    if (cluster.view().lacksVote(status)
+        && found.stream().noneMatch(it -> it.has(ConditionCode.NO_VOTE))) {
       add(
           ConditionCode.NO_VOTE
               .of("has no vote")
               .advise(
-                  "The leader gives a new member its vote within seconds. Otherwise check that the"
-                      + " member's agent and the leader's can reach each other, and see their"
-                      + " logs"));
+                  status.isMute()
+                      ? "Its agent cannot use voter.json. Check its disk, and see its log"
+                      : "The leader gives a new member its vote within seconds. Otherwise check"
+                            + " that the member's agent and the leader's can reach each other, and"
+                            + " see their logs"));
     }
     OlderPatroni.risk(cluster, status)
         .map("can lose acknowledged commits if it is promoted: "::concat)
@@ -252,11 +256,19 @@ final class MemberConditions {
       add(
           ConditionCode.RESTART_PENDING
               .of("has a pending restart" + parameters())
-              .advise("Run: matriarch restart --rolling --pending"));
+              .advise("Run: matriarch restart " + restartArguments()));
     }
     if (status.scheduledRestart().isPresent()) {
       add(ConditionCode.RESTART_SCHEDULED.of("has a scheduled restart"));
     }
+  }
+
+  /** A rolling restart needs streaming standbys, which an adopted server may not have before. */
+  private String restartArguments() {
+    return cluster.view().members().values().stream().filter(MemberStatus::pendingRestart).count()
+            > 1
+        ? "--rolling --pending"
+        : cluster.view().scope() + " " + status.node();
   }
 
   private String parameters() {

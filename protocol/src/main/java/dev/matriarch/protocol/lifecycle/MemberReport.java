@@ -165,7 +165,7 @@ public final class MemberReport {
             CureRules.condition(node).stream(),
             RebuildRules.condition(node).stream(),
             FeedRules.problem(node).map(ConditionCode.UPSTREAM_UNUSABLE::of).stream(),
-            new PinnedData(node).problem().map(ConditionCode.DATA_REJECTED::of).stream(),
+            new PinnedData(node).condition().stream(),
             WriteRules.diskProblem(node).map(ConditionCode.DISK_FULL::of).stream(),
             DutyRules.problems(node),
             ForeignStandbyRules.conditions(node, now),

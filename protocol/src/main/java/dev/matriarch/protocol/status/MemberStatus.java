@@ -125,6 +125,12 @@ public record MemberStatus(
     return new MemberStatusBuilder(node);
   }
 
+  /** Whether its agent cannot use the voter state file. */
+  @JsonIgnore
+  public boolean isMute() {
+    return ability.filter(it -> it.hindrances().contains(Hindrance.MUTE)).isPresent();
+  }
+
   /** The host and port in {@link #transport}; empty for a Patroni member. */
   public Optional<Endpoint> agentAddress() {
     var from = transport.indexOf('@') + 1;

@@ -176,12 +176,10 @@ public record NodeView(
    */
   public boolean lacksVote(MemberStatus member) {
     var own = member.ability().flatMap(Ability::store);
-    var isMute =
-        member.ability().filter(it -> it.hindrances().contains(Hindrance.MUTE)).isPresent();
     return record
         .filter(ClusterRecord::isElected)
         .map(it -> it.voters().stores().getOrDefault(member.node(), StoreId.UNKNOWN))
-        .filter(it -> isMute || it.equals(StoreId.UNKNOWN) || !own.orElse(it).equals(it))
+        .filter(it -> member.isMute() || it.equals(StoreId.UNKNOWN) || !own.orElse(it).equals(it))
         .isPresent();
   }
 

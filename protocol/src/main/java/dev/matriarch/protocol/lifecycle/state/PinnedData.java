@@ -1,9 +1,13 @@
 package dev.matriarch.protocol.lifecycle.state;
 
+import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.server.KnownData;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Generation;
+import dev.matriarch.protocol.status.MemberStatus;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -11,6 +15,14 @@ import java.util.Optional;
  * record has a system identifier, that one alone applies.
  */
 public record PinnedData(NodeState node) {
+  private static final String WAITING = "adoption";
+
+  /** Whether the member reports that it is empty, and waits for the server to be adopted. */
+  public static boolean isAwaitedBy(MemberStatus member) {
+    return member.conditions().orElse(List.of()).stream()
+        .anyMatch(it -> it.has(ConditionCode.DATA_REJECTED) && it.subject().equals(WAITING));
+  }
+
   /** Data with a generation ID has replaced the pinned data, in an upgrade or a restore. */
   public Optional<String> awaited() {
     return node.member()
@@ -40,13 +52,19 @@ public record PinnedData(NodeState node) {
   }
 
   /** For {@code matriarch list}. */
-  public Optional<String> problem() {
+  public Optional<Condition> condition() {
     if (awaited().isPresent()
         && node.postgres().seen().orElse(null) instanceof Observation.Seen.Unresponsive it) {
-      return Optional.of("cannot adopt its server, which it could not query: " + it.why());
+      return Optional.of(
+          ConditionCode.DATA_REJECTED.of(
+              "cannot adopt its server, which it could not query: " + it.why()));
     }
     return mismatch()
-        .or(() -> obstacle().filter(_ -> node.postgres().data() instanceof KnownData.Empty));
+        .map(ConditionCode.DATA_REJECTED::of)
+        .or(() ->
+            obstacle()
+                .filter(_ -> node.postgres().data() instanceof KnownData.Empty)
+                .map(it -> ConditionCode.DATA_REJECTED.of(it).withSubject(WAITING)));
   }
 
   private Optional<String> own() {

@@ -96,10 +96,19 @@ public class Connection {
         .findFirst()
         .or(() -> files.stream().findFirst())
         .orElseThrow(() ->
-            new CliFailure(
+            missing(
                 "no agent address is known. Specify --url http://HOST:8008, or -c FILE with an"
                     + " agent's configuration."))
         .addresses();
+  }
+
+  /** The failure without a configuration. A member's host has one, but not for every user. */
+  static CliFailure missing(String message) {
+    return new CliFailure(
+        Files.notExists(ETC)
+            ? message
+            : "could not read %s: Permission denied. Run the command as root or postgres, or specify -c FILE with an operator's configuration."
+                .formatted(ETC));
   }
 
   /** The agents that are registered in etcd, if the file names one and no --url is given. */

@@ -58,7 +58,8 @@ public final class TargetCluster {
     return given
         .agentFile(System.getenv())
         .orElseThrow(() ->
-            new CliFailure("no configuration file was found. Specify this member's file with -c."));
+            Connection.missing(
+                "no configuration file was found. Specify this member's file with -c."));
   }
 
   /** Whether a configuration is named, or is in its usual place. */

@@ -5,20 +5,15 @@ import dev.matriarch.app.cli.client.ClusterCommand;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.table.OutputFormat;
-import dev.matriarch.config.file.FileFailure;
-import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.app.setup.AgentState;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.persistence.etcd.EtcdCallException;
 import dev.matriarch.persistence.etcd.EtcdStore;
-import dev.matriarch.persistence.file.FileDisk;
-import dev.matriarch.persistence.file.FileInUseException;
 import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.protocol.model.NodeId;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -75,17 +70,7 @@ final class RemoveClusterCommand extends ClusterCommand {
   private void removeVoterFile(AgentSettings settings, Path file) {
     confirm(Optional.empty());
     if (!Files.notExists(file)) {
-      var kept = file.resolveSibling(file.getFileName() + "." + Instant.now().getEpochSecond());
-      try (var _ = new FileDisk().lock(file);
-          var directory = RootAccess.directory(settings.cluster().dataDir())) {
-        directory.move(file.getFileName(), directory, kept.getFileName());
-      } catch (FileInUseException e) {
-        throw new CliFailure(
-            "the agent is running. Stop it first with `systemctl stop matriarch`, or stop its"
-                + " container.");
-      } catch (IOException e) {
-        throw new CliFailure("could not rename %s: %s".formatted(file, FileFailure.reason(e)));
-      }
+      var kept = AgentState.of(settings).moveVoterFileAside();
       err().println("renamed %s to %s".formatted(file, kept));
     }
     var others =

@@ -265,7 +265,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
         .primary()
         .filter(_ -> !routing.target().equals(routing.primary()))
         .map(it ->
-            "could not point PgBouncer at %s to the primary %s. Check its log, and that its configuration has \"%%include %s\". Then reload it."
+            "could not point PgBouncer at %s to the primary %s. Its configuration must have \"%%include %s\". If a package upgrade has replaced the file, run `matriarch install` as root. Otherwise check its log, and reload it."
                 .formatted(socket, it, DatabasesFile.of(host.agent()).path()));
   }
 

@@ -237,7 +237,7 @@ record PgBouncerChecks(AgentSettings settings, DynamicSettings dynamic, List<Mem
     if (target.isEmpty()) {
       return PGBOUNCER.error(
           "%s has not loaded %s".formatted(name, included()),
-          "Add \"%%include %s\" at the end of its configuration, and reload it."
+          "Run `matriarch install` as root. For a configuration of your own, add \"%%include %s\" at its end, and reload it."
               .formatted(included()));
     }
     return target.get().equals(primary)

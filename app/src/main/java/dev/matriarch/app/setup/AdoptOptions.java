@@ -42,9 +42,7 @@ final class AdoptOptions {
       }
     }
     var here =
-        members.stream()
-            .filter(it -> !it.isWitness() && InstallCommand.isThisHost(it.host()))
-            .toList();
+        members.stream().filter(it -> !it.isWitness() && HostAddresses.include(it.host())).toList();
     AdoptableServer.require(
         here.size() == 1,
         "exactly one member with PostgreSQL must have an address of this host. Run this on the"

@@ -52,7 +52,7 @@ record AdoptionFile(String member, String host, String loginHost, int checksum, 
    */
   Optional<ServerHandover> prepare(HostPlan plan, AgentSettings settings) {
     var isSource = settings.name().equals(new NodeId(member));
-    if (isSource != InstallCommand.isThisHost(host)) {
+    if (isSource != HostAddresses.include(host)) {
       throw new CliFailure(
           "the folder of %s is for another host (the server to adopt is %s at %s); nothing was changed. Install each folder on its own host."
               .formatted(settings.name(), member, host));

@@ -50,12 +50,13 @@ public final class BackupKeyFile {
   /**
    * The key that a host is to have: the installed one, or else the given one or the folder's.
    *
-   * @throws CliFailure if that would replace the installed key
+   * @param replacesMember the installed key is that of a member that has never joined a cluster
+   * @throws CliFailure if that would otherwise replace the installed key
    */
-  Optional<BackupKey> toInstall(MemberFolder source, MemberFolder target) {
+  Optional<BackupKey> toInstall(MemberFolder source, MemberFolder target, boolean replacesMember) {
     var installed = in(target);
     var wanted = given().or(() -> in(source)).or(() -> installed);
-    if (installed.isPresent() && !installed.equals(wanted)) {
+    if (!replacesMember && installed.isPresent() && !installed.equals(wanted)) {
       throw new CliFailure(
           "%s has another key, which existing backups may need; nothing was changed. To replace it, first move it to a safe place."
               .formatted(target.file(BackupKey.FILE)));

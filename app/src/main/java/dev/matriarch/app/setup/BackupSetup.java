@@ -113,7 +113,7 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
     if (repository.bucket().isEmpty()) {
       if (!HostPlan.postgresCanWriteTo(Path.of(repository.path()))) {
         plan.leave(
-            "user postgres cannot write to the backup repository %s. Mount the shared directory there, and make postgres its owner."
+            "user postgres cannot write to the backup repository %s. Mount the shared directory there, and run: chown postgres: %1$s"
                 .formatted(repository.path()));
       }
     } else if (!hasKeys

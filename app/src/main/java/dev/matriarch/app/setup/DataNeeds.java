@@ -145,7 +145,7 @@ record DataNeeds(
               + missing.indent(2).stripTrailing());
     }
     if (!platform.equals(thisPlatform())) {
-      plan.announce(
+      plan.warn(
           "this host (%s) differs from the adopted server's (%s). If text sorts differently here, indexes return wrong results."
               .formatted(thisPlatform(), platform));
     }

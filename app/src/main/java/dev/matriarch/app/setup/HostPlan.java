@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 final class HostPlan {
   private final Path root;
   private final List<String> changes = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
   private final List<String> repairs = new ArrayList<>();
   private final List<String> obstacles = new ArrayList<>();
   private final List<Runnable> steps = new ArrayList<>();
@@ -32,9 +33,18 @@ final class HostPlan {
     return root.resolve("etc").resolve(name);
   }
 
+  Path usr(String name) {
+    return root.resolve("usr").resolve(name);
+  }
+
   /** For the operator to confirm, a sentence each. */
   List<String> changes() {
     return changes;
+  }
+
+  /** Risks that the operator has to accept, a sentence each. */
+  List<String> warnings() {
+    return warnings;
   }
 
   /** Changes that need no confirmation, because they interrupt nothing; a sentence each. */
@@ -49,6 +59,10 @@ final class HostPlan {
 
   void announce(String change) {
     changes.add(change);
+  }
+
+  void warn(String warning) {
+    warnings.add(warning);
   }
 
   void reportRepair(String repair) {

@@ -1,20 +1,14 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Connection;
-import dev.matriarch.app.cli.client.TargetCluster;
-import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.BootstrapMethod;
-import dev.matriarch.postgres.file.AgentDirectory;
+import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import picocli.CommandLine.Model.CommandSpec;
 
 /**
  * Plans all that root must do on the host of a member with PostgreSQL, apart from its own files.
@@ -44,10 +38,11 @@ record HostSetup(HostPlan plan, AgentSettings settings) {
 
   /** What an earlier cluster has left would take the place of the backup or its configuration. */
   private void requireNewHost() {
+    var state = AgentState.of(settings);
     var left =
-        Stream.of(
-                settings.cluster().dataDir().resolve("voter.json"),
-                settings.postgresql().orElseThrow().dataDir().resolve("PG_VERSION"))
+        Stream.concat(
+                Stream.of(state.voterFile()).filter(_ -> state.hasJoined()),
+                state.dataDir().map(it -> it.resolve("PG_VERSION")).stream())
             .filter(Files::exists)
             .map(it -> String.valueOf(it.getParent()))
             .toList();
@@ -59,44 +54,33 @@ record HostSetup(HostPlan plan, AgentSettings settings) {
   }
 
   /**
-   * See {@link BackupSetup#prepare} and {@link PgBouncerSetup#prepare} for the last two arguments.
+   * Why this host could not run the cluster's data.
+   *
+   * @param ofCluster the leader's major version, if it is known
    */
-  void prepareServices(DynamicSettings dynamic, boolean hasKeys, String pgBouncerFile) {
-    var effective = EffectiveRouting.of(settings, dynamic);
-    new PgBouncerSetup(plan, effective, dynamic).prepare(pgBouncerFile);
-    new AddressSetup(plan).prepare(effective.virtualIps());
-    new BackupSetup(plan, effective).prepare(dynamic, hasKeys);
+  Optional<String> refusal(Optional<Integer> ofCluster, Optional<DynamicSettings> dynamic) {
+    var own = settings.postgresql().orElseThrow();
+    var data = HostPlan.textOf(own.dataDir().resolve("PG_VERSION")).strip();
+    var major =
+        ofCluster.or(
+            () -> Optional.of(data).filter(it -> it.matches("\\d{1,3}")).map(Integer::valueOf));
+    if (major.isPresent()
+        && PgBinaries.find(own.binDir(), major) instanceof PgBinaries.Search.Missing(var reason)) {
+      return Optional.of(
+          "the cluster's data needs PostgreSQL %d: %s".formatted(major.get(), reason));
+    }
+    return dynamic.flatMap(it -> PgBackRestSupport.refusal(settings, it, major));
   }
 
   /**
-   * The running cluster's dynamic configuration, without invalid values. A host whose agent has
-   * never run falls back to {@code bootstrap.dcs}.
-   *
-   * @param file names the agents
+   * See {@link BackupSetup#prepare} and {@link PgBouncerSetup#prepare} for the last three
+   * arguments.
    */
-  Optional<DynamicSettings> dynamic(Path file, CommandSpec command) {
-    try (var agents = TargetCluster.agents(new Connection(Optional.of(file), List.of()), command)) {
-      var _ = TargetCluster.cluster(agents, List.of(settings.scope()));
-      var refusal = agents.configRefusal();
-      if (refusal.isPresent()) {
-        plan.leave(
-            "backups, PgBouncer and the virtual IP were not checked, because the cluster refused the login (%s). Start the agent, which joins and receives any rotated password."
-                .formatted(refusal.get()));
-        return Optional.empty();
-      }
-      return Optional.of(
-          DynamicSettingsReader.read(TargetCluster.settings(agents, List.of(settings.scope())))
-              .settings());
-    } catch (CliFailure e) {
-      if (Files.exists(AgentDirectory.control(settings.cluster().dataDir()))) {
-        plan.leave("backups, PgBouncer and the virtual IP were not checked: " + e.getMessage());
-        return Optional.empty();
-      }
-      command
-          .commandLine()
-          .getOut()
-          .println("No running cluster was found; using the settings in bootstrap.dcs.");
-      return Optional.of(DynamicSettingsReader.read(settings.bootstrap().dcs()).settings());
-    }
+  void prepareServices(
+      DynamicSettings dynamic, boolean hasKeys, String pgBouncerFile, boolean replacesMember) {
+    var effective = EffectiveRouting.of(settings, dynamic);
+    new PgBouncerSetup(plan, effective, dynamic).prepare(pgBouncerFile, replacesMember);
+    new AddressSetup(plan).prepare(effective.virtualIps());
+    new BackupSetup(plan, effective).prepare(dynamic, hasKeys);
   }
 }

@@ -128,8 +128,7 @@ public final class InitCommand implements Callable<Integer> {
   private void check(PgBackRestSupport support, List<Member> members) {
     var refusal = support.refusalWithoutData(Optional.empty());
     if (refusal.isPresent()
-        && members.stream()
-            .anyMatch(it -> !it.isWitness() && InstallCommand.isThisHost(it.host()))) {
+        && members.stream().anyMatch(it -> !it.isWitness() && HostAddresses.include(it.host()))) {
       throw new CliFailure(refusal.get());
     }
     support.requirement().ifPresent(this::warn);

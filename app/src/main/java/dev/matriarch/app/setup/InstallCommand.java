@@ -14,17 +14,15 @@ import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.yaml.Problem;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.NetworkInterface;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.GroupPrincipal;
 import java.security.cert.CertificateException;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -46,7 +44,8 @@ import picocli.CommandLine.Spec;
     name = "install",
     description = {
       "Install a member's folder, and set up backups, PgBouncer and the virtual IP on this host.",
-      "Run it as root, and again without FOLDER after changing these settings."
+      "Run it as root, and again without FOLDER after changing these settings.",
+      "It replaces an installed member only if that has never joined a cluster."
     },
     mixinStandardHelpOptions = true)
 public final class InstallCommand implements Callable<Integer> {
@@ -79,14 +78,8 @@ public final class InstallCommand implements Callable<Integer> {
           "Install into DIRECTORY instead of /etc/matriarch, and do not change systemd services.")
   private Optional<Path> to = Optional.empty();
 
-  @Option(
-      names = "--force",
-      description =
-          "Do not ask for confirmation after a warning. The configuration is never overwritten.")
+  @Option(names = "--force", description = "Do not ask for confirmation.")
   private boolean force;
-
-  /** What the operator has to confirm. */
-  private final List<String> warnings = new ArrayList<>();
 
   private final HostPlan plan = new HostPlan(Path.of("/"));
 
@@ -114,7 +107,9 @@ public final class InstallCommand implements Callable<Integer> {
     }
     var left =
         "this host is not completely set up:\n%sThen run: matriarch install%s"
-            .formatted(String.join("\n", plan.obstacles()).indent(2), start ? " --start" : "");
+            .formatted(
+                String.join("\n", plan.obstacles()).indent(2),
+                start && !isActive(AGENT_UNIT) ? " --start" : "");
     if (start || folder.isEmpty()) {
       throw new CliFailure(left);
     }
@@ -141,52 +136,71 @@ public final class InstallCommand implements Callable<Integer> {
               .formatted(installed.path()));
     }
     var settings = settings(PrivateFiles.read(installed.file(CONFIGURATION)), installed);
-    var files = new PrivateFiles();
-    planHost(settings, installed, installed, files);
+    var texts = new LinkedHashMap<Path, String>();
+    planHost(settings, installed, installed, texts, false);
     confirm();
-    write(files, installed);
-    changeHost();
+    write(texts, installed);
+    changeFiles();
+    changeUnits();
     if (plan.obstacles().isEmpty()) {
       say("The host of %s is up to date.".formatted(settings.name()));
     }
   }
 
+  /**
+   * @param texts gets the keys for the backups
+   * @param replacesMember see {@link EarlierInstall#isReplaced}
+   */
   private void planHost(
-      AgentSettings settings, MemberFolder source, MemberFolder target, PrivateFiles files) {
+      AgentSettings settings,
+      MemberFolder source,
+      MemberFolder target,
+      Map<Path, String> texts,
+      boolean replacesMember) {
     // Installed keys may be newer than those of the folder.
     var s3 =
         keys.options()
             .or(() ->
-                Stream.of(target, source)
+                (replacesMember ? Stream.of(source, target) : Stream.of(target, source))
                     .map(it -> it.file(S3Keys.FILE))
                     .filter(it -> Files.exists(it))
                     .findFirst()
                     .map(PrivateFiles::read));
-    s3.ifPresent(it -> files.put(target.file(S3Keys.FILE), it));
-    var key = backupKey.toInstall(source, target);
-    key.ifPresent(it -> files.put(target.file(BackupKey.FILE), it.text()));
-    if (to.isEmpty() && settings.postgresql().isPresent()) {
-      if (RootAccess.isExposed(source.file(CONFIGURATION))) {
-        warnings.add(
-            "user postgres can change %s, and root will create the directories that it names. Check its content, and keep it in a directory of root, with root as its owner."
-                .formatted(source.file(CONFIGURATION)));
-      }
-      var setup = new HostSetup(plan, settings);
-      var isNew = Files.notExists(target.file(CONFIGURATION));
-      // Later, a missing directory means that a volume is not mounted.
-      if (isNew) {
-        setup.prepareDataDirectory();
-      }
-      var pgBouncer = HostPlan.textOf(source.file(NewPgBouncer.CONFIGURATION));
-      setup
-          .dynamic(source.file(CONFIGURATION), spec)
-          .ifPresent(it -> {
-            PgBackRestSupport.refusal(settings, it).ifPresent(why -> refuse(why, isNew));
-            setup.prepareServices(it, s3.isPresent(), pgBouncer);
-            new BackupSetup(plan, settings).prepareKey(it.backup(), key.isPresent());
-          });
+    s3.ifPresent(it -> texts.put(target.file(S3Keys.FILE), it));
+    var key = backupKey.toInstall(source, target, replacesMember);
+    key.ifPresent(it -> texts.put(target.file(BackupKey.FILE), it.text()));
+    if (to.isPresent() || settings.postgresql().isEmpty()) {
+      return;
     }
-    warnings.addAll(plan.changes());
+    if (RootAccess.isExposed(source.file(CONFIGURATION))) {
+      plan.warn(
+          "user postgres can change %s, and root will create the directories that it names. Check its content, and keep it in a directory of root, with root as its owner."
+              .formatted(source.file(CONFIGURATION)));
+    }
+    var setup = new HostSetup(plan, settings);
+    var isNew = replacesMember || Files.notExists(target.file(CONFIGURATION));
+    // Later, a missing directory means that a volume is not mounted.
+    if (isNew) {
+      setup.prepareDataDirectory();
+    }
+    var cluster = ClusterFacts.ask(settings, source.file(CONFIGURATION), plan, spec);
+    if (folder.isPresent()) {
+      // The file names no other member with etcd, and none that was added later.
+      requireOwnHost(settings, cluster.hosts());
+    }
+    setup.refusal(cluster.major(), cluster.dynamic()).ifPresent(why -> refuse(why, isNew));
+    var pgBouncer = HostPlan.textOf(source.file(NewPgBouncer.CONFIGURATION));
+    cluster
+        .dynamic()
+        .ifPresent(it -> {
+          setup.prepareServices(it, s3.isPresent(), pgBouncer, replacesMember);
+          new BackupSetup(plan, settings).prepareKey(it.backup(), key.isPresent());
+        });
+  }
+
+  private static void requireOwnHost(AgentSettings settings, Map<String, String> hosts) {
+    HostAddresses.refuseOtherMembers(
+        settings.name().value(), settings.cluster().connectAddress().host(), hosts);
   }
 
   /** An installed member still gets its repairs. */
@@ -197,17 +211,24 @@ public final class InstallCommand implements Callable<Integer> {
     plan.leave(reason);
   }
 
-  private void changeHost() {
+  private void changeFiles() {
+    plan.changeFiles();
+    plan.repairs().forEach(this::say);
+  }
+
+  private void changeUnits() {
     if (start) {
       plan.link(AGENT_UNIT);
       plan.systemctl("enable", "--now", AGENT_UNIT);
     }
-    plan.changeFiles();
-    plan.repairs().forEach(it -> spec.commandLine().getErr().println("warning: " + it));
     plan.changeUnits();
-    if (start && plan.obstacles().isEmpty()) {
+    if (start && isActive(AGENT_UNIT)) {
       say("The agent is running. Watch the cluster with \"matriarch list\".");
     }
+  }
+
+  private static boolean isActive(String unit) {
+    return HostPlan.ask("systemctl", "is-active", unit).isPresent();
   }
 
   private void installMember(MemberFolder source, MemberFolder target) {
@@ -220,28 +241,29 @@ public final class InstallCommand implements Callable<Integer> {
     var texts = new LinkedHashMap<Path, String>();
     Stream.concat(TLS_FILES.stream(), source.etcdFiles().stream())
         .forEach(it -> texts.put(target.file(it), PrivateFiles.read(source.file(it))));
-    texts.put(
-        target.file(CONFIGURATION),
-        to.isEmpty() ? configuration : withTlsFilesIn(target, "file|cert|key", configuration));
-    var files = new PrivateFiles();
-    texts.forEach((file, text) -> {
-      if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-        files.put(file, text);
-      } else if (!PrivateFiles.read(file).equals(text)) {
-        throw new CliFailure(
-            ("%s already exists; nothing was changed. Move it away, or use --certificates to"
-                    + " replace only the certificates.")
-                .formatted(file));
-      }
-    });
+    var toInstall =
+        to.isEmpty() ? configuration : withTlsFilesIn(target, "file|cert|key", configuration);
+    texts.put(target.file(CONFIGURATION), toInstall);
+    var hosts = new TreeMap<String, String>();
+    settings.otherHosts().forEach((name, host) -> hosts.put(name.value(), host));
+    requireOwnHost(settings, hosts);
     var host = settings.cluster().connectAddress().host();
-    if (!isThisHost(host)) {
-      warnings.add(
-          "this is the folder of %s at %s, which is not an address of this host."
+    if (!HostAddresses.include(host)) {
+      plan.warn(
+          "this is the folder of %s at %s, which is not an address of this host. That is correct only behind NAT."
               .formatted(settings.name(), host));
     }
+    var earlier = new EarlierInstall(target, texts, settings, to.isEmpty());
+    earlier.prepare(plan);
+    var stopsAgent =
+        earlier.hasAgent()
+            && to.isEmpty()
+            && HostPlan.ask("systemctl", "cat", AGENT_UNIT).isPresent();
+    if (stopsAgent) {
+      plan.announce(AGENT_UNIT + " will be stopped first.");
+    }
     var adoption = AdoptionFile.in(source, settings);
-    var isFirst = Files.notExists(target.file(CONFIGURATION));
+    var isFirst = earlier.isReplaced() || Files.notExists(target.file(CONFIGURATION));
     var handover = adoption.filter(_ -> isFirst).flatMap(it -> it.prepare(plan, settings));
     var retirement =
         settings
@@ -250,19 +272,26 @@ public final class InstallCommand implements Callable<Integer> {
             .map(it -> new PackagedService(plan, it))
             .map(it -> handover.isPresent() ? it.detaching() : it.stopping())
             .orElse(List.of());
-    planHost(settings, source, target, files);
+    planHost(settings, source, target, texts, earlier.isReplaced());
     if (handover.isPresent()) {
       AdoptableServer.require(plan.obstacles().isEmpty(), String.join(" ", plan.obstacles()));
     }
     confirm();
+    if (stopsAgent) {
+      HostPlan.require(List.of("systemctl", "stop", AGENT_UNIT));
+    }
+    write(earlier.setAside(texts), target);
     // The configuration file comes last, so that an interrupted command repeats these steps.
+    texts.remove(target.file(CONFIGURATION));
     handover.ifPresent(ServerHandover::moveConfiguration);
     retirement.forEach(Runnable::run);
-    write(files, target);
+    write(texts, target);
+    changeFiles();
+    write(Map.of(target.file(CONFIGURATION), toInstall), target);
     say(
         "Installed %s of cluster %s in %s."
             .formatted(settings.name(), settings.scope(), target.path()));
-    changeHost();
+    changeUnits();
     handover.ifPresent(it -> say(it.nextSteps(start && it.awaitAdoption())));
     // The certificate commands find the members by their folders beside the CA.
     if (Files.notExists(new ClusterDirectory(source.path().resolve("..")).caKey())) {
@@ -283,9 +312,9 @@ public final class InstallCommand implements Callable<Integer> {
       checkSuccession(source, target);
     }
     confirm();
-    var files = new PrivateFiles();
-    TLS_FILES.forEach(it -> files.put(target.file(it), PrivateFiles.read(source.file(it))));
-    write(files, target);
+    var texts = new LinkedHashMap<Path, String>();
+    TLS_FILES.forEach(it -> texts.put(target.file(it), PrivateFiles.read(source.file(it))));
+    write(texts, target);
     say(
         "Installed the certificate of %s in %s; it expires at %s."
             .formatted(
@@ -298,7 +327,7 @@ public final class InstallCommand implements Callable<Integer> {
             : "To use them, set member.crt, member.key and ca.crt in cluster.tls.");
     if (to.isEmpty()) {
       reloadIfServing(AGENT_UNIT, target.file(CONFIGURATION));
-      reloadIfServing("pgbouncer.service", plan.etc("pgbouncer/" + NewPgBouncer.CONFIGURATION));
+      reloadIfServing("pgbouncer.service", PgBouncerSetup.fileInUse(plan));
     }
   }
 
@@ -308,7 +337,7 @@ public final class InstallCommand implements Callable<Integer> {
         HostPlan.textOf(configuration)
             .lines()
             .anyMatch(it -> it.contains("_cert_file") && it.contains(ETC + "/" + CERTIFICATE));
-    if (serves && HostPlan.ask("systemctl", "is-active", unit).isPresent()) {
+    if (serves && isActive(unit)) {
       HostPlan.require(List.of("systemctl", "reload", unit));
       say("Reloaded %s, so that clients get the new certificate.".formatted(unit));
     }
@@ -319,19 +348,31 @@ public final class InstallCommand implements Callable<Integer> {
    * same CAs as this host, and must accept it.
    */
   private void checkSuccession(MemberFolder source, MemberFolder installed) {
-    if (!source.commonName().equals(installed.commonName())) {
-      warnings.add(
+    var name = source.commonName();
+    var own =
+        installed
+            .configuration()
+            .filter(it -> it.textAt("cluster.members." + name).isPresent())
+            .flatMap(it -> it.textAt("name"))
+            .filter(it -> !it.equals(name));
+    if (own.isPresent()) {
+      throw new CliFailure(
+          "this is the certificate of %s, but this host is %s; nothing was changed. Install each folder on its own host."
+              .formatted(name, own.get()));
+    }
+    if (!name.equals(installed.commonName())) {
+      plan.warn(
           "this is the certificate of %s, but this host has that of %s."
-              .formatted(source.commonName(), installed.commonName()));
+              .formatted(name, installed.commonName()));
     }
     if (!source.isSignedBy(installed.authorities())) {
-      warnings.add(
+      plan.warn(
           "this host does not trust the CA of the new certificate yet. Members that do not"
               + " trust it either will reject this member. First install only the new ca.crt on all"
               + " members.");
     }
     if (!installed.isSignedBy(source.authorities())) {
-      warnings.add(
+      plan.warn(
           "the new ca.crt does not include the CA of this host's current certificate. This"
               + " member will reject members whose certificates are still from that CA.");
     }
@@ -342,7 +383,7 @@ public final class InstallCommand implements Callable<Integer> {
     try {
       certificate.checkValidity();
     } catch (CertificateException _) {
-      warnings.add(
+      plan.warn(
           "the certificate is valid only from %s to %s. Check the clocks, or renew it."
               .formatted(
                   certificate.getNotBefore().toInstant(), certificate.getNotAfter().toInstant()));
@@ -350,8 +391,12 @@ public final class InstallCommand implements Callable<Integer> {
   }
 
   private void confirm() {
-    warnings.forEach(it -> spec.commandLine().getErr().println("warning: " + it));
-    if (!warnings.isEmpty()
+    if (!plan.changes().isEmpty()) {
+      say("Changes to this host:");
+      plan.changes().forEach(it -> say("  - " + it));
+    }
+    plan.warnings().forEach(it -> spec.commandLine().getErr().println("warning: " + it));
+    if (!(plan.changes().isEmpty() && plan.warnings().isEmpty())
         && !force
         && !new Prompt(spec.commandLine().getOut()).confirm("Continue?")) {
       throw new CliFailure("nothing was changed.");
@@ -384,21 +429,7 @@ public final class InstallCommand implements Callable<Integer> {
     return text;
   }
 
-  static boolean isThisHost(String host) {
-    try {
-      for (var address : InetAddress.getAllByName(host)) {
-        // Debian resolves a host's own name to 127.0.1.1, which no interface lists.
-        if (address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null) {
-          return true;
-        }
-      }
-      return false;
-    } catch (IOException _) {
-      return false;
-    }
-  }
-
-  private static void write(PrivateFiles files, MemberFolder target) {
+  private static void write(Map<Path, String> texts, MemberFolder target) {
     var readers = agentGroup(target.path());
     try {
       RootAccess.createDirectory(target.path(), "rwxr-xr-x");
@@ -406,6 +437,12 @@ public final class InstallCommand implements Callable<Integer> {
       throw new CliFailure(
           "could not create %s: %s".formatted(target.path(), FileFailure.reason(e)));
     }
+    var files = new PrivateFiles();
+    texts.forEach((file, text) -> {
+      if (!HostPlan.textOf(file).equals(text)) {
+        files.put(file, text);
+      }
+    });
     files.write(readers);
   }
 

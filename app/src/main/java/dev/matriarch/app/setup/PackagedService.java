@@ -102,7 +102,7 @@ final class PackagedService {
     unitOfPostmaster().ifPresent(own::add);
     if (own.isEmpty() || Files.notExists(Path.of("/run/systemd/system"))) {
       own.clear();
-      plan.announce(
+      plan.warn(
           "no systemd unit runs the server. Disable whatever starts it at boot, or there can be two"
               + " primaries.");
     }

@@ -18,18 +18,22 @@ record PgBackRestSupport(BackupSettings.Repository repository) {
     return dynamic.backup().flatMap(BackupSettings::repository).map(PgBackRestSupport::new);
   }
 
-  /** For a member with PostgreSQL. A copy has no repository, but reads the original's. */
-  static Optional<String> refusal(AgentSettings settings, DynamicSettings dynamic) {
-    var own = settings.postgresql().orElseThrow();
-    var data = HostPlan.textOf(own.dataDir().resolve("PG_VERSION")).strip();
-    if (data.matches("\\d{1,3}")) {
-      return of(dynamic).flatMap(it -> it.refusalFor(Optional.of(Integer.parseInt(data))));
+  /**
+   * For a member with PostgreSQL. A copy has no repository, but reads the original's.
+   *
+   * @param major the version of the cluster's data, if there is any yet
+   */
+  static Optional<String> refusal(
+      AgentSettings settings, DynamicSettings dynamic, Optional<Integer> major) {
+    if (major.isPresent()) {
+      return of(dynamic).flatMap(it -> it.refusalFor(major));
     }
     var support =
         settings.bootstrap().method() instanceof BootstrapMethod.FromBackup origin
             ? Optional.of(of(dynamic).orElse(new PgBackRestSupport(origin.repository())))
             : of(dynamic);
-    return support.flatMap(it -> it.refusalWithoutData(own.binDir()));
+    return support.flatMap(
+        it -> it.refusalWithoutData(settings.postgresql().orElseThrow().binDir()));
   }
 
   /** The member may get the data of any installed PostgreSQL, so the oldest one decides. */

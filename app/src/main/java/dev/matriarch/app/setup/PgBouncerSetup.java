@@ -6,15 +6,18 @@ import dev.matriarch.actors.pgbouncer.LoginFiles;
 import dev.matriarch.actors.pgbouncer.OperatorFile;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.dynamic.RoutingKeys;
+import dev.matriarch.config.file.PostgresUser;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Configures and starts the packaged PgBouncer. In a file that already includes the agent's, only
@@ -23,19 +26,27 @@ import java.util.regex.Pattern;
  */
 record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dynamic) {
   private static final String UNIT = "pgbouncer.service";
+  private static final String OWN_FILE = "matriarch.ini";
+  private static final String OWN_FILE_DROP_IN =
+      "systemd/system/" + UNIT + ".d/matriarch-file.conf";
+  private static final String DEBIANS_START =
+      "ExecStart=/usr/sbin/pgbouncer /etc/pgbouncer/pgbouncer.ini";
+
+  /** The configuration that the service starts with. */
+  static Path fileInUse(HostPlan plan) {
+    var isOwn = Files.exists(plan.etc(OWN_FILE_DROP_IN));
+    return plan.etc("pgbouncer/" + (isOwn ? OWN_FILE : NewPgBouncer.CONFIGURATION));
+  }
 
   /**
    * Adds to the plan.
    *
    * @param prepared the {@code pgbouncer.ini} of the member's folder; empty if it has none
+   * @param replacesMember the host is set up for another member, whose settings do not apply
    */
-  void prepare(String prepared) {
-    var found = HostPlan.textOf(file(NewPgBouncer.CONFIGURATION));
-    var isSetUp =
-        found
-            .lines()
-            .anyMatch(
-                it -> it.strip().matches("%include\\s+" + Pattern.quote(included().toString())));
+  void prepare(String prepared, boolean replacesMember) {
+    var found = HostPlan.textOf(fileInUse(plan));
+    var isSetUp = isSetUp(found);
     var current = isSetUp ? includeLogins(repairAuthQuery(found)) : found;
     var sockets = settings.pgBouncer().sockets();
     if (sockets.isEmpty()) {
@@ -54,21 +65,55 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
       return;
     }
     if (plan.requireProgram("pgbouncer", "pgbouncer")) {
-      var text = isSetUp ? Optional.of(current) : firstSetUp(prepared);
+      var file = isSetUp ? fileInUse(plan) : fileToSetUp();
+      var text =
+          isSetUp && !replacesMember
+              ? Optional.of(current)
+              : beforeUpgrade().filter(_ -> !replacesMember).or(() -> firstSetUp(prepared));
       text.map(it -> with(it, "listen_port", "" + RoutingKeys.port(sockets.getFirst())))
-          .ifPresent(it -> start(current, it));
+          .ifPresent(
+              it -> start(file, isSetUp ? current : HostPlan.textOf(file), it, replacesMember));
     }
+  }
+
+  private boolean isSetUp(String text) {
+    return text.lines()
+        .anyMatch(it -> it.strip().matches("%include\\s+" + Pattern.quote(included().toString())));
+  }
+
+  /**
+   * dpkg offers to replace a changed {@code pgbouncer.ini}, so Debian's service gets another file.
+   * RPM keeps a changed file, and a service with another command line is the operator's.
+   */
+  private Path fileToSetUp() {
+    var units = plan.etc("systemd/system");
+    var starts =
+        Stream.concat(
+                Stream.of(plan.usr("lib/systemd/system/" + UNIT), units.resolve(UNIT)),
+                HostPlan.names(units.resolve(UNIT + ".d"))
+                    .map(it -> units.resolve(UNIT + ".d", it)))
+            .flatMap(it -> HostPlan.textOf(it).lines())
+            .filter(it -> it.startsWith("ExecStart"))
+            .toList();
+    return starts.equals(List.of(DEBIANS_START)) ? file(OWN_FILE) : fileInUse(plan);
+  }
+
+  /** The working configuration, with the operator's edits, if dpkg has replaced it. */
+  private Optional<String> beforeUpgrade() {
+    return Optional.of(HostPlan.textOf(file(NewPgBouncer.CONFIGURATION + ".dpkg-old")))
+        .filter(this::isSetUp)
+        .map(it -> withLogins(AuthQuery.repairedIn(it)));
   }
 
   /** Returns the text that the file has afterward. */
   private String repairAuthQuery(String found) {
-    var file = file(NewPgBouncer.CONFIGURATION);
+    var file = fileInUse(plan);
     var repaired = AuthQuery.repairedIn(found);
     if (!repaired.equals(found)) {
-      write(NewPgBouncer.CONFIGURATION, repaired);
+      write(file, repaired);
       plan.systemctl("try-reload-or-restart", UNIT);
       plan.reportRepair(
-          "repaired auth_query in %s, which admitted roles with an expired or no password."
+          "Repaired auth_query in %s, which admitted roles with an expired or no password."
               .formatted(file));
     }
     return repaired;
@@ -82,10 +127,10 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
     var text = withLogins(found);
     if (!text.equals(found)) {
       create(LoginFiles.of(settings).settings());
-      write(NewPgBouncer.CONFIGURATION, text);
+      write(fileInUse(plan), text);
       plan.reportRepair(
           "%s now includes the agent's login settings, which replace its auth_query."
-              .formatted(file(NewPgBouncer.CONFIGURATION)));
+              .formatted(fileInUse(plan)));
     }
     return text;
   }
@@ -134,9 +179,11 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
                   .replace("/var/lib/matriarch/", settings.cluster().dataDir() + "/"));
       var isManaged =
           OperatorFile.parse(wanted.lines().toList(), LoginFiles.of(settings)).includesLogins();
-      replace(
-          NewPgBouncer.USERS,
-          isManaged ? NewPgBouncer.NO_USERS : NewPgBouncer.userlist(role.get()));
+      var users = file(NewPgBouncer.USERS);
+      // Debian's empty file serves as it is, and dpkg never asks about an unchanged one.
+      if (!isManaged || !HostPlan.textOf(users).isEmpty() || !PostgresUser.passes("-r", users)) {
+        replace(users, isManaged ? NewPgBouncer.NO_USERS : NewPgBouncer.userlist(role.get()));
+      }
       return Optional.of(wanted);
     }
     return Optional.empty();
@@ -176,38 +223,55 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
     }
   }
 
-  private void start(String current, String wanted) {
+  private void start(Path file, String current, String wanted, boolean replacesMember) {
     restartAfterCrash();
     create(included());
     create(LoginFiles.of(settings).settings());
     if (!wanted.equals(current)) {
-      replace(NewPgBouncer.CONFIGURATION, wanted);
+      replace(file, wanted);
     }
-    // The socket is missing after a run that failed between the file and the restart.
-    if (!wanted.equals(current) || Files.notExists(settings.pgBouncer().sockets().getFirst())) {
+    if (!file.equals(fileInUse(plan))) {
+      var dropIn = plan.etc(OWN_FILE_DROP_IN);
+      plan.announce("%s will read %s, as set in %s.".formatted(UNIT, file, dropIn));
+      addToUnit("conf/pgbouncer-file.conf", dropIn);
+    }
+    if (!wanted.equals(current) || replacesMember || !isRunningWith(file)) {
       plan.announce(UNIT + " will be restarted, which disconnects its clients.");
+      plan.systemctl("daemon-reload");
       plan.systemctl("restart", UNIT);
     }
     plan.enable(UNIT);
   }
 
-  private void replace(String name, String text) {
-    var file = file(name);
+  /** False after a run that ended between the file and the restart. */
+  private boolean isRunningWith(Path file) {
+    return Files.exists(settings.pgBouncer().sockets().getFirst())
+        && (!file.endsWith(OWN_FILE)
+            || HostPlan.ask("systemctl", "show", "--value", "-p", "MainPID", UNIT)
+                .flatMap(pid -> HostPlan.ask("cat", "/proc/%s/cmdline".formatted(pid)))
+                .filter(it -> it.contains(file.toString()))
+                .isPresent());
+  }
+
+  private void replace(Path file, String text) {
     if (HostPlan.textOf(file).equals(text)) {
       return;
     }
     plan.announce(
-        "%s will be replaced. The old file is kept with a suffix such as .~1~.".formatted(file));
-    write(name, text);
+        Files.exists(file)
+            ? "%s will be replaced. The old file is kept with a suffix such as .~1~."
+                .formatted(file)
+            : file + " will be created.");
+    write(file, text);
   }
 
-  private void write(String name, String text) {
+  private void write(Path file, String text) {
     // Staged in root's own directory; a rename follows no link at the destination.
-    var staged = plan.etc("matriarch/." + name);
+    var staged = plan.etc("matriarch/." + file.getFileName());
     plan.add(() -> new PrivateFiles().put(staged, text).write());
     plan.run("chown", "--no-dereference", "postgres", staged.toString());
     plan.run("mkdir", "-p", "-m", "755", plan.etc("pgbouncer").toString());
-    plan.run("mv", "-T", "--backup=numbered", staged.toString(), file(name).toString());
+    plan.run("mv", "-T", "--backup=numbered", staged.toString(), file.toString());
   }
 
   private static String with(String text, String key, String value) {

@@ -10,6 +10,7 @@ import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.protocol.backup.PgBackRestVersion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,6 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledIfSystemProperty(named = "user.name", matches = "root")
 class HostSetupTest {
   private static final String INI = "etc/pgbouncer/pgbouncer.ini";
+  private static final String OWN_INI = "etc/pgbouncer/matriarch.ini";
+  private static final String POOLED = "pgbouncer: {socket: /run/postgresql/.s.PGSQL.6432}";
 
   @TempDir private Path root = Path.of("");
 
@@ -78,10 +81,8 @@ class HostSetupTest {
     var settings = settings("backup: {stanza: main, repository: /backup}");
     var dynamic = DynamicSettingsReader.read(settings.bootstrap().dcs()).settings();
 
-    write("volume/data/PG_VERSION", "13\n");
-    assertThat(PgBackRestSupport.refusal(settings, dynamic)).isEmpty();
-    write("volume/data/PG_VERSION", "19\n");
-    assertThat(PgBackRestSupport.refusal(settings, dynamic).isPresent())
+    assertThat(PgBackRestSupport.refusal(settings, dynamic, Optional.of(13))).isEmpty();
+    assertThat(PgBackRestSupport.refusal(settings, dynamic, Optional.of(19)).isPresent())
         .isEqualTo(version.isBefore(new PgBackRestVersion(59, 0)));
   }
 
@@ -90,7 +91,7 @@ class HostSetupTest {
     var setup = new HostSetup(new HostPlan(root), settings);
     setup.prepareDataDirectory();
     setup.prepareServices(
-        DynamicSettingsReader.read(settings.bootstrap().dcs()).settings(), false, "");
+        DynamicSettingsReader.read(settings.bootstrap().dcs()).settings(), false, "", false);
     new BackupSetup(setup.plan(), settings)
         .prepareKey(Optional.empty(), Files.exists(root.resolve("etc/matriarch/backup-key.conf")));
     setup.plan().changeFiles();
@@ -129,6 +130,72 @@ class HostSetupTest {
         .content()
         .contains("Restart=on-failure");
     assertThat(root.resolve("state/pgbouncer.ini")).exists();
+  }
+
+  @Test
+  void debiansConfigurationFilesStayUnchanged() {
+    installDebiansUnit();
+
+    assertThat(install(POOLED).obstacles()).isEmpty();
+    write(INI, "; the next release's\n");
+    write(OWN_INI, "; edited\n" + PrivateFiles.read(root.resolve(OWN_INI)));
+    install(POOLED);
+
+    assertThat(root.resolve(INI)).hasContent("; the next release's");
+    assertThat(root.resolve(INI + ".~1~")).doesNotExist();
+    assertThat(root.resolve(OWN_INI)).content().contains("; edited", "/state/pgbouncer.ini\n");
+    assertThat(root.resolve("etc/systemd/system/pgbouncer.service.d/matriarch-file.conf"))
+        .content()
+        .endsWith("ExecStart=/usr/sbin/pgbouncer /" + OWN_INI + "\n");
+  }
+
+  @Test
+  void anEarlierSetupStaysInPlaceAndIsRecoveredAfterDpkgHasReplacedIt() {
+    install(POOLED);
+    var edited = "; edited\n" + PrivateFiles.read(root.resolve(INI));
+    write(INI, edited);
+    installDebiansUnit();
+
+    install(POOLED);
+    assertThat(root.resolve(OWN_INI)).doesNotExist();
+    write(INI + ".dpkg-old", edited);
+    write(INI, "; the next release's\n");
+    install(POOLED);
+
+    assertThat(PgBouncerSetup.fileInUse(new HostPlan(root))).isEqualTo(root.resolve(OWN_INI));
+    assertThat(root.resolve(OWN_INI)).hasContent(edited);
+    assertThat(root.resolve(INI)).hasContent("; the next release's");
+  }
+
+  @Test
+  void aServiceWithTheOperatorsCommandLineKeepsItsFile() {
+    installDebiansUnit();
+    write(
+        "etc/systemd/system/pgbouncer.service.d/override.conf",
+        "[Service]\nExecStart=\nExecStart=/opt/pgbouncer /etc/pgbouncer/pgbouncer.ini\n");
+
+    install(POOLED);
+
+    assertThat(root.resolve(OWN_INI)).doesNotExist();
+    assertThat(root.resolve(INI)).content().contains("/state/pgbouncer.ini\n");
+  }
+
+  private void installDebiansUnit() {
+    write(
+        "usr/lib/systemd/system/pgbouncer.service",
+        "[Service]\nExecStart=/usr/sbin/pgbouncer /etc/pgbouncer/pgbouncer.ini\n");
+  }
+
+  @Test
+  void theClustersVersionMustBeInstalledWhateverTheHostHas() {
+    var setup = new HostSetup(new HostPlan(root), settings(""));
+    var installed = (PgBinaries.Search.Found) PgBinaries.find(Optional.empty(), Optional.empty());
+    var major = installed.binaries().version().major();
+    write("volume/data/PG_VERSION", major + "\n");
+
+    assertThat(setup.refusal(Optional.of(major), Optional.empty())).isEmpty();
+    assertThat(setup.refusal(Optional.of(major + 1), Optional.empty()).orElseThrow())
+        .contains("Install the package postgresql-" + (major + 1));
   }
 
   @Test

@@ -1,7 +1,9 @@
 package dev.matriarch.app.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.actors.backup.InstalledPgBackRest;
@@ -18,9 +20,12 @@ import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.persistence.file.FileDisk;
+import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.postgres.conf.AgentAccess;
 import dev.matriarch.postgres.conf.PoolerAccess;
 import dev.matriarch.protocol.backup.PgBackRestVersion;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.Security;
 import java.io.ByteArrayInputStream;
@@ -211,7 +216,7 @@ class SetupCommandsTest {
   }
 
   private String init() {
-    return succeeds("init main --dir ./c 192.0.2.1 192.0.2.2 192.0.2.3");
+    return succeeds("init main --dir ./c 203.0.113.1 203.0.113.2 203.0.113.3");
   }
 
   private void installAll(String option) {
@@ -220,7 +225,7 @@ class SetupCommandsTest {
 
   @Test
   void membersThatShareAHostAreSizedForTheirPartOfIt() {
-    assertThat(succeeds("init main 192.0.2.1 192.0.2.2 192.0.2.3 --dir ./c"))
+    assertThat(succeeds("init main 203.0.113.1 203.0.113.2 203.0.113.3 --dir ./c"))
         .contains("100% of its host");
     assertThat(dynamic(written("node1")).hostPercent()).isEqualTo(100);
     assertThat(dynamic(written("node1")).prewarmRate()).isEqualTo(16 << 20);
@@ -236,7 +241,7 @@ class SetupCommandsTest {
     for (var node : NODES) {
       var settings = written(node);
       var postgres = settings.postgresql().orElseThrow();
-      var host = "192.0.2." + node.substring(4);
+      var host = "203.0.113." + node.substring(4);
       assertThat(settings.name().value()).isEqualTo(node);
       assertThat(settings.cluster().members()).hasSize(3);
       assertThat(settings.restApi().connectAddress()).hasToString(host + ":8008");
@@ -244,8 +249,8 @@ class SetupCommandsTest {
       assertThat(postgres.pgHba()).isEmpty();
       assertThat(dynamic(settings).pgHba())
           .contains("host all all samenet scram-sha-256")
-          .contains("host replication,postgres replicator 192.0.2.3/32 scram-sha-256")
-          .contains("host postgres rewinder 192.0.2.1/32 scram-sha-256");
+          .contains("host replication,postgres replicator 203.0.113.3/32 scram-sha-256")
+          .contains("host postgres rewinder 203.0.113.1/32 scram-sha-256");
       assertThat(text("c/superuser.pgpass"))
           .isEqualTo("*:*:*:postgres:" + postgres.superuser().password().orElseThrow() + "\n");
       passwords.add(settings.restApi().authentication().orElseThrow().password());
@@ -600,7 +605,8 @@ class SetupCommandsTest {
   void theBackupKeyIsOnlyInItsFilesAndIsNeverReplaced() throws IOException {
     var printed =
         succeeds(
-            "init main --dir ./c --secure --backup /b 192.0.2.1 192.0.2.2 --witness w=192.0.2.3");
+            "init main --dir ./c --secure --backup /b 203.0.113.1 203.0.113.2 --witness"
+                + " w=203.0.113.3");
     var key = text("c/backup-key.conf");
     succeeds("install --force --to ./etc ./c/node1");
 
@@ -634,7 +640,7 @@ class SetupCommandsTest {
     var printed =
         succeeds(
             "init main --dir ./c --tls --pgbouncer --virtual-ip 2001:db8::9 --backup s3://abc/pg"
-                + " --s3-key-file ./keys 192.0.2.1 192.0.2.2 --witness w=192.0.2.3");
+                + " --s3-key-file ./keys 203.0.113.1 203.0.113.2 --witness w=203.0.113.3");
     succeeds("install --force --to ./etc ./c/node1");
 
     var settings = written("node1");
@@ -781,11 +787,81 @@ class SetupCommandsTest {
     changesNothing("init main --dir ./c 192.0.2.1", "already exists");
     changesNothing("certificate add ./c node1=192.0.2.9", "already exists");
     succeeds("install --force --to ./etc ./c/node1");
-    changesNothing("install --force --to ./etc ./c/node2", "already exists");
 
     var before = contents();
     succeeds("install --force --to ./etc ./c/node1");
     assertThat(contents()).isEqualTo(before);
+  }
+
+  @Test
+  void anotherMembersHostRefusesTheFolderButNatAndASharedHostDoNot() throws IOException {
+    var own = ThisHost.detect().address();
+    assumeFalse(own.startsWith("127."), "init refuses loopback addresses");
+    succeeds("init main --dir ./c 203.0.113.1 %s 203.0.113.3".formatted(own));
+
+    changesNothing("install --force --to ./etc ./c/node1", "this host has the address of node2");
+    assertThat(succeeds("install --to ./a ./c/node2")).doesNotContain("warning");
+    assertThatNoException()
+        .isThrownBy(() -> HostAddresses.refuseOtherMembers("a", own, Map.of("b", own)));
+    succeeds("init main --dir ./nat 203.0.113.1 203.0.113.2 203.0.113.3");
+    assertThat(succeeds("install --force --to ./etc ./nat/node1")).contains("behind NAT");
+  }
+
+  @Test
+  void theRightFolderReplacesAMemberThatHasNeverJoined() throws IOException {
+    initWithOwnDirectories();
+    succeeds("install --force --to ./etc ./c/node2");
+    var wrong = text("etc/matriarch.yml");
+    var voter = folder.resolve("state/voter.json");
+    try (var _ = StateFile.open(new FileDisk(), voter, "main", new NodeId("node2"))) {
+      changesNothing("install --to ./etc ./c/node3", "member node2 of cluster main has never");
+      changesNothing("install --force --to ./etc ./c/node3", "the agent is running");
+    }
+    var votes = text("state/voter.json");
+
+    succeeds("install --force --to ./etc ./c/node3");
+
+    assertThat(text("etc/matriarch.yml")).contains("name: node3");
+    assertThat(text("etc/member.key")).isEqualTo(text("c/node3/member.key"));
+    assertThat(voter).doesNotExist();
+    assertThat(contents().values()).contains(wrong, votes);
+  }
+
+  @Test
+  void anInterruptedInstallIsCompletedWithAnyFolder() throws IOException {
+    initWithOwnDirectories();
+    succeeds("install --force --to ./etc ./c/node2");
+    Files.delete(folder.resolve("etc/matriarch.yml"));
+
+    succeeds("install --force --to ./etc ./c/node3");
+
+    assertThat(new MemberFolder(folder.resolve("etc")).commonName()).isEqualTo("node3");
+    assertThat(typing("", "--validate-config", "./etc/matriarch.yml").status()).isZero();
+  }
+
+  @Test
+  void aMemberThatHasJoinedIsNeverReplaced() throws IOException {
+    initWithOwnDirectories();
+    succeeds("install --force --to ./etc ./c/node2");
+    Files.createDirectories(folder.resolve("state/control"));
+    new PrivateFiles().put(folder.resolve("data/PG_VERSION"), "15\n").write();
+
+    changesNothing("install --force --to ./etc ./c/node3", "already member node2 of cluster main");
+    new PrivateFiles().put(folder.resolve("state/voter.json"), "damaged").write();
+    Files.delete(folder.resolve("data/PG_VERSION"));
+    changesNothing("install --force --to ./etc ./c/node3", "already member node2 of cluster main");
+  }
+
+  private void initWithOwnDirectories() throws IOException {
+    init();
+    for (var node : NODES) {
+      var file = "c/%s/matriarch.yml".formatted(node);
+      Files.writeString(
+          folder.resolve(file),
+          text(file)
+              .replace("/var/lib/matriarch", folder + "/state")
+              .replace(HostLayout.ofThisHost().dataDirectory(), folder + "/data"));
+    }
   }
 
   @Test
@@ -854,11 +930,11 @@ class SetupCommandsTest {
           .as("Apple's limit")
           .isLessThan(Duration.ofDays(825));
     }
-    changesNothing("install --certificates --to ./node1 ./c/node2", "has that of node1");
+    changesNothing("install --force --certificates --to ./node1 ./c/node2", "this host is node1");
     changesNothing("certificate renew ./c node1 node9", "\"node9\" has no folder");
     changesNothing("certificate renew --days 0 ./c", "at least 1");
     changesNothing("certificate renew --days 4000 ./c", "the CA expires");
-    changesNothing("certificate add ./c 192.0.2.1", "on the same host");
+    changesNothing("certificate add ./c 203.0.113.1", "on the same host");
     changesNothing("certificate add ./none 192.0.2.5", "has no CA");
     changesNothing("certificate new-ca ./c/node1", "is a member's folder");
   }

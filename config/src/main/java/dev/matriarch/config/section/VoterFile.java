@@ -1,41 +1,53 @@
 package dev.matriarch.config.section;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Reads the voter state file for validation, without locking or changing it. */
-final class VoterFile {
+/**
+ * The voter state file, read without locking or changing it.
+ *
+ * @param member the one that has written it, in the cluster {@code scope}
+ * @param voters empty until that member has joined its cluster
+ */
+public record VoterFile(String scope, String member, Set<String> voters) {
+  public static final String NAME = "voter.json";
   private static final JsonMapper MAPPER = new JsonMapper();
 
-  private VoterFile() {}
-
   /**
-   * The voters of the cluster that this member has joined. Empty if it has joined none, or if the
-   * file is unreadable or another member's; the agent reports that at startup.
+   * Empty if the file is missing or unreadable; the agent reports the latter at startup.
    *
    * @param agentDir {@code cluster.data_dir}
    */
-  static Set<String> voters(Path agentDir, String scope, NodeId name) {
-    var file = agentDir.resolve("voter.json");
-    var voters = new TreeSet<String>();
-    if (Files.isReadable(file)) {
-      try {
-        var document = MAPPER.readTree(file.toFile());
-        if (document.path("scope").asText().equals(scope)
-            && document.path("node").asText().equals(name.value())) {
-          var record = document.at("/state/accepted/record");
-          record.path("voters").fieldNames().forEachRemaining(voters::add);
-          record.path("outgoing").fieldNames().forEachRemaining(voters::add);
-        }
-      } catch (IOException damaged) {
-        return Set.of();
-      }
+  public static Optional<VoterFile> in(Path agentDir) {
+    try {
+      var document = MAPPER.readTree(RootAccess.read(agentDir.resolve(NAME)));
+      var record = document.at("/state/accepted/record");
+      var voters = new TreeSet<String>();
+      record.path("voters").fieldNames().forEachRemaining(voters::add);
+      record.path("outgoing").fieldNames().forEachRemaining(voters::add);
+      return document
+          .optional("node")
+          .map(it -> new VoterFile(document.path("scope").asText(), it.asText(), voters));
+    } catch (IOException _) {
+      return Optional.empty();
     }
-    return voters;
+  }
+
+  public boolean belongsTo(String itsScope, NodeId name) {
+    return scope.equals(itsScope) && member.equals(name.value());
+  }
+
+  /** The voters of the cluster that this member has joined; empty if it has joined none. */
+  static Set<String> voters(Path agentDir, String scope, NodeId name) {
+    return in(agentDir)
+        .filter(it -> it.belongsTo(scope, name))
+        .map(VoterFile::voters)
+        .orElse(Set.of());
   }
 }

@@ -246,8 +246,8 @@ final class MemberConditions {
                   status.isMute()
                       ? "Its agent cannot use voter.json. Check its disk, and see its log"
                       : "The leader gives a new member its vote within seconds. Otherwise check"
-                            + " that the member's agent and the leader's can reach each other, and"
-                            + " see their logs"));
+                          + " that the member's agent and the leader's can reach each other, and"
+                          + " see their logs"));
     }
     OlderPatroni.risk(cluster, status)
         .map("can lose acknowledged commits if it is promoted: "::concat)

@@ -23,7 +23,7 @@
     argv: "{{ ['matriarch', 'install'] + (['--force'] if matriarch_install_force | bool else []) }}"
     stdin: "n"
   register: matriarch_host
-  changed_when: "'warning: ' in matriarch_host.stderr"
+  changed_when: "'  - ' in matriarch_host.stdout"
   when: matriarch_member.installed
 
 - name: Admit the new hosts

@@ -213,7 +213,7 @@ public final class InstallCommand implements Callable<Integer> {
 
   private void changeFiles() {
     plan.changeFiles();
-    plan.repairs().forEach(this::say);
+    list("Repaired:", plan.repairs());
   }
 
   private void changeUnits() {
@@ -391,10 +391,7 @@ public final class InstallCommand implements Callable<Integer> {
   }
 
   private void confirm() {
-    if (!plan.changes().isEmpty()) {
-      say("Changes to this host:");
-      plan.changes().forEach(it -> say("  - " + it));
-    }
+    list("Changes to this host:", plan.changes());
     plan.warnings().forEach(it -> spec.commandLine().getErr().println("warning: " + it));
     if (!(plan.changes().isEmpty() && plan.warnings().isEmpty())
         && !force
@@ -460,6 +457,14 @@ public final class InstallCommand implements Callable<Integer> {
     } catch (IOException _) {
       throw new CliFailure(
           "the group \"postgres\" does not exist. Install PostgreSQL, or create that user.");
+    }
+  }
+
+  /** The Ansible role recognizes a change by these items. */
+  private void list(String heading, List<String> items) {
+    if (!items.isEmpty()) {
+      say(heading);
+      items.forEach(it -> say("  - " + it));
     }
   }
 

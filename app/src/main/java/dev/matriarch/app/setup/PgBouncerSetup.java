@@ -113,7 +113,7 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
       write(file, repaired);
       plan.systemctl("try-reload-or-restart", UNIT);
       plan.reportRepair(
-          "Repaired auth_query in %s, which admitted roles with an expired or no password."
+          "auth_query in %s no longer admits roles with an expired or no password."
               .formatted(file));
     }
     return repaired;

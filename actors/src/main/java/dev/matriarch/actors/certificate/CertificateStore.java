@@ -26,6 +26,7 @@ import org.slf4j.LoggerFactory;
  * thread.
  */
 public final class CertificateStore {
+  public static final String FILE = "certificates.json";
   private static final Logger LOG = LoggerFactory.getLogger(CertificateStore.class);
 
   /**
@@ -49,7 +50,7 @@ public final class CertificateStore {
 
   /** Reads the file. */
   public CertificateStore(Path agentDir) {
-    file = agentDir.resolve("certificates.json");
+    file = agentDir.resolve(FILE);
     operators = new OperatorLogins(agentDir);
     try {
       if (Files.isRegularFile(file)) {

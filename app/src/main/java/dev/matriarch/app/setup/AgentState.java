@@ -1,5 +1,6 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.file.RootAccess;
@@ -48,16 +49,38 @@ public record AgentState(Path directory, Optional<Path> dataDir) {
    * @throws CliFailure if the agent is running
    */
   public Path moveVoterFileAside() {
-    var file = voterFile();
-    var kept = keptAs(file);
-    try (var _ = new FileDisk().lock(file);
-        var open = RootAccess.directory(directory)) {
-      open.move(file.getFileName(), open, kept.getFileName());
-      return kept;
+    try (var _ = new FileDisk().lock(voterFile())) {
+      return moveAside(voterFile());
     } catch (FileInUseException _) {
       throw new CliFailure(
           "the agent is running. Stop it first with `systemctl stop matriarch`, or stop its"
               + " container.");
+    } catch (IOException e) {
+      throw new CliFailure("could not lock %s: %s".formatted(voterFile(), FileFailure.reason(e)));
+    }
+  }
+
+  /**
+   * Renames the files that name the member. Another one could not vote, and would make the cluster
+   * wait for this one in each revocation.
+   *
+   * @throws CliFailure as {@link #moveVoterFileAside}
+   */
+  void moveIdentityAside() {
+    if (Files.exists(voterFile())) {
+      moveVoterFileAside();
+    }
+    var ledger = directory.resolve(CertificateStore.FILE);
+    if (Files.exists(ledger)) {
+      moveAside(ledger);
+    }
+  }
+
+  private Path moveAside(Path file) {
+    var kept = keptAs(file);
+    try (var open = RootAccess.directory(directory)) {
+      open.move(file.getFileName(), open, kept.getFileName());
+      return kept;
     } catch (IOException e) {
       throw new CliFailure("could not rename %s: %s".formatted(file, FileFailure.reason(e)));
     }

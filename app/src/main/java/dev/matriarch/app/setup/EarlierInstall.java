@@ -26,8 +26,10 @@ final class EarlierInstall {
   /** The installed files that differ from the folder's. */
   private final List<Path> differing;
 
-  /** The voter state of another member, which would keep this one from voting. */
-  private final Optional<VoterFile> foreign;
+  /** The voter state of another member, or of the one that is replaced. */
+  private final Optional<VoterFile> voter;
+
+  private final boolean isHostsOwn;
 
   /**
    * @param texts the files of the member with these settings, by their paths in {@code target}
@@ -40,9 +42,10 @@ final class EarlierInstall {
     this.settings = settings;
     state = AgentState.of(settings);
     differing = differing(texts);
-    foreign =
+    this.isHostsOwn = isHostsOwn;
+    voter =
         VoterFile.in(state.directory())
-            .filter(it -> !it.belongsTo(settings.scope(), settings.name()))
+            .filter(it -> isReplaced() || !it.belongsTo(settings.scope(), settings.name()))
             .filter(it -> isHostsOwn || installed("name").equals(Optional.of(it.member())));
   }
 
@@ -54,7 +57,7 @@ final class EarlierInstall {
 
   /** Whether an agent may be running as another member, or with other files. */
   boolean hasAgent() {
-    return isReplaced() || foreign.isPresent();
+    return isReplaced() || voter.isPresent();
   }
 
   /** Whether an installed member gives way, with its keys for the backups. */
@@ -77,7 +80,7 @@ final class EarlierInstall {
   }
 
   private void requireReplaceable() {
-    var votes = foreign.isPresent() && state.hasJoined();
+    var votes = voter.isPresent() && state.hasJoined();
     if (!votes && !(isReplaced() && installedHasJoined())) {
       return;
     }
@@ -85,7 +88,7 @@ final class EarlierInstall {
     if (isReplaced()) {
       old.add(target.file(CONFIGURATION).toString());
     }
-    foreign.ifPresent(_ -> old.add(state.voterFile().toString()));
+    voter.ifPresent(_ -> old.add(state.voterFile().toString()));
     throw new CliFailure(
         "this host is already %s; nothing was changed. Use --certificates to install only a new certificate. If that member has been removed or replaced, stop its agent, move %s away, and repeat the command."
             .formatted(member(), String.join(" and ", old)));
@@ -94,8 +97,8 @@ final class EarlierInstall {
   private String member() {
     return "member %s of cluster %s"
         .formatted(
-            foreign.map(VoterFile::member).or(() -> installed("name")).orElse("(unnamed)"),
-            foreign.map(VoterFile::scope).or(() -> installed("scope")).orElse("(unnamed)"));
+            voter.map(VoterFile::member).or(() -> installed("name")).orElse("(unnamed)"),
+            voter.map(VoterFile::scope).or(() -> installed("scope")).orElse("(unnamed)"));
   }
 
   /** True in doubt. The file is not validated, because its TLS files may be half replaced. */
@@ -123,7 +126,9 @@ final class EarlierInstall {
   Map<Path, String> setAside(Map<Path, String> texts) {
     // It may have joined since the plan was made.
     requireReplaceable();
-    foreign.ifPresent(_ -> state.moveVoterFileAside());
+    if (voter.isPresent() || (isReplaced() && isHostsOwn && !state.hasJoined())) {
+      state.moveIdentityAside();
+    }
     return (isReplaced() ? differing(texts) : differing)
         .stream().collect(Collectors.toMap(AgentState::keptAs, PrivateFiles::read));
   }

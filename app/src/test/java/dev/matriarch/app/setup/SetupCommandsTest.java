@@ -818,13 +818,15 @@ class SetupCommandsTest {
       changesNothing("install --force --to ./etc ./c/node3", "the agent is running");
     }
     var votes = text("state/voter.json");
+    Files.writeString(folder.resolve("state/certificates.json"), "of node2");
 
     succeeds("install --force --to ./etc ./c/node3");
 
     assertThat(text("etc/matriarch.yml")).contains("name: node3");
     assertThat(text("etc/member.key")).isEqualTo(text("c/node3/member.key"));
     assertThat(voter).doesNotExist();
-    assertThat(contents().values()).contains(wrong, votes);
+    assertThat(contents().values()).contains(wrong, votes, "of node2");
+    assertThat(folder.resolve("state/certificates.json")).doesNotExist();
   }
 
   @Test

@@ -44,6 +44,7 @@ class SystemUpgradeTest {
 
       var next = standbys.getFirst();
       standbys.forEach(it -> old.operate("maintenance", it.name(), "off"));
+      cluster.awaitQuorum(old, 2);
       old.operate("switchover", "--force", "--candidate", next.name());
       old.operate("maintenance", old.name(), "on");
       cluster.await(

@@ -118,7 +118,7 @@ public final class DynamicSettingsReader {
       unused.put("check_timeline", "candidates are always compared by timeline and WAL position");
     }
     var pause = root.flag("pause", false);
-    var _ = root.read(ClusterRecord.STOPPED_LEADER, "", "a member's name", Optional::of);
+    var _ = root.read(ClusterRecord.STOPPED_LEADER, "none", "a member's name", Optional::of);
     var useSlots = postgresql.flag("use_slots", true);
     var backup = BackupKeys.read(root, warnings, unused);
     var parameters = BackupKeys.withArchiving(parameters(postgresql, warnings), backup);

@@ -15,6 +15,7 @@ import dev.matriarch.protocol.postgres.Wraparound;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,7 +30,8 @@ class WraparoundQueryTest {
 
   private static Node primary(PgFixture fixture) throws Exception {
     var node = fixture.copy("a");
-    node.configure("wal_level = logical", "max_prepared_transactions = 2", "autovacuum = off");
+    node.configure(
+        "wal_level = logical", "max_prepared_transactions = 2", "autovacuum_naptime = 1");
     node.start();
     node.execute("CREATE TABLE t AS SELECT 1 AS id; CREATE TABLE held ()");
     return node;
@@ -38,10 +40,7 @@ class WraparoundQueryTest {
   /** Restarts the server with other counters, and with the file that they point into. */
   private static void reset(Node node, String option, String file) throws IOException {
     node.stop();
-    var program = PgFixture.BIN.resolve("pg_resetwal").toString();
-    assertDone(
-        PgCommand.of(PgFixture.OS_USER, List.of(program, option, node.dataDir().toString()))
-            .runToSuccess(PgFixture.PATIENCE));
+    run("pg_resetwal", option, node.dataDir().toString());
     PgFixture.own(Files.write(node.dataDir().resolve(file), new byte[256 << 10]));
     node.start();
   }
@@ -70,11 +69,18 @@ class WraparoundQueryTest {
   }
 
   private static void vacuumAll(Node node) throws Exception {
-    node.execute("ALTER SYSTEM SET autovacuum = on");
-    node.execute("ALTER SYSTEM SET autovacuum_naptime = 1");
-    node.execute("SELECT pg_reload_conf()");
-    node.execute("VACUUM");
-    eventually(() -> conditions(node).isEmpty());
+    var login =
+        "--maintenance-db=host=127.0.0.1 port=%d user=postgres password='%s'"
+            .formatted(
+                node.port(), PgFixture.SUPERUSER.password().orElseThrow().replace("\\", "\\\\"));
+    run("vacuumdb", "--all", login);
+    eventually(() -> conditions(node).isEmpty()); // template0 is left to autovacuum
+  }
+
+  private static void run(String program, String... arguments) {
+    var words = new ArrayList<>(List.of(PgFixture.BIN.resolve(program).toString()));
+    words.addAll(List.of(arguments));
+    assertDone(PgCommand.of(PgFixture.OS_USER, words).runToSuccess(PgFixture.PATIENCE));
   }
 
   @Test
@@ -93,9 +99,6 @@ class WraparoundQueryTest {
                   + " Vacuum is held back by replication slot 'orders' in database postgres");
 
       // Once autovacuum has done what the slot permits, the limit stands still.
-      node.execute("ALTER SYSTEM SET autovacuum = on");
-      node.execute("ALTER SYSTEM SET autovacuum_naptime = 1");
-      node.execute("SELECT pg_reload_conf()");
       eventually(() ->
           node.answers(
               "SELECT bool_and(datfrozenxid::text::bigint >= %d) FROM pg_database".formatted(held),

@@ -83,13 +83,16 @@ public final class ReinitCommand extends ChangeCommand {
                 before.add(ServerStart.of(agents, it));
                 return start(agents, it);
               },
+              (member, _) ->
+                  "Success: %s%s for member %s"
+                      .formatted(ACTION, dialect().isPatroni() ? "" : " started", member.name()),
               spec.commandLine());
       if (waits && !done.isEmpty()) {
         await(before.stream().filter(it -> done.contains(it.member())).toList(), dialect(), out());
       }
       if (!dialect().isPatroni()) {
         if (!waits && !done.isEmpty()) {
-          out().println("The copy has only begun. `matriarch list` shows its progress or failure.");
+          out().println("`matriarch list` shows the progress, or why the copy fails.");
         }
         EachMember.requireAll("reinitialized", chosen, done);
       }

@@ -349,9 +349,9 @@ final class RestartTest {
           .endsWith(
               """
               db2: the old data directory is kept
-              Success: reinitialize for member db2
+              Success: reinitialize started for member db2
               db3: the old data directory is kept
-              Success: reinitialize for member db3
+              Success: reinitialize started for member db3
               db2 is streaming again
               db3 is streaming again
               """);

@@ -40,8 +40,9 @@ public final class StartClusterCommand extends ChangeCommand {
 
   @Override
   public Integer call() {
-    var waiting = new Waiting(out(), Optional.of(Waiting.timeout(timeout)));
+    var limit = Waiting.timeout(timeout);
     try (var agents = agents()) {
+      var waiting = new Waiting(out(), Optional.of(limit), agents);
       var cluster = TargetCluster.cluster(agents, clusterName.scopes());
       var last = lastLeader(cluster);
       awaitAgent(agents, last);

@@ -7,6 +7,7 @@ import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.protocol.model.ShellWords;
 import dev.matriarch.protocol.status.EtcdSpace;
+import dev.matriarch.protocol.sync.SyncMode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,7 +115,7 @@ public final class InitCommand implements Callable<Integer> {
         project.isPresent()
             ? project.get().write(target, options)
             : nextSteps(target, cluster, members);
-    spec.commandLine().getOut().print(origin.summary() + steps);
+    spec.commandLine().getOut().print(origin.summary() + commits(cluster) + steps);
     if (options.encryptsBackups()) {
       spec.commandLine()
           .getOut()
@@ -122,6 +123,14 @@ public final class InitCommand implements Callable<Integer> {
     }
     spec.commandLine().getOut().flush();
     return CommandLine.ExitCode.OK;
+  }
+
+  private static String commits(NewCluster cluster) {
+    var policy = cluster.settings().synchronous();
+    return policy.mode() == SyncMode.OFF || policy.nodeCount() == 1
+        ? ""
+        : "Each commit waits for %d standbys (synchronous_node_count), so that it survives as many failures at once.\n\n"
+            .formatted(policy.nodeCount());
   }
 
   /** Only this host's pgBackRest is known, and only if a member will use it. */

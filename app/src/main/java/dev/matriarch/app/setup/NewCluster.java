@@ -7,6 +7,7 @@ import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.FailureTolerance;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,10 +80,13 @@ final class NewCluster {
     Map<String, Map<String, Map<String, Object>>> defaults =
         new Yaml().load(String.join("\n", example));
     var merged = defaults.getOrDefault("bootstrap", Map.of()).getOrDefault("dcs", Map.of());
+    var witnesses = Math.toIntExact(members.stream().filter(Member::isWitness).count());
+    var nodeCount = new FailureTolerance(members.size(), witnesses).nodeCount();
     for (var layer :
         List.<Map<String, ?>>of(
             Map.of("postgresql", Map.of("pg_hba", defaultHba())),
             Map.of("prewarm", true),
+            nodeCount > 1 ? Map.of("synchronous_node_count", nodeCount) : Map.of(),
             origin.dynamic(defaultHba()),
             options.isStrict() ? Map.of("synchronous_mode_strict", true) : Map.of(),
             options.dynamic(name, members))) {

@@ -87,6 +87,7 @@ abstract class JoinCommand extends HostCommand {
             .orElseGet(() -> stepsOnHost(member, folder, needs, !installed.isEmpty()));
     var clients = ClientUpdate.before(kind, member.name(), members, agents, directory(own));
     var hba = HbaUpdate.of(change, members, member.isWitness());
+    var advice = NodeCountAdvice.of(agents, members.keySet(), member.name(), member.isWitness());
     apply(change, hba, folder, own);
     out()
         .print(
@@ -105,6 +106,7 @@ abstract class JoinCommand extends HostCommand {
                     member.isWitness()
                         ? ""
                         : " It shows the progress of the clone, and the remaining time."));
+    advice.ifPresent(out()::println);
     clients.run(out(), err());
     if (own.store().isEmpty() && own.cluster().written().size() == 1) {
       err()

@@ -57,6 +57,7 @@ final class RemoveMemberCommand extends ChangeCommand {
       }
       var hba = HbaUpdate.of(change, members, false);
       hba.announce(out());
+      var advice = NodeCountAdvice.of(agents, remaining, name, false);
       consent.require(
           "Are you sure you want to remove member %s permanently?".formatted(name),
           "Aborting, nothing was changed",
@@ -72,6 +73,7 @@ final class RemoveMemberCommand extends ChangeCommand {
       if (usesEtcd) {
         out().println("It can still log in to etcd, and its agent would rejoin if it started.");
       }
+      advice.ifPresent(out()::println);
       clients.run(out(), err());
       former.lockOutRemoved(name, new CertificateClient(agents, out(), err()), consent);
     }

@@ -60,7 +60,7 @@ class DataVolumeTest {
     }
   }
 
-  private static void awaitTrouble(TestAgent agent, String text) throws Exception {
+  static void awaitTrouble(TestAgent agent, String text) throws Exception {
     TestHost.eventually(
         text, () -> agent.view.get().flatMap(it -> it.self().trouble()).orElse("").contains(text));
   }
@@ -71,8 +71,8 @@ class DataVolumeTest {
     return volume;
   }
 
-  private static void follow(
-      TestHost host, PgFixture.Node primary, ThrowingConsumer<TestAgent> check) throws Exception {
+  static void follow(TestHost host, PgFixture.Node primary, ThrowingConsumer<TestAgent> check)
+      throws Exception {
     var kit = TestSystem.create();
     try {
       var hub = new TestAgent.Hub(kit);

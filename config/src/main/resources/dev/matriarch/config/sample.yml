@@ -94,6 +94,7 @@ postgresql:                          # a member without this section is a witnes
   listen: 10.0.0.1,127.0.0.1:5432    # one or more hosts and one port; '*:5432' for all addresses
   connect_address: 10.0.0.1:5432     # default: listen, if that is a single address
   data_dir: /var/lib/postgresql/matriarch
+  # wal_dir: /wal/pg_wal             # default: in data_dir
   # bin_dir: /usr/lib/postgresql/17/bin  # default: search PATH and the standard package locations
   # pgpass: /var/lib/matriarch/pgpass    # default: pgpass in cluster.data_dir
   # use_pg_rewind: true              # for this member only; overrides the dynamic configuration

@@ -263,6 +263,21 @@ class SettingsLoaderTest {
   }
 
   @Test
+  void theWalDirectoryHasTwoNamesAndIsOutsideTheData() throws IOException {
+    var minimal = Files.readString(Path.of("src/test/resources/good/minimal.yml"));
+    var patroni = minimal + "  basebackup: {waldir: /wal/main}\n";
+    for (var file : List.of(patroni, minimal + "  wal_dir: /wal/main\n")) {
+      var postgres = Loading.loaded(SettingsLoader.parse(file)).settings().postgresql();
+      assertThat(postgres.orElseThrow().walDir()).contains(Path.of("/wal/main"));
+    }
+    for (var file : List.of(patroni + "  wal_dir: /other\n", minimal + "  wal_dir: /\n")) {
+      assertThat(Loading.problems(file))
+          .extracting(Problem::path)
+          .containsOnly("postgresql.wal_dir");
+    }
+  }
+
+  @Test
   void leavingTheMembersOutNeverMakesAClusterOfItsOwn() throws IOException {
     var file = Files.readString(Path.of("src/test/resources/good/minimal.yml"));
 

@@ -2,6 +2,7 @@ package dev.matriarch.postgres;
 
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.config.settings.BootstrapMethod.Recovery;
+import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.RestoredRecoverySettings;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -77,7 +79,12 @@ public record ClusterBootstrap(PostgresHost host) {
     if (moved instanceof Outcome.Failed) {
       return moved;
     }
+    var obstacle = host.walLocation().obstacle();
+    if (obstacle.isPresent()) {
+      return new Outcome.Failed(obstacle.get());
+    }
     try {
+      var options = initdbOptions();
       mark().set(RebuildMark.Work.INITDB, host.dataDir());
       var made =
           new InitDb(
@@ -86,7 +93,7 @@ public record ClusterBootstrap(PostgresHost host) {
                   host.dataDir(),
                   host.agentDir(),
                   host.settings().superuser(),
-                  host.agent().bootstrap().initdb())
+                  options)
               .run(PostgresHost.LOCAL_WORK);
       if (made instanceof Outcome.Failed) {
         mark().clear();
@@ -95,6 +102,16 @@ public record ClusterBootstrap(PostgresHost host) {
     } catch (IOException e) {
       return new Outcome.Failed("could not initialize %s: %s".formatted(host.dataDir(), e));
     }
+  }
+
+  /** A {@code waldir} in {@code bootstrap.initdb} takes precedence. */
+  private List<String> initdbOptions() throws IOException {
+    var options = new ArrayList<>(host.agent().bootstrap().initdb());
+    var prefix = PostgresSettings.WALDIR + "=";
+    if (options.stream().noneMatch(it -> it.startsWith(prefix))) {
+      host.walLocation().claim().ifPresent(it -> options.add(prefix + it));
+    }
+    return options;
   }
 
   /** Creates the replication and rewind roles, which completes the bootstrap. */

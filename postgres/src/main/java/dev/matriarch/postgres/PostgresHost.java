@@ -7,6 +7,7 @@ import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.LeftoverCleanup;
 import dev.matriarch.postgres.data.OwnDirectories;
+import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.fence.StandbyFence;
 import dev.matriarch.postgres.file.ArchiveGapFile;
 import dev.matriarch.postgres.file.DataVolume;
@@ -142,7 +143,16 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   }
 
   public DataVolume dataVolume() {
-    return new DataVolume(resources.guardian().controlDir(), dataDir());
+    return DataVolume.ofData(resources.guardian().controlDir(), dataDir());
+  }
+
+  public WalLocation walLocation() {
+    return new WalLocation(dataDir(), settings().walDir(), resources.guardian().controlDir());
+  }
+
+  /** Why new data would be on the wrong disk, or would share its WAL directory. */
+  public Optional<String> directoryObstacle() {
+    return dataVolume().obstacle().or(walLocation()::obstacle);
   }
 
   public PromotionFile promotionFile() {
@@ -436,8 +446,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
    * @param ofSource see {@link PostgresInstallation#findForClone}
    */
   public Outcome withToolsForClone(Supplier<Optional<Integer>> ofSource, Work work) {
-    return dataVolume()
-        .obstacle()
+    return directoryObstacle()
         .<Outcome>map(Outcome.Failed::new)
         .orElseGet(() -> with(resources.tools().findForClone(ofSource), work));
   }

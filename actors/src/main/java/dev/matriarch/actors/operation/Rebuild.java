@@ -1,5 +1,6 @@
 package dev.matriarch.actors.operation;
 
+import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.ReplicaMethod;
 import dev.matriarch.postgres.CloneSpace;
 import dev.matriarch.postgres.LibpqLogin;
@@ -35,6 +36,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -260,6 +262,14 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       Upstream leader,
       SourceWatch watch) {
     var role = new LibpqLogin(host).unlocked(from.logins(host.agent(), dynamic).replication());
+    var options = new TreeMap<>(host.settings().basebackup());
+    try {
+      host.walLocation()
+          .claim()
+          .ifPresent(it -> options.put(PostgresSettings.WALDIR, it.toString()));
+    } catch (IOException e) {
+      return new Outcome.Failed("could not prepare the WAL directory: " + e);
+    }
     return switch (method) {
       case ReplicaMethod.Copy() ->
           new BaseBackup(
@@ -269,7 +279,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                   host.dataDir(),
                   host.agentDir(),
                   host.resources().mark(),
-                  host.settings().basebackup())
+                  options)
               .from(
                   new BaseBackup.Source(
                       from.postgres(),

@@ -249,9 +249,9 @@ final class RepositoryRebuild {
     return obstacle -> rebuild.watch(work, leader, leader, leads, obstacle);
   }
 
-  /** Empty without the binaries or the data volume: the clone then fails with that reason. */
+  /** Empty without the binaries or the directories: the clone then fails with that reason. */
   private Optional<OperationResult> withTools(Function<Tools, Optional<OperationResult>> work) {
-    return host.dataVolume().obstacle().isEmpty()
+    return host.directoryObstacle().isEmpty()
             && host.resources().tools().findForClone(Optional::empty)
                 instanceof PostgresInstallation.Search.Found(var tools)
         ? work.apply(tools)

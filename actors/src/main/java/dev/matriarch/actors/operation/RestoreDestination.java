@@ -146,7 +146,8 @@ sealed interface RestoreDestination {
         throws IOException, SQLException {
       try (var connection = leader.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
         var directories =
-            ReplicaDirectories.ofClone(host.dataDir(), host.settings().basebackup(), connection);
+            ReplicaDirectories.ofClone(
+                host.walLocation(), host.settings().basebackup(), connection);
         var free = isPartial ? Optional.<Long>empty() : directories.freeBytes();
         StepFailure.ifAny(CloneRules.drawback(backup, walBytes, free).stream().toList());
         files = Optional.of(LeaderFiles.read(connection));
@@ -169,6 +170,7 @@ sealed interface RestoreDestination {
         discard(host, tools);
       }
       StepFailure.unless(new Remains(dataDir).replace(host.ownDirectories()));
+      var _ = host.walLocation().claim();
       StepFailure.ifAny(directories.taken().map(it -> it + " is not empty").stream().toList());
       create(host, tools);
       LOG.info("restoring backup {} into {}", label, dataDir);

@@ -14,6 +14,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.conf.RestoredFiles;
 import dev.matriarch.postgres.data.SingleUser;
 import dev.matriarch.postgres.data.SuperuserReset;
+import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.postgres.file.NewDataDir;
 import dev.matriarch.postgres.os.HostClock;
@@ -103,6 +104,8 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
       RecoveryPlan plan, PostgresInstallation.Tools tools, DynamicSettings dynamic)
       throws IOException {
     var data = host.dataDir();
+    StepFailure.ifAny(host.walLocation().obstacle().stream().toList());
+    var links = host.walLocation().claim().map(it -> Map.of(WalLocation.LINK, it)).orElse(Map.of());
     if (NewDataDir.prepare(data, tools.user().switchTo())
         instanceof NewDataDir.Preparation.Refused(var reason)) {
       return new Outcome.Failed(reason);
@@ -127,13 +130,13 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
             plan.route().backup(),
             Meter.showing(
                 it -> copying.accept("copying backup %s: %s".formatted(plan.label(), it))));
-    restore.into(data, Map.of());
+    restore.into(data, links);
     var route = plan.route();
     var reached = replay(plan, route.target(), dynamic);
     while (reached.drop().isPresent()) {
       var drop = reached.drop().get();
       LOG.info("restoring backup {} again, to stop before the DROP at {}", plan.label(), drop);
-      restore.over(data, Map.of());
+      restore.over(data, links);
       reached = replay(plan, new RestoreTarget.Position(drop), dynamic);
     }
 

@@ -52,7 +52,7 @@ public final class DataLayout {
   }
 
   /** At or below a real path. Device numbers would not show a bind mount. */
-  static List<Path> mountPoints(Path directory) throws IOException {
+  public static List<Path> mountPoints(Path directory) throws IOException {
     try (var reader = ShortLines.of(Path.of("/proc/self/mountinfo"))) {
       return reader
           .lines()

@@ -207,9 +207,7 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
   }
 
   private Optional<Path> walDirectory() throws IOException {
-    return Optional.ofNullable(
-            MoveAside.linksIn(host.dataDir()).get(host.dataDir().resolve("pg_wal")))
-        .map(this::beside);
+    return host.walLocation().current().map(this::beside);
   }
 
   private Path beside(Path directory) {

@@ -3,6 +3,7 @@ package dev.matriarch.actors.server;
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.file.PidFile;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.os.BackgroundTask;
@@ -197,6 +198,7 @@ public final class Probe {
 
   private void recordVolume() {
     try {
+      host.walLocation().record();
       host.dataVolume().record();
     } catch (IOException e) {
       LOG.warn("could not record the volume of the data directory: {}", e.toString());
@@ -290,6 +292,13 @@ public final class Probe {
       }
       if (host.resources().mark().isSet()) {
         return noData(true);
+      }
+      // A failed start would count as damaged data.
+      var missing = WalLocation.missing(host.dataDir());
+      if (missing.isPresent()) {
+        return new Seen.Unusable(
+            "the WAL directory %s is missing. Mount its volume. If the WAL is lost, run: matriarch reinit %s"
+                .formatted(missing.get(), host.agent().name()));
       }
     } catch (IOException e) {
       return new Seen.Unusable("could not read %s: %s".formatted(host.dataDir(), e));

@@ -6,6 +6,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.DataFlush;
 import dev.matriarch.postgres.data.DirectorySwap;
 import dev.matriarch.postgres.data.MoveAside;
+import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.file.GenerationFile;
@@ -57,8 +58,7 @@ record UpgradeDirectories(Path data, String suffix) {
   }
 
   Optional<Path> wal() throws IOException {
-    return Optional.ofNullable(MoveAside.linksIn(data).get(data.resolve("pg_wal")))
-        .map(this::beside);
+    return WalLocation.of(data).map(this::beside);
   }
 
   private Path beside(Path directory) {

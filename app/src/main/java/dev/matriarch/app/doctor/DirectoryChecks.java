@@ -6,6 +6,7 @@ import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.data.MoveAside;
+import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.dump.DumpFiles;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Whether the agent's user can read its files and write to its directories. */
 record DirectoryChecks(AgentSettings settings, Account account) {
@@ -58,6 +60,7 @@ record DirectoryChecks(AgentSettings settings, Account account) {
         .postgresql()
         .ifPresent(it -> {
           findings.add(data(it.dataDir()));
+          it.walDir().ifPresent(wal -> findings.addAll(wal(wal, it.dataDir())));
           findings.addAll(movedAside(it.dataDir()));
           findings.addAll(dumps(it.dataDir()));
           durable("postgresql.data_dir", it.dataDir()).ifPresent(findings::add);
@@ -130,6 +133,27 @@ record DirectoryChecks(AgentSettings settings, Account account) {
     }
   }
 
+  private List<Finding> wal(Path directory, Path dataDir) {
+    var findings = new ArrayList<Finding>();
+    findings.add(writable("postgresql.wal_dir", directory));
+    durable("postgresql.wal_dir", directory).ifPresent(findings::add);
+    try {
+      if (Files.exists(dataDir.resolve("PG_VERSION"))
+          && !WalLocation.isUsedBy(dataDir, directory)) {
+        findings.add(
+            DIRECTORIES.warning(
+                "the WAL is in %s, and not in postgresql.wal_dir %s"
+                    .formatted(
+                        WalLocation.of(dataDir).orElse(dataDir.resolve(WalLocation.LINK)),
+                        directory),
+                "Move it as in operation/moving-data.md in the manual, or correct the key."));
+      }
+    } catch (IOException _) {
+      // The check of the data directory reports it.
+    }
+    return findings;
+  }
+
   /** The agent keeps a state for the directory of a procedure, so its command must delete it. */
   private static Finding beside(Path directory) {
     var command = directory.toString().replaceFirst("(?s).*\\.", "");
@@ -146,7 +170,17 @@ record DirectoryChecks(AgentSettings settings, Account account) {
     }
     return DIRECTORIES.note(
         "%s is an old data directory that was moved aside".formatted(directory),
-        "Delete it when you no longer need it.");
+        "Delete it%s when you no longer need it.".formatted(linked(directory)));
+  }
+
+  private static String linked(Path directory) {
+    try {
+      return MoveAside.movedWith(directory).stream()
+          .map(it -> " and " + it.target())
+          .collect(Collectors.joining());
+    } catch (IOException _) {
+      return ""; // this user may not enter it
+    }
   }
 
   static List<Finding> movedAside(Path dataDir) {

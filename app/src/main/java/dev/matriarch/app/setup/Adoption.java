@@ -1,19 +1,26 @@
 package dev.matriarch.app.setup;
 
 import dev.matriarch.actors.recovery.SelectedRepository;
+import dev.matriarch.actors.replacement.DataLayout;
+import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.generate.RunningServer;
 import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.config.dynamic.SettingsRisks;
+import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.postgres.conf.PoolerHba;
 import dev.matriarch.postgres.conf.Subnet;
+import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotNames;
+import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -33,6 +40,7 @@ final class Adoption implements DataOrigin {
   private final Map<String, String> parameters;
   private final List<String> md5Roles;
   private final DataNeeds needs;
+  private final Optional<Path> walDir;
 
   Adoption(AdoptableServer server, Member source, List<Member> members, ClusterOptions options) {
     this.server = server;
@@ -47,7 +55,25 @@ final class Adoption implements DataOrigin {
             .login()
             .column("SELECT rolname FROM pg_authid WHERE rolcanlogin AND rolpassword ~ '^md5'");
     needs = DataNeeds.of(server.login(), parameters, notes::add);
+    walDir = walDir();
     noteWhatIsLeft();
+  }
+
+  /** The other members get the server's layout, but with a directory that can be renamed. */
+  private Optional<Path> walDir() {
+    try {
+      var linked = WalLocation.of(server.running().dataDir()).filter(HostPlan::postgresCanWriteTo);
+      if (linked.isEmpty()
+          || (linked.get().getNameCount() > 1 && DataLayout.mountPoints(linked.get()).isEmpty())) {
+        return linked;
+      }
+      notes.add(
+          "The agent cannot rename the WAL directory %s, as reinit, restore and upgrade require. Once the cluster is running, move the WAL of %s into a subdirectory; see operation/moving-data.md in the manual."
+              .formatted(linked.get(), source.name()));
+      return linked.map(it -> it.resolve(WalLocation.LINK));
+    } catch (IOException e) {
+      throw new CliFailure("could not read the link pg_wal: " + FileFailure.withFile(e));
+    }
   }
 
   private void requireNoConflict(List<Member> members) {
@@ -291,6 +317,7 @@ final class Adoption implements DataOrigin {
     if (running.password().isEmpty()) {
       section.put("use_unix_socket", true);
     }
+    walDir.ifPresent(it -> section.put("wal_dir", it.toString()));
     if (member.equals(source)) {
       section.put("data_dir", running.dataDir().toString());
     }

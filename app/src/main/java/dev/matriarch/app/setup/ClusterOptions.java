@@ -4,6 +4,7 @@ import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.SettingsReview;
+import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.Security;
 import java.nio.file.Path;
@@ -25,6 +26,14 @@ final class ClusterOptions {
           "PostgreSQL's data directory on each member. On its own volume, name a subdirectory of"
               + " the mount point.")
   private Optional<Path> dataDir = Optional.empty();
+
+  @Option(
+      names = "--wal-dir",
+      paramLabel = "DIRECTORY",
+      description =
+          "Keep each member's WAL in DIRECTORY/pg_wal. DIRECTORY may be the mount point of a"
+              + " separate disk.")
+  private Optional<Path> walDir = Optional.empty();
 
   @Option(
       names = "--locale",
@@ -231,6 +240,9 @@ final class ClusterOptions {
     if (!sites.isEmpty()) {
       config.put("site", MemberSites.parse(sites, members).get(member));
     }
+    walDir()
+        .filter(_ -> !member.isWitness())
+        .ifPresent(it -> config.put("postgresql", Map.of("wal_dir", it.toString())));
     if (locale.isPresent() && !(origin instanceof DataOrigin.Empty)) {
       throw new CliFailure("--locale applies only to a new database. Existing data keeps its own.");
     }
@@ -256,18 +268,33 @@ final class ClusterOptions {
     return section;
   }
 
-  /** The agent renames data directories, so the parent must be one that postgres can own. */
-  Optional<Path> dataDir() {
-    if (dataDir
-        .filter(it ->
-            !it.toString().matches("(/\\w[\\w.@+-]*){2,}") || it.startsWith("/var/lib/matriarch"))
-        .isPresent()) {
+  /** The agent renames these directories, so the parent must be one that postgres can own. */
+  private static boolean isUsable(Path directory) {
+    return directory.toString().matches("(/\\w[\\w.@+-]*){2,}")
+        && !directory.startsWith("/var/lib/matriarch");
+  }
+
+  /** A subdirectory, because a mount point has lost+found, and cannot be renamed. */
+  private Optional<Path> walDir() {
+    var data = dataDir();
+    var wal = walDir.map(it -> it.endsWith(WalLocation.LINK) ? it : it.resolve(WalLocation.LINK));
+    if (wal.filter(it -> !isUsable(it) || it.startsWith(data) || data.startsWith(it)).isPresent()) {
+      throw new CliFailure(
+          ("--wal-dir: \"%s\" cannot be used. Specify an absolute path such as /wal, without"
+                  + " spaces, and outside the data directory and /var/lib/matriarch.")
+              .formatted(walDir.orElseThrow()));
+    }
+    return wal;
+  }
+
+  Path dataDir() {
+    if (dataDir.filter(it -> !isUsable(it)).isPresent()) {
       throw new CliFailure(
           ("--data-dir: \"%s\" cannot be used. Specify an absolute path such as"
                   + " /srv/postgresql/main, with at least two levels, without spaces, and outside"
                   + " /var/lib/matriarch.")
               .formatted(dataDir.get()));
     }
-    return dataDir;
+    return dataDir.orElseGet(() -> Path.of(HostLayout.ofThisHost().dataDirectory()));
   }
 }

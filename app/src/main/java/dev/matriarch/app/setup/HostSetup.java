@@ -4,9 +4,11 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.BootstrapMethod;
+import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -15,10 +17,23 @@ import java.util.stream.Stream;
  */
 record HostSetup(HostPlan plan, AgentSettings settings) {
 
-  /** The agent creates and renames directories beside the data directory. */
   void prepareDataDirectory() {
     requireNewHost();
-    var parent = settings.postgresql().orElseThrow().dataDir().resolve("..").normalize();
+    var postgres = settings.postgresql().orElseThrow();
+    prepareParent("data", postgres.dataDir());
+    postgres.walDir().ifPresent(it -> prepareWalDirectory(it, postgres.dataDir()));
+  }
+
+  private void prepareWalDirectory(Path walDir, Path dataDir) {
+    if (Files.notExists(dataDir.resolve("PG_VERSION")) && HostPlan.names(walDir).count() > 0) {
+      plan.leave(WalLocation.notEmpty(walDir));
+    }
+    prepareParent("WAL", walDir);
+  }
+
+  /** The agent creates and renames directories beside this one. */
+  private void prepareParent(String kind, Path directory) {
+    var parent = directory.resolve("..").normalize();
     if (HostPlan.postgresCanWriteTo(parent)) {
       return;
     }
@@ -31,8 +46,8 @@ record HostSetup(HostPlan plan, AgentSettings settings) {
       plan.giveToPostgres(parent);
     } else {
       plan.leave(
-          "user postgres cannot write to %s, the parent of the data directory. Change its owner."
-              .formatted(parent));
+          "user postgres cannot write to %s, the parent of the %s directory. Change its owner."
+              .formatted(parent, kind));
     }
   }
 

@@ -61,12 +61,7 @@ final class NewCluster {
     this.origin = origin;
     example =
         shipped("conf/matriarch.yml")
-            .replace(
-                EXAMPLE_DATA_DIR,
-                options
-                    .dataDir()
-                    .map(Path::toString)
-                    .orElse(HostLayout.ofThisHost().dataDirectory()))
+            .replace(EXAMPLE_DATA_DIR, options.dataDir().toString())
             .replaceFirst(
                 "username: postgres(\\s+password:) change-me",
                 "username: %s$1 %s"

@@ -91,6 +91,24 @@ final class AdoptedServerTest {
   }
 
   @Test
+  void allMembersGetTheServersWalDirectory() {
+    assertThat(settings(adoption(), MEMBERS.getLast()).postgresql().orElseThrow().walDir())
+        .isEmpty();
+    shell(
+        """
+        pg_ctl stop -D data; mv data/pg_wal wal; ln -s ../wal data/pg_wal
+        pg_ctl start -D etc/15/main -l "$1/log"
+        """);
+
+    var adoption = adoption();
+
+    for (var member : MEMBERS) {
+      assertThat(settings(adoption, member).postgresql().orElseThrow().walDir())
+          .contains(folder.resolve("wal"));
+    }
+  }
+
+  @Test
   void theClusterGetsTheServersSettingsAndTheHandoverChangesNone() {
     var login = login("");
     login.value(

@@ -64,6 +64,7 @@ class HostSetupTest {
           listen: 127.0.0.1:5432
           connect_address: 127.0.0.1:5432
           data_dir: %1$s/volume/data
+          wal_dir: %1$s/wal/pg_wal
           authentication:
             superuser: {username: postgres, password: a}
             replication: {username: replicator, password: b}
@@ -96,6 +97,20 @@ class HostSetupTest {
         .prepareKey(Optional.empty(), Files.exists(root.resolve("etc/matriarch/backup-key.conf")));
     setup.plan().changeFiles();
     return setup.plan();
+  }
+
+  @Test
+  void theWalDiskIsGivenToPostgresUnlessItIsInUse() throws IOException {
+    write("wal/other", "");
+    assertThat(install("").obstacles().toString()).contains("the parent of the WAL directory");
+
+    Files.delete(root.resolve("wal/other"));
+    Files.createDirectory(root.resolve("wal/lost+found"));
+    assertThat(install("").obstacles()).isEmpty();
+    assertThat(Files.getOwner(root.resolve("wal")).getName()).isEqualTo("postgres");
+
+    write("wal/pg_wal/000000010000000000000001", "");
+    assertThat(install("").obstacles().toString()).contains("pg_wal is not empty");
   }
 
   @Test

@@ -160,6 +160,31 @@ class SetupCommandsTest {
     assertThat(written("node1").bootstrap().initdb().toString()).contains("locale", "de_DE.UTF-8");
   }
 
+  @ParameterizedTest
+  @CsvSource({"/wal, /wal/pg_wal", "/mnt/wal/, /mnt/wal/pg_wal", "/wal/pg_wal, /wal/pg_wal"})
+  void theWalGoesIntoASubdirectoryOfItsDisk(String given, Path used) throws IOException {
+    var init = "init main --dir ./c 192.0.2.1 192.0.2.2 --witness 192.0.2.3 --wal-dir ";
+    for (var wrong : List.of("wal", "/", "/wal/..", "/data/main --data-dir /data/main")) {
+      changesNothing(init + wrong, "--wal-dir: ");
+    }
+
+    succeeds(init + given);
+
+    assertThat(written("node2").postgresql().orElseThrow().walDir()).contains(used);
+    assertThat(written("node3").postgresql()).isEmpty();
+  }
+
+  @Test
+  void fiveMembersGetTwoSynchronousStandbys() {
+    assertThat(
+            succeeds(
+                "init main --dir ./c 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4 --witness 192.0.2.5"))
+        .contains("Each commit waits for 2 standbys");
+
+    assertThat(dynamic(written("node1")).synchronous().nodeCount()).isEqualTo(2);
+    assertThat(dynamic(written("node5")).synchronous().nodeCount()).isEqualTo(2);
+  }
+
   @Test
   void aStandbyClusterGetsTheRolesOfItsSource() throws IOException {
     succeeds("init east --dir ./east 192.0.2.1");

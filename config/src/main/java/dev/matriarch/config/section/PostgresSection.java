@@ -71,6 +71,7 @@ public final class PostgresSection {
     pgIdent = section.lines("pg_ident");
     parameters = parameters(section, findings);
     basebackup = basebackup(section, findings);
+    section.path("wal_dir").ifPresent(it -> setWalDir(section, it));
 
     var roles = AuthenticationSection.read(section);
     superuser = Objects.requireNonNull(roles.get(Account.SUPERUSER));
@@ -111,6 +112,16 @@ public final class PostgresSection {
             usePgRewind,
             basebackup,
             pgCtlTimeout));
+  }
+
+  private void setWalDir(Section section, Path walDir) {
+    if (dataDir.filter(it -> it.startsWith(walDir) || walDir.startsWith(it)).isPresent()) {
+      section.problem("wal_dir", "Specify a directory that is neither in data_dir nor above it.");
+    }
+    var option = basebackup.put(PostgresSettings.WALDIR, walDir.toString());
+    if (option != null && !option.equals(walDir.toString())) {
+      section.problem("wal_dir", "basebackup.waldir names another directory. Remove that option.");
+    }
   }
 
   /** PostgreSQL does not start without a file that it is to include. */

@@ -59,6 +59,9 @@ public record PostgresSettings(
     Optional<Boolean> usePgRewind,
     SortedMap<String, String> basebackup,
     Duration pgCtlTimeout) {
+  /** The option of initdb and pg_basebackup, which also holds {@code postgresql.wal_dir}. */
+  public static final String WALDIR = "waldir";
+
   /** The options of pg_basebackup that the agent sets itself. */
   public static final Set<String> BASEBACKUP_OF_AGENT =
       Set.of(
@@ -80,6 +83,11 @@ public record PostgresSettings(
    */
   public boolean rewinds(DynamicSettings dynamic) {
     return usePgRewind.orElse(dynamic.usePgRewind());
+  }
+
+  /** The directory for the WAL of new data. */
+  public Optional<Path> walDir() {
+    return Optional.ofNullable(basebackup.get(WALDIR)).map(Path::of);
   }
 
   /** The names of the roles that the cluster itself uses. */

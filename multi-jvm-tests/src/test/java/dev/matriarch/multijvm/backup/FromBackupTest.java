@@ -101,6 +101,20 @@ class FromBackupTest {
   }
 
   @Test
+  void theRecoveredDataHasItsWalInTheConfiguredDirectory() throws IOException {
+    start("2.45", 15, false);
+    insert(1);
+    node.crash();
+    var wal = cluster.directory("disk").resolve("pg_wal");
+    node.edit("\npostgresql:\n", "\npostgresql:\n  wal_dir: %s\n".formatted(wal));
+
+    init("main", GONE);
+    recover("1");
+
+    assertThat(node.dataDir().resolve("pg_wal").toRealPath()).isEqualTo(wal);
+  }
+
+  @Test
   void anOlderRepositoryWithAHoleIsRecoveredAsFarAsItGoes() throws IOException {
     start("2.45", 15, false);
     insert(1);

@@ -152,6 +152,11 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
         recreate(target, beside(target, suffix));
         DurableFiles.syncDirectory(DurableFiles.parentOf(target));
       }
+      // The old data must not link to the directory that the new data will create.
+      var missing = WalLocation.missing(real);
+      if (missing.isPresent()) {
+        links.put(real.resolve(WalLocation.LINK), missing.get());
+      }
       rename(real, suffix, moved);
       if (Files.isSymbolicLink(dataDir)) {
         recreate(real, beside(real, suffix));

@@ -21,7 +21,7 @@ import java.util.TreeSet;
  * @param links the directories of {@code pg_wal} and the tablespaces, by the name of the link
  */
 public record ReplicaDirectories(Path dataDir, SortedMap<String, Path> links) {
-  private static final String WAL = "pg_wal";
+  private static final String WAL = WalLocation.LINK;
 
   private static final String TABLESPACES =
       "SELECT oid, pg_tablespace_location(oid) FROM pg_tablespace WHERE spcname !~ '^pg_'";
@@ -32,6 +32,7 @@ public record ReplicaDirectories(Path dataDir, SortedMap<String, Path> links) {
     for (var link : MoveAside.linksIn(dataDir).keySet()) {
       links.put(String.valueOf(link.getFileName()), Files.readSymbolicLink(link));
     }
+    WalLocation.missing(dataDir).ifPresent(it -> links.put(WAL, it));
     return new ReplicaDirectories(dataDir, links);
   }
 
@@ -41,7 +42,8 @@ public record ReplicaDirectories(Path dataDir, SortedMap<String, Path> links) {
    * @param options as {@code postgresql.basebackup} has them
    */
   public static ReplicaDirectories ofClone(
-      Path dataDir, Map<String, String> options, Connection leader) throws SQLException {
+      WalLocation wal, Map<String, String> options, Connection leader)
+      throws IOException, SQLException {
     var mapped = new HashMap<Path, Path>();
     var mapping = options.getOrDefault("tablespace-mapping", "").split("(?<!\\\\)=", -1);
     if (mapping.length == 2) {
@@ -52,8 +54,8 @@ public record ReplicaDirectories(Path dataDir, SortedMap<String, Path> links) {
       var location = Path.of(tablespace.getLast());
       links.put(tablespace.getFirst(), mapped.getOrDefault(location, location));
     }
-    Optional.ofNullable(options.get("waldir")).ifPresent(it -> links.put(WAL, Path.of(it)));
-    return new ReplicaDirectories(dataDir, links);
+    wal.next().ifPresent(it -> links.put(WAL, it));
+    return new ReplicaDirectories(wal.dataDir(), links);
   }
 
   /** Their OIDs. */

@@ -3,24 +3,36 @@ package dev.matriarch.postgres.file;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Remembers the mount point of the data directory, if the agent's files are on another volume. An
- * empty data directory looks the same on a new disk and below a mount point that is not in use.
+ * Remembers the mount point of the data or WAL directory, if the agent's files are on another
+ * volume. An empty directory looks the same on a new disk and below a mount point that is not in
+ * use.
+ *
+ * @param content an entry that the directory has unless it is empty
  */
-public record DataVolume(Path controlDir, Path dataDir) {
+public record DataVolume(Path controlDir, String kind, Path directory, String content) {
+  public static DataVolume ofData(Path controlDir, Path directory) {
+    return new DataVolume(controlDir, "data", directory, "PG_VERSION");
+  }
+
+  public static DataVolume ofWal(Path controlDir, Path directory) {
+    return new DataVolume(controlDir, "WAL", directory, "archive_status");
+  }
+
   private Path file() {
-    return controlDir.resolve("data-volume");
+    return controlDir.resolve(kind.toLowerCase(Locale.ROOT) + "-volume");
   }
 
   /** Call it while the data is there. */
   public void record() throws IOException {
-    var volume = mountPointOf(dataDir);
+    var volume = mountPointOf(directory);
     if (volume.equals(mountPointOf(controlDir))) {
       Files.deleteIfExists(file());
     } else if (!recorded().equals(Optional.of(volume))) {
-      DurableFiles.replace(file(), dataDir + "\n" + volume + "\n");
+      DurableFiles.replace(file(), directory + "\n" + volume + "\n");
     }
   }
 
@@ -28,26 +40,25 @@ public record DataVolume(Path controlDir, Path dataDir) {
   public Optional<String> obstacle() {
     try {
       var volume = recorded();
-      if (volume.isEmpty()
-          || Files.exists(dataDir.resolve("PG_VERSION"))
-          || isMounted(volume.get())) {
+      if (volume.isEmpty() || Files.exists(directory.resolve(content)) || isMounted(volume.get())) {
         return Optional.empty();
       }
       return Optional.of(
-          "the data volume %s is not mounted. Mount it, or remove %s to clone without it."
-              .formatted(volume.get(), file()));
+          "the %s volume %s is not mounted. Mount it, or remove %s to clone without it."
+              .formatted(kind, volume.get(), file()));
     } catch (IOException e) {
-      return Optional.of("could not check the data volume named in %s: %s".formatted(file(), e));
+      return Optional.of(
+          "could not check the %s volume named in %s: %s".formatted(kind, file(), e));
     }
   }
 
-  /** Empty also if {@code postgresql.data_dir} has changed since. */
+  /** Empty also if the directory has been moved since. */
   private Optional<Path> recorded() throws IOException {
     if (Files.notExists(file())) {
       return Optional.empty();
     }
     return Optional.of(Files.readAllLines(file()))
-        .filter(it -> it.size() == 2 && it.getFirst().equals(dataDir.toString()))
+        .filter(it -> it.size() == 2 && it.getFirst().equals(directory.toString()))
         .map(it -> Path.of(it.getLast()));
   }
 

@@ -1,0 +1,142 @@
+package dev.matriarch.postgres.data;
+
+import dev.matriarch.postgres.file.DataVolume;
+import dev.matriarch.postgres.file.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * Where a member's WAL is, and where that of its next data goes. An empty result stands for a plain
+ * {@code pg_wal} in the data directory.
+ *
+ * @param configured {@code postgresql.wal_dir}, or Patroni's {@code waldir}
+ * @param controlDir the agent's own directory
+ */
+public record WalLocation(Path dataDir, Optional<Path> configured, Path controlDir) {
+  public static final String LINK = "pg_wal";
+
+  /** The directory that {@code pg_wal} links to, also if it is missing. */
+  public static Optional<Path> of(Path dataDir) throws IOException {
+    if (!Files.isSymbolicLink(dataDir.resolve(LINK))) {
+      return Optional.empty();
+    }
+    var data = dataDir.toRealPath();
+    var target = real(data.resolve(Files.readSymbolicLink(data.resolve(LINK))));
+    return Optional.of(target).filter(it -> !it.startsWith(data));
+  }
+
+  /** The target of a {@code pg_wal} that leads nowhere, as when its volume is not mounted. */
+  public static Optional<Path> missing(Path dataDir) throws IOException {
+    return of(dataDir).filter(Files::notExists);
+  }
+
+  /** Whether the data has its WAL in this directory. */
+  public static boolean isUsedBy(Path dataDir, Path directory) throws IOException {
+    return of(dataDir).equals(Optional.of(real(directory)));
+  }
+
+  /** That of the member's data. Without data, the configured one, or that of the replaced data. */
+  public Optional<Path> current() throws IOException {
+    if (hasWal(dataDir)) {
+      return of(dataDir);
+    }
+    if (configured.isPresent() || Files.notExists(DurableFiles.parentOf(dataDir))) {
+      return configured;
+    }
+    for (var earlier : new MoveAside(dataDir).earlier().reversed()) {
+      if (earlier.toString().endsWith("." + OwnDirectories.REPLACED) && hasWal(earlier)) {
+        return of(earlier)
+            .map(it -> Path.of(it.toString().replaceFirst(MoveAside.SUFFIX + "$", "")));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** For data that replaces the member's. */
+  public Optional<Path> next() throws IOException {
+    return configured.isPresent() ? configured : current();
+  }
+
+  /** Why the {@link #next} directory cannot be used, even after the data was moved aside. */
+  public Optional<String> obstacle() {
+    try {
+      var next = next();
+      return next.isPresent() ? obstacle(next.get()) : Optional.empty();
+    } catch (IOException e) {
+      return Optional.of("could not check the WAL directory: " + e);
+    }
+  }
+
+  private Optional<String> obstacle(Path directory) throws IOException {
+    var unmounted = DataVolume.ofWal(controlDir, real(directory)).obstacle();
+    if (unmounted.isPresent()) {
+      return unmounted;
+    }
+    if (!isClaimed(directory)
+        && !isUsedBy(dataDir, directory)
+        && !DurableFiles.isEmptyOrAbsent(directory)) {
+      return Optional.of(notEmpty(directory));
+    }
+    var existing = directory;
+    while (!Files.exists(existing)) {
+      existing = DurableFiles.parentOf(existing);
+    }
+    return Files.isWritable(existing)
+        ? Optional.empty()
+        : Optional.of(
+            "the agent cannot write to the WAL directory %s. Mount its volume, and make PostgreSQL's user the owner of %s."
+                .formatted(directory, DurableFiles.parentOf(directory)));
+  }
+
+  /** Data that was moved by hand may still link to the files, so the agent leaves them alone. */
+  public static String notEmpty(Path directory) {
+    return "the WAL directory %s is not empty. Empty it, or move it into the old data directory that it belongs to, in place of the link pg_wal."
+        .formatted(directory);
+  }
+
+  /**
+   * Returns the {@link #next} directory for a program that is about to fill the empty data
+   * directory. Until {@link #record}, its content is known to be that of an unfinished attempt, and
+   * the next call removes it.
+   */
+  public Optional<Path> claim() throws IOException {
+    var obstacle = obstacle();
+    if (obstacle.isPresent()) {
+      throw new IOException(obstacle.get());
+    }
+    var next = next();
+    if (next.isPresent() && DurableFiles.isEmptyOrAbsent(dataDir)) {
+      DurableFiles.deleteContent(next.get());
+      DurableFiles.replace(claimFile(), next.get().toString());
+    }
+    return next;
+  }
+
+  /** Call it while PostgreSQL is running. */
+  public void record() throws IOException {
+    DurableFiles.delete(claimFile());
+    var directory = of(dataDir);
+    if (directory.isPresent()) {
+      DataVolume.ofWal(controlDir, directory.get()).record();
+    }
+  }
+
+  private boolean isClaimed(Path directory) throws IOException {
+    return Files.exists(claimFile()) && Files.readString(claimFile()).equals(directory.toString());
+  }
+
+  private Path claimFile() {
+    return controlDir.resolve("unfinished-wal");
+  }
+
+  private static boolean hasWal(Path directory) {
+    return Files.exists(directory.resolve(LINK), LinkOption.NOFOLLOW_LINKS);
+  }
+
+  private static Path real(Path path) throws IOException {
+    return Files.exists(path) ? path.toRealPath() : path.normalize();
+  }
+}

@@ -2,6 +2,7 @@ package dev.matriarch.http;
 
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.http.status.NodeSnapshot;
+import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -98,6 +99,7 @@ public final class Views {
   private Optional<Map<String, Object>> scheduledRestart = Optional.empty();
   private boolean hangs;
   private boolean allStream;
+  private Optional<List<Condition>> conditions = Optional.empty();
   private Optional<String> trouble = Optional.empty();
   private Optional<SlotReport> slots = Optional.empty();
   private Optional<List<PoolerReport>> poolers = Optional.empty();
@@ -343,6 +345,12 @@ public final class Views {
         0);
   }
 
+  /** A condition that this node reports about itself. */
+  public Views reporting(Condition condition) {
+    conditions = Optional.of(List.of(condition));
+    return this;
+  }
+
   /** Otherwise db3 is stopped, and the leader does not know db2. */
   public Views allStreaming() {
     allStream = true;
@@ -524,6 +532,7 @@ public final class Views {
         .ability(
             Optional.of(node.equals(self) ? ability : ofOthers.getOrDefault(node, Ability.FREE)))
         .trouble(trouble.filter(_ -> node.equals(self)))
+        .conditions(conditions.filter(_ -> node.equals(self)))
         .leaderEnd(leaderEnd.filter(_ -> node.equals(self)))
         .pendingParameters(
             Optional.of(List.of(new PendingParameter("max_connections", "100", "200")))

@@ -4,7 +4,7 @@ import { el, show } from './dom.js';
 import { followEvents } from './events.js';
 import { Live } from './live.js';
 import { members } from './members.js';
-import { candidates, listen } from './orders.js';
+import { candidates, isStopped, listen } from './orders.js';
 import { failovers, recent } from './past.js';
 import { time } from './words.js';
 
@@ -14,7 +14,7 @@ let newest;
 
 function wellbeing(picture) {
   const { weight, headline, concerns } = picture.wellbeing;
-  const forecast = picture.cluster.if_leader_lost;
+  const forecast = !isStopped(picture) && picture.cluster.if_leader_lost;
   return [
     el('p', { class: `mark ${weight}`, 'aria-hidden': 'true' }, MARKS[weight]),
     el('div', {},
@@ -58,8 +58,7 @@ function draw(picture) {
   show(at('source'), `live from ${picture.seen_by}`);
   show(at('wellbeing'), ...wellbeing(picture));
   show(at('orders'),
-    switchover(picture),
-    cluster.pause ? button('resume', 'Resume …') : button('pause', 'Pause …'),
+    !isStopped(picture) && [switchover(picture), cluster.pause ? button('resume', 'Resume …') : button('pause', 'Pause …')],
     (picture.settings || picture.tls === 'required') && button('settings', 'Configuration …'));
   show(at('members'), ...members(picture));
   show(at('backups'), ...backups(cluster.members));

@@ -1,7 +1,7 @@
 // The members as a picture: the leader above, the others at its lines.
 import { el } from './dom.js';
 import { root } from './live.js';
-import { candidates } from './orders.js';
+import { candidates, isStopped } from './orders.js';
 import { bytes, role, time } from './words.js';
 
 function behind(lag) {
@@ -120,8 +120,8 @@ function card(member, picture) {
     member.pending_restart && pending(member),
     facts(member),
     disks(picture.disks?.[member.name]),
-    !leads && reasons(member, picture),
-    orders(member, candidates(picture).includes(member.name))),
+    !leads && !isStopped(picture) && reasons(member, picture),
+    !isStopped(picture) && orders(member, candidates(picture).includes(member.name))),
   children.length > 0 && el('div', { class: 'below' }, children.map((it) => card(it, picture))));
 }
 

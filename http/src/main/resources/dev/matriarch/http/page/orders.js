@@ -26,6 +26,8 @@ export function candidates(picture) {
     .map((it) => it.name);
 }
 
+export const isStopped = (picture) => picture.wellbeing.concerns.some((it) => it.code === 'cluster_stopped');
+
 /** What each order asks and sends. */
 const ORDERS = {
   switchover: (picture, { member }) => {

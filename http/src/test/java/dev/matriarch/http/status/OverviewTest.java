@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Query;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -119,6 +120,7 @@ class OverviewTest {
             it -> it.trouble("no commit has succeeded for 9 s"),
             it -> it.tags(Map.of("nostream", true)),
             it -> it.received("0/1").told("1/0"),
+            it -> it.reporting(any(random, ConditionCode.values()).of("has a problem")),
             it -> it.sync("quorum"),
             it -> it.alone("quorum"),
             it -> it.silent(Views.DB3),

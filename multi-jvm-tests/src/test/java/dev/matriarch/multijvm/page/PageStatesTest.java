@@ -31,6 +31,7 @@ class PageStatesTest extends WithPgBackRest {
     try (var browser = Browser.start(Files.createDirectory(cluster.folder().resolve("browser")))) {
       browser.open("http://%s/ui".formatted(leader.place().rest()));
       browser.awaitText("#backups table", "incremental");
+      browser.awaitText("#happened", "A request to take a backup was accepted");
       browser.awaitText(HEADLINE, "Healthy");
       look(browser, "healthy");
       assertThat(count(browser, ".member.well .disk")).isEqualTo(3);
@@ -43,6 +44,13 @@ class PageStatesTest extends WithPgBackRest {
       browser.awaitText(".member.warning.broken .wire", "unreachable");
       look(browser, "degraded");
       standby.start();
+      browser.awaitText(HEADLINE, "Healthy");
+
+      leader.operate("stop-cluster", "--force");
+      browser.awaitText(HEADLINE, "Stopped");
+      look(browser, "stopped");
+      assertThat(count(browser, ".well, .alarm, .broken, .orders")).isZero();
+      leader.operate("start-cluster", "--force");
       browser.awaitText(HEADLINE, "Healthy");
 
       crashPostgres(browser, leader);

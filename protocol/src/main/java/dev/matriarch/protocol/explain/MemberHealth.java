@@ -4,6 +4,7 @@ import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.util.Comparator;
 import java.util.List;
@@ -22,7 +23,7 @@ public record MemberHealth(Optional<Severity> weight, String state, Link link) {
 
   /** How a member gets its WAL. */
   public enum Link {
-    /** It is the leader or a witness. */
+    /** It is the leader or a witness, or the cluster is stopped. */
     NONE,
     STREAMING,
     /** From the archive, after a delay, or by a clone or rewind. */
@@ -42,7 +43,7 @@ public record MemberHealth(Optional<Severity> weight, String state, Link link) {
     var health =
         cluster
             .status(node)
-            .map(it -> leads ? leader(it) : follower(cluster, it, own))
+            .map(it -> reachable(cluster, it, own))
             .orElse(degraded("unreachable", Link.BROKEN));
     var failsChecks =
         cluster.isSelf(node)
@@ -67,6 +68,17 @@ public record MemberHealth(Optional<Severity> weight, String state, Link link) {
     return new MemberHealth(weight, health.state, health.link);
   }
 
+  private static MemberHealth reachable(
+      ExplanationFacts cluster, MemberStatus status, List<Condition> own) {
+    if (status.postgres().isEmpty()) {
+      return new MemberHealth(Optional.empty(), "votes only", Link.NONE);
+    }
+    if (cluster.record().flatMap(ClusterRecord::stoppedLeader).isPresent()) {
+      return degraded(status.stateText(), Link.NONE);
+    }
+    return cluster.leads(status.node()) ? leader(status) : follower(cluster, status, own);
+  }
+
   private static MemberHealth leader(MemberStatus status) {
     return ExplanationFacts.serves(status)
         ? new MemberHealth(Optional.empty(), status.stateText(), Link.NONE)
@@ -78,9 +90,6 @@ public record MemberHealth(Optional<Severity> weight, String state, Link link) {
 
   private static MemberHealth follower(
       ExplanationFacts cluster, MemberStatus status, List<Condition> own) {
-    if (status.postgres().isEmpty()) {
-      return new MemberHealth(Optional.empty(), "votes only", Link.NONE);
-    }
     if (status.rebuilding().isPresent()) {
       return degraded(status.stateText(), Link.INDIRECT);
     }

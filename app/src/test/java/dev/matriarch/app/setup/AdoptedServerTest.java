@@ -109,6 +109,29 @@ final class AdoptedServerTest {
   }
 
   @Test
+  void aWalDirectoryThatIsAMountPointBecomesASubdirectory() {
+    var disk = folder.resolve("wal").toString();
+    HostPlan.require(List.of("mkdir", disk));
+    assumeThat(HostPlan.ask("mount", "-t", "tmpfs", "wal", disk)).isPresent();
+    try {
+      shell(
+          """
+          pg_ctl stop -D data; mv data/pg_wal/* wal; rmdir data/pg_wal; ln -s "$1/wal" data/pg_wal
+          mkdir wal/lost+found; pg_ctl start -D etc/15/main -l "$1/log"
+          """);
+
+      var adoption = adoption();
+
+      assertThat(adoption.summary()).contains("move the WAL of one into a subdirectory");
+      assertThat(settings(adoption, MEMBERS.getLast()).postgresql().orElseThrow().walDir())
+          .contains(folder.resolve("wal/pg_wal"));
+    } finally {
+      stopServer();
+      HostPlan.require(List.of("umount", "--lazy", disk));
+    }
+  }
+
+  @Test
   void theClusterGetsTheServersSettingsAndTheHandoverChangesNone() {
     var login = login("");
     login.value(

@@ -11,7 +11,6 @@ import dev.matriarch.protocol.response.ClusterReport;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -68,7 +67,9 @@ record MemberChange(AgentClient agents, Kind kind, String member, Optional<Endpo
    */
   String currentHost() {
     var members = new MemberChange(agents, Kind.REPLACE, member, Optional.empty()).check();
-    return Objects.requireNonNull(members.get(member)).host();
+    return Optional.ofNullable(members.get(member))
+        .orElseThrow(() -> new CliFailure("the leader knows no address of %s.".formatted(member)))
+        .host();
   }
 
   void apply() {

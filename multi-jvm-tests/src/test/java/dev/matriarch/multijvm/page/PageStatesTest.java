@@ -65,7 +65,7 @@ class PageStatesTest extends WithPgBackRest {
       browser.awaitText(HEADLINE, "State unknown");
       assertThat(browser.value("document.title").asText()).contains("State unknown");
       look(browser, "unknown");
-      assertThat(browser.complaints()).allMatch(it -> it.contains("\"source\":\"network\""));
+      assertThat(browser.complaints()).isEmpty();
     }
   }
 

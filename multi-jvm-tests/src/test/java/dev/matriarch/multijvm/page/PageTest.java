@@ -78,7 +78,6 @@ class PageTest {
             .contains("a <b>new</b> kernel");
       }
       assertThat(browser.complaints())
-          .filteredOn(it -> !it.contains("\"source\":\"network\""))
           .as("exceptions, and what the security policy forbids")
           .isEmpty();
     }

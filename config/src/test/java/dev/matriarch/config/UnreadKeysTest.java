@@ -12,6 +12,7 @@ import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.Origins;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlDocument;
+import dev.matriarch.protocol.record.ClusterRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,6 +108,7 @@ class UnreadKeysTest {
         .filteredOn(key -> keys.stream().noneMatch(it -> it.startsWith(key + ".")))
         .filteredOn(key -> !key.startsWith("ctl.")) // the commands read these
         .filteredOn(key -> !key.endsWith(DynamicSettingsReader.ACKNOWLEDGED)) // and this
+        .filteredOn(key -> !key.endsWith(ClusterRecord.STOPPED_LEADER)) // the record reads it
         .filteredOn(key -> files.stream().noneMatch(it -> isRead(it, key)))
         .isEmpty();
   }

@@ -3,6 +3,8 @@ package dev.matriarch.app.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -30,5 +32,17 @@ class DistributionServiceTest {
     assertThat(service.unit()).isEqualTo("postgresql@%s.service".formatted(instance));
     assertThat(service.rivals()).hasSize(rivals);
     assertThat(service.freePort()).isEqualTo(5434);
+  }
+
+  @Test
+  void redHatsUnitGetsTheDataDirectoryAsText(@TempDir Path root) {
+    var plan = new HostPlan(root);
+    var data = Path.of("/srv/100% \"full\"");
+
+    new DistributionService.RedHat("postgresql-17.service", data, data).register(plan);
+    plan.changeFiles();
+
+    assertThat(root.resolve("etc/systemd/system/postgresql-17.service.d/pgdata.conf"))
+        .hasContent("[Service]\nEnvironment=\"PGDATA=/srv/100%% \\\"full\\\"\"\n");
   }
 }

@@ -51,15 +51,15 @@ expect_same_database() {
 # The commands of a page, with this network's S3 as the repository. A recovery within minutes of the loss requires --original-is-gone.
 # The adopted cluster also gets a virtual IP, which the recovered one must inherit.
 commands_with_s3() {
-  page_commands "$1" | sed -E "s/ --s3-[a-z-]+ [^ ]+//g; s/postgresql-15/postgresql-$major/; s/--from-backup/& --original-is-gone/
+  page_commands "$@" | sed -E "s/ --s3-[a-z-]+ [^ ]+//g; s/postgresql-15/postgresql-$major/; s/--from-backup/& --original-is-gone/
     s/--adopt/& --virtual-ip $virtual_ip/
     s|--backup [^ ]+|--backup s3://bucket/main --s3-endpoint $s3_endpoint --s3-region eu-west-1 --s3-key-file keys|"
 }
 
-# follow_page PAGE BEFORE: calls BEFORE HOST COMMAND ahead of each command.
+# follow_page PAGE BEFORE [HEADING]: calls BEFORE HOST COMMAND ahead of each command.
 follow_page() {
   local lines line host
-  mapfile -t lines < <(commands_with_s3 "$1")
+  mapfile -t lines < <(commands_with_s3 "$1" "${3:-}")
   expect "$1.md has ${#lines[@]} commands, of at most $commands_max" test "${#lines[@]}" -le "$commands_max"
   for line in "${lines[@]}"; do
     host=${line##*# on } line=${line%%  *}
@@ -114,7 +114,7 @@ connect_to_cluster() {
 adopt_server() {
   step 'adopting the server'
   sql 'SELECT pg_postmaster_start_time()' >"$work/started"
-  follow_page migration/from-postgresql adopt_wrongly
+  follow_page migration/from-postgresql adopt_wrongly '[0-9]'
   await_row
   say "  the longest gap between two rows was $(longest_gap 0) ms"
   connect_to_cluster

@@ -3,12 +3,13 @@
 # shellcheck disable=SC2154
 tutorial_commands_run=0
 
-# page_commands PAGE [STEP]: the commands below the heading "## STEP.", or all.
+# page_commands PAGE [HEADING]: the commands below the headings whose number or text matches this pattern, or all.
 page_commands() {
-  awk -v step="${2:-}" '
+  awk -v wanted="^## ${2:-.*}([.]|$)" '
+    BEGIN { heading = "## " }
     /^```/ { inside = ($0 == "```sh"); next }
-    /^## / && !inside { heading = $2 }
-    inside && NF && (step == "" || heading == step ".")
+    /^## / && !inside { heading = $0 }
+    inside && NF && heading ~ wanted
   ' "$files/../../docs/$1.md"
 }
 

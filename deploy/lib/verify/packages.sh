@@ -32,6 +32,7 @@ run_package_suite() {
     production) deploy/package-check --production 12 "$old"/*.deb ;;
     hardening) deploy/package-check --hardening 12 "$new"/*.deb ;;
     adoption) deploy/package-check --adoption 12 "$old"/*.deb ;;
+    lifetime) deploy/package-check --lifetime 13 "$old"/*.deb ;;
     busy) deploy/package-check --busy 12 "$old"/*.deb ;;
     rpm) deploy/package-check --rpm 12 "$old"/*.rpm "$new"/*.rpm ;;
     ansible) deploy/package-check --ansible 12 "$old"/*.deb "$new"/*.deb ;;

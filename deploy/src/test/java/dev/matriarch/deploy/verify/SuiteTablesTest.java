@@ -32,6 +32,7 @@ class SuiteTablesTest {
                 "production",
                 "hardening",
                 "adoption",
+                "lifetime",
                 "container",
                 "rpm",
                 "ansible",

@@ -295,11 +295,20 @@ expect_no_secret_in_logs() {
   expect 'no log has a password' not grep -aFf "$secrets" "$work/all.log"
 }
 
+# After a kept doctor, whose only warnings are about PgBouncer's version.
+acknowledge_warnings() {
+  local id line
+  line=$(printed operation/doctor.md 'matriarch acknowledge')
+  while read -r id; do type_on node1 "${line/ID/$id}"; done < <(grep -oP 'matriarch acknowledge \K\S+' "$work/output" | sort -u)
+  expect 'doctor --strict passes on another member' on node2 matriarch doctor --strict
+}
+
 production_security() {
   step 'checking the security'
   start_load "${dsn[pooled]}"
-  type_on node1 'matriarch doctor'
+  type_and_keep node1 'matriarch doctor'
   expect_secure_cluster
+  acknowledge_warnings
   stop_load
 }
 

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.backup;
 
+import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.SecretFile;
@@ -48,7 +49,7 @@ public record PgBackRest(
   private static final Map<Stanza.Backup, Boolean> DAMAGED = new ConcurrentHashMap<>();
 
   /** A command failed. The message is public, so only the detail quotes pgBackRest. */
-  public static final class Failure extends RuntimeException {
+  public static final class Failure extends RuntimeException implements StepFailure.Explained {
     private static final long serialVersionUID = 1;
     private final String detail;
 

@@ -1,6 +1,5 @@
 package dev.matriarch.actors.replacement;
 
-import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -10,6 +9,9 @@ import java.util.List;
 /** A step of a restore or an upgrade did not succeed; the message is for the operator. */
 public final class StepFailure extends RuntimeException {
   private static final long serialVersionUID = 1;
+
+  /** Another failure whose message is for the operator. */
+  public interface Explained {}
 
   public StepFailure(String message) {
     super(message);
@@ -35,7 +37,7 @@ public final class StepFailure extends RuntimeException {
 
   public static String reason(Throwable failure) {
     return switch (failure) {
-      case StepFailure _, PgBackRest.Failure _ -> String.valueOf(failure.getMessage());
+      case StepFailure _, Explained _ -> String.valueOf(failure.getMessage());
       case SQLException _ -> "could not query PostgreSQL: " + failure.getMessage();
       default -> failure.toString();
     };

@@ -24,6 +24,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param site empty for an earlier agent
  */
 public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> site) {
+  static final String OTHER_CHECKSUMS = "its data_checksums setting differs from the leader's.";
+
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final JsonMapper JSON =
       JsonMapper.builder()
@@ -96,7 +98,7 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
                     ? "it has no readable control file. See `matriarch list`."
                     : "its agent does not report data_checksums. Upgrade the agent.");
           } else if (!facts.hasChecksums().equals(own)) {
-            reasons.put(member, StandbyWork.OTHER_CHECKSUMS);
+            reasons.put(member, OTHER_CHECKSUMS);
           }
         });
     return reasons;

@@ -18,7 +18,6 @@ import java.util.Base64;
 
 /** What a member does for the leader's {@link Conversion}. All calls block. */
 record StandbyWork(PostgresHost host) {
-  static final String OTHER_CHECKSUMS = "its data_checksums setting differs from the leader's.";
 
   private static final Duration POLL_EVERY = Duration.ofMillis(50);
 
@@ -80,7 +79,7 @@ record StandbyWork(PostgresHost host) {
     var converted = Programs.of(host, call.plan().to()).control(directories.next());
     if (converted.dataChecksums()
         != Programs.of(host, call.plan().from()).control(host.dataDir()).dataChecksums()) {
-      throw new StepFailure(OTHER_CHECKSUMS);
+      throw new StepFailure(MemberFacts.OTHER_CHECKSUMS);
     }
     directories.complete(call.plan().id());
     return directories;

@@ -13,13 +13,11 @@ import dev.matriarch.app.tls.CertificateRequests;
 import dev.matriarch.app.tls.Expiry;
 import dev.matriarch.app.tls.OwnCertificate;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
-import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.takeover.Takeover;
 import dev.matriarch.http.RestServer;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Identity;
-import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
@@ -39,7 +37,6 @@ import java.nio.file.Path;
 import java.security.CodeSource;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -176,7 +173,7 @@ final class Agent {
         if (obstacle.isPresent()) {
           yield cannotStart(obstacle.get());
         }
-        yield switch (takeover(settings)) {
+        yield switch (AgentFile.takeover(settings)) {
           case Takeover.Begin(var inForce, var notes) -> {
             // With etcd, these settings apply only if etcd has lost the dynamic configuration.
             notes.stream().filter(_ -> settings.store().isEmpty()).forEach(LOG::warn);
@@ -189,23 +186,9 @@ final class Agent {
     };
   }
 
-  /**
-   * Applies the dynamic configuration that Patroni left on disk, unless this member has joined a
-   * cluster.
-   */
-  static Takeover takeover(AgentSettings settings) {
-    return StateFile.knowsCluster(voterFile(settings), settings.scope(), settings.name())
-        ? new Takeover.Begin(settings, List.of())
-        : Takeover.of(settings);
-  }
-
   private static int cannotStart(String reason) {
     LOG.error("could not start the agent: {}", reason);
     return 1;
-  }
-
-  static Path voterFile(AgentSettings settings) {
-    return settings.cluster().dataDir().resolve("voter.json");
   }
 
   /**

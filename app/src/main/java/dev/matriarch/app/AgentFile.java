@@ -13,8 +13,11 @@ import dev.matriarch.config.settings.ClusterSettings;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.source.MemberListFile;
+import dev.matriarch.config.takeover.Takeover;
 import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.persistence.etcd.client.EtcdTls;
+import dev.matriarch.persistence.file.StateFile;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -121,5 +124,19 @@ sealed interface AgentFile {
     return PemContext.read(
         Optional.of(MemberTls.own(files)),
         files.caFile().map(it -> new PemContext.Named("restapi.cafile", it)));
+  }
+
+  static Path voterFile(AgentSettings settings) {
+    return settings.cluster().dataDir().resolve("voter.json");
+  }
+
+  /**
+   * Applies the dynamic configuration that Patroni left on disk, unless this member has joined a
+   * cluster.
+   */
+  static Takeover takeover(AgentSettings settings) {
+    return StateFile.knowsCluster(voterFile(settings), settings.scope(), settings.name())
+        ? new Takeover.Begin(settings, List.of())
+        : Takeover.of(settings);
   }
 }

@@ -46,7 +46,7 @@ final class ConfigurationCheck {
   /** Runs the checks that depend on this host: its data directory and its PostgreSQL binaries. */
   private static int checkOnHost(AgentSettings settings, boolean shows, CommandLine command) {
     settings.postgresql().ifPresent(it -> warn(it.withoutPassword(), command));
-    switch (Agent.takeover(settings)) {
+    switch (AgentFile.takeover(settings)) {
       case Takeover.Begin(var inForce, var notes) -> {
         // As at startup: with etcd, the dynamic configuration comes from there.
         if (settings.store().isEmpty()) {

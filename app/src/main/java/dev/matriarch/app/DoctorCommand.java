@@ -168,7 +168,7 @@ final class DoctorCommand extends ClusterCommand {
                   own.map(it -> it.cluster().members()).orElse(List.of()),
                   own.flatMap(MemberAgents::major))
               .beforeStart(account(), Duration.ofSeconds(listenSeconds));
-      if (Files.exists(Agent.voterFile(settings))) {
+      if (Files.exists(AgentFile.voterFile(settings))) {
         findings.add(
             Check.AGENT.found(
                 agents.isEmpty() ? Finding.Status.ERROR : Finding.Status.WARNING,

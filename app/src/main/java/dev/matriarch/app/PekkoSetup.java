@@ -33,7 +33,8 @@ final class PekkoSetup {
     tls.ifPresent(_ -> values.put("pekko.remote.artery.transport", "tls-tcp"));
     var prefix = file.attempt().map(Attempt::prefix).orElse("");
     var config =
-        VoterStoreConfig.named(prefix, Agent.voterFile(settings), settings.scope(), settings.name())
+        VoterStoreConfig.named(
+                prefix, AgentFile.voterFile(settings), settings.scope(), settings.name())
             .withFallback(ConfigFactory.parseMap(values, "the agent's configuration file"))
             .withFallback(ConfigFactory.load());
     var hosts = cluster.members().values().stream().map(it -> it.host()).toList();

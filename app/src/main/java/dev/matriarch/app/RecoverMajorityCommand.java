@@ -66,7 +66,7 @@ final class RecoverMajorityCommand extends ClusterCommand {
   @Override
   public Integer call() throws IOException {
     var settings = AgentFile.settingsIn(TargetCluster.agentFile(connection, spec));
-    var path = Agent.voterFile(settings);
+    var path = AgentFile.voterFile(settings);
     if (!Files.exists(path)) {
       throw new CliFailure(
           "voter state file %s does not exist: this member has not joined a cluster"

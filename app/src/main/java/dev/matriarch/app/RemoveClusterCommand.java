@@ -49,7 +49,7 @@ final class RemoveClusterCommand extends ClusterCommand {
       throw new CliFailure("an agent of the cluster is running. Stop all agents first.");
     }
     // A member that has left etcd uses its voter state file, even if its configuration names etcd.
-    var file = Agent.voterFile(settings);
+    var file = AgentFile.voterFile(settings);
     if (settings.store().isPresent() && !StateFile.knowsCluster(file, scope, settings.name())) {
       removeKeys(settings.store().get());
     } else {

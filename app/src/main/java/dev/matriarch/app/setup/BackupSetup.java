@@ -91,7 +91,7 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
     var included = plan.etc("pgbackrest/conf.d");
     // pgBackRest rejects an option that is set twice, and would stop archiving.
     Stream.concat(
-            HostPlan.names(included).map(included::resolve),
+            DirectoryEntries.names(included).map(included::resolve),
             Stream.of(plan.etc("pgbackrest/pgbackrest.conf"), plan.etc("pgbackrest.conf")))
         .filter(it -> !leadsToAgentsFile(it))
         .filter(it -> BackupKey.isOperators("" + it.getFileName(), HostPlan.textOf(it)))
@@ -117,7 +117,7 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
                 .formatted(repository.path()));
       }
     } else if (!hasKeys
-        && HostPlan.names(included)
+        && DirectoryEntries.names(included)
             .filter(it -> it.endsWith(".conf"))
             .noneMatch(it -> HostPlan.textOf(included.resolve(it)).contains("repo1-s3-key"))) {
       plan.leave("this host has no keys for S3. Specify them with --s3-key-file.");

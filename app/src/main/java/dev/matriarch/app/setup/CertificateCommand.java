@@ -98,7 +98,7 @@ public final class CertificateCommand {
                 .formatted(folder.path(), operator.get()),
             "To use it: matriarch list -c %s%s"
                 .formatted(
-                    InitCommand.word(folder.configuration()),
+                    ClusterDirectory.word(folder.configuration()),
                     directory.members().isEmpty() ? " --url https://HOST:8008" : ""));
       }
       return List.of(

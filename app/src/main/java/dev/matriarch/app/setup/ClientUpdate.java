@@ -104,7 +104,7 @@ public record ClientUpdate(
         .formatted(
             file,
             servers.stream().map(Server::name).collect(Collectors.joining(", ")),
-            InitCommand.word(file));
+            ClusterDirectory.word(file));
   }
 
   private void requireOwnDirectory() {

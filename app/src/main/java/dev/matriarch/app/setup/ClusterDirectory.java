@@ -5,6 +5,7 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.tls.Certificates;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.yaml.ListenAddress;
+import dev.matriarch.protocol.model.ShellWords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -293,5 +294,10 @@ record ClusterDirectory(Path path) {
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       throw new CliFailure("%s already exists; nothing was changed. %s".formatted(file, hint));
     }
+  }
+
+  /** Quotes a path for the shell if necessary. */
+  static String word(Path path) {
+    return ShellWords.quoted(path.toString());
   }
 }

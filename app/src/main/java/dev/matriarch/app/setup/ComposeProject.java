@@ -218,7 +218,7 @@ record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBoun
     """
         .formatted(
             target.path(),
-            InitCommand.word(target.path()),
+            ClusterDirectory.word(target.path()),
             members.getFirst().name(),
             dsnCommand(members.getFirst().name()),
             options.withTls()
@@ -256,12 +256,12 @@ record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBoun
         .formatted(
             target.path(),
             file.image(),
-            InitCommand.word(target.pgpass()),
+            ClusterDirectory.word(target.pgpass()),
             members.stream()
                 .filter(it -> !it.isWitness())
                 .map(Member::host)
                 .collect(Collectors.joining(",")),
-            InitCommand.word(target.clients().path()),
+            ClusterDirectory.word(target.clients().path()),
             dsnCommand("MEMBER"),
             routes(),
             withPgBouncer ? ", 6432" : "",

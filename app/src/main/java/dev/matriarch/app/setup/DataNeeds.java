@@ -136,7 +136,7 @@ record DataNeeds(
                 tablespaces.stream()
                     .filter(it ->
                         Files.notExists(settings.dataDir().resolve("PG_VERSION"))
-                            && HostPlan.names(Path.of(it)).findAny().isPresent())
+                            && DirectoryEntries.names(Path.of(it)).findAny().isPresent())
                     .toList());
     if (!missing.isEmpty()) {
       throw new CliFailure(

@@ -1,6 +1,9 @@
 package dev.matriarch.app.setup;
 
+import dev.matriarch.actors.recovery.EmptyClusterCheck;
+import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
@@ -69,7 +72,7 @@ interface DataOrigin {
 
   /** Refuses a backup repository that the new cluster must not write to. */
   default void checkRepository(DynamicSettings settings) {
-    FromBackupOptions.requireNoBackups(settings);
+    requireNoBackups(settings);
   }
 
   default int port() {
@@ -84,5 +87,22 @@ interface DataOrigin {
   /** Whole lines, which are printed before the next steps. */
   default String summary() {
     return "";
+  }
+
+  /** For an empty cluster. Only the agents check a bucket, because this contacts no host. */
+  private static void requireNoBackups(DynamicSettings settings) {
+    settings
+        .backup()
+        .ifPresent(backup ->
+            backup
+                .repository()
+                .filter(it -> it.bucket().isEmpty())
+                .flatMap(it ->
+                    EmptyClusterCheck.refusal(
+                        backup.stanza(),
+                        DirectoryEntries.names(Path.of(it.path(), "backup", backup.stanza()))))
+                .ifPresent(it -> {
+                  throw new CliFailure(it);
+                }));
   }
 }

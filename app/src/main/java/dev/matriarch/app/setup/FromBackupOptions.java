@@ -3,7 +3,6 @@ package dev.matriarch.app.setup;
 import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.backup.StoredConfiguration;
-import dev.matriarch.actors.recovery.EmptyClusterCheck;
 import dev.matriarch.actors.recovery.RecoveryPlan;
 import dev.matriarch.actors.recovery.SelectedRepository;
 import dev.matriarch.app.cli.client.CliFailure;
@@ -12,7 +11,6 @@ import dev.matriarch.protocol.backup.RecoveryRequest;
 import dev.matriarch.protocol.backup.RecoveryRules;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.settings.BackupSettings;
-import dev.matriarch.protocol.settings.DynamicSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -135,23 +133,6 @@ final class FromBackupOptions {
     options.inherit(carried.settings(), carried.usedTls() || hba.requiresTls(), isCopy);
     return Optional.of(
         new BackupOrigin(plan, request.target(), keys, stored, carried, hba, isCopy));
-  }
-
-  /** For an empty cluster. Only the agents check a bucket, because this contacts no host. */
-  static void requireNoBackups(DynamicSettings settings) {
-    settings
-        .backup()
-        .ifPresent(backup ->
-            backup
-                .repository()
-                .filter(it -> it.bucket().isEmpty())
-                .flatMap(it ->
-                    EmptyClusterCheck.refusal(
-                        backup.stanza(),
-                        HostPlan.names(Path.of(it.path(), "backup", backup.stanza()))))
-                .ifPresent(it -> {
-                  throw new CliFailure(it);
-                }));
   }
 
   private RestoreTarget target() {

@@ -114,7 +114,7 @@ public final class HandBackCommand implements Callable<Integer> {
         "These units are stopped and disabled: %s.".formatted(String.join(", ", running)));
     // An archive's units are links, which are gone after an earlier attempt.
     var linked =
-        HostPlan.names(plan.etc("systemd/system"))
+        DirectoryEntries.names(plan.etc("systemd/system"))
             .filter(it -> it.startsWith(prefix))
             .filter(it -> Files.isSymbolicLink(plan.etc("systemd/system/" + it)));
     running.stream()

@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -118,7 +117,7 @@ final class HostPlan {
   /** The enabled units whose names begin like this. */
   List<String> enabled(String prefix) {
     return Stream.of("multi-user", "timers")
-        .flatMap(it -> names(etc("systemd/system/" + it + ".target.wants")))
+        .flatMap(it -> DirectoryEntries.names(etc("systemd/system/" + it + ".target.wants")))
         .filter(it -> it.startsWith(prefix))
         .toList();
   }
@@ -144,7 +143,7 @@ final class HostPlan {
   }
 
   boolean hasOtherAgents() {
-    return names(etc("matriarch"))
+    return DirectoryEntries.names(etc("matriarch"))
         .anyMatch(it -> it.endsWith(".yml") && !it.equals(MemberFolder.CONFIGURATION));
   }
 
@@ -169,10 +168,6 @@ final class HostPlan {
         leave(String.valueOf(e.getMessage()));
       }
     }
-  }
-
-  static Stream<String> names(Path directory) {
-    return Stream.ofNullable(directory.toFile().list()).flatMap(Arrays::stream).sorted();
   }
 
   /** Empty for a missing file. */

@@ -25,7 +25,8 @@ record HostSetup(HostPlan plan, AgentSettings settings) {
   }
 
   private void prepareWalDirectory(Path walDir, Path dataDir) {
-    if (Files.notExists(dataDir.resolve("PG_VERSION")) && HostPlan.names(walDir).count() > 0) {
+    if (Files.notExists(dataDir.resolve("PG_VERSION"))
+        && DirectoryEntries.names(walDir).count() > 0) {
       plan.leave(WalLocation.notEmpty(walDir));
     }
     prepareParent("WAL", walDir);
@@ -39,7 +40,7 @@ record HostSetup(HostPlan plan, AgentSettings settings) {
     }
     if (!Files.isSymbolicLink(parent)
         && !Files.isRegularFile(parent)
-        && HostPlan.names(parent).allMatch("lost+found"::equals)) {
+        && DirectoryEntries.names(parent).allMatch("lost+found"::equals)) {
       plan.announce(
           "%s will be a directory of user postgres. If it needs a volume, mount that first."
               .formatted(parent));

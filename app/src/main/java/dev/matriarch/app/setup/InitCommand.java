@@ -5,7 +5,6 @@ import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.config.yaml.ListenAddress;
-import dev.matriarch.protocol.model.ShellWords;
 import dev.matriarch.protocol.status.EtcdSpace;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.nio.file.Path;
@@ -220,12 +219,12 @@ public final class InitCommand implements Callable<Integer> {
                 .map(it ->
                     "     scp -rp %s %s:"
                         .formatted(
-                            word(target.folder(it).path()),
+                            ClusterDirectory.word(target.folder(it).path()),
                             it.isIpv6() ? "'[" + it.host() + "]'" : it.host()))
                 .collect(Collectors.joining("\n")),
             hostSteps(),
             psql(target, cluster),
-            word(target.clients().path()),
+            ClusterDirectory.word(target.clients().path()),
             route(cluster.origin()),
             cluster.origin().port(),
             cluster.origin().port(),
@@ -251,7 +250,7 @@ public final class InitCommand implements Callable<Integer> {
         ? "psql 'host=%s port=%d user=ROLE target_session_attrs=%s'"
             .formatted(hosts, origin.port(), origin.acceptsWrites() ? "read-write" : "any")
         : "PGPASSFILE=%s psql 'host=%s user=%s target_session_attrs=read-write'"
-            .formatted(word(target.pgpass()), hosts, origin.superuser());
+            .formatted(ClusterDirectory.word(target.pgpass()), hosts, origin.superuser());
   }
 
   private String clientNetworks(DataOrigin origin) {
@@ -298,10 +297,5 @@ public final class InitCommand implements Callable<Integer> {
           "The leader takes the first backup by itself; \"matriarch backup\" waits for it.\n");
     }
     return notes.toString();
-  }
-
-  /** Quotes a path for the shell if necessary. */
-  static String word(Path path) {
-    return ShellWords.quoted(path.toString());
   }
 }

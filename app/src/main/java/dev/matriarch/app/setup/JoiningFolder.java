@@ -182,7 +182,7 @@ public final class JoiningFolder {
   public String copyCommand() {
     return "scp -rp %s %s:"
         .formatted(
-            InitCommand.word(path()),
+            ClusterDirectory.word(path()),
             member.isIpv6() ? "'[" + member.host() + "]'" : member.host());
   }
 }

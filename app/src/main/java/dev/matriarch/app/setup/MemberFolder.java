@@ -65,7 +65,7 @@ record MemberFolder(Path path) {
   void shareWithContainer() throws IOException {
     var parent = Files.readAttributes(path.resolve(".."), PosixFileAttributes.class);
     try (var open = RootAccess.directory(path)) {
-      for (var name : Stream.concat(HostPlan.names(path), Stream.of(".")).toList()) {
+      for (var name : Stream.concat(DirectoryEntries.names(path), Stream.of(".")).toList()) {
         var view =
             open.getFileAttributeView(
                 Path.of(name), PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);

@@ -90,7 +90,7 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
     var starts =
         Stream.concat(
                 Stream.of(plan.usr("lib/systemd/system/" + UNIT), units.resolve(UNIT)),
-                HostPlan.names(units.resolve(UNIT + ".d"))
+                DirectoryEntries.names(units.resolve(UNIT + ".d"))
                     .map(it -> units.resolve(UNIT + ".d", it)))
             .flatMap(it -> HostPlan.textOf(it).lines())
             .filter(it -> it.startsWith("ExecStart"))

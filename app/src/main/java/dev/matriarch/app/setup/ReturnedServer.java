@@ -148,7 +148,7 @@ final class ReturnedServer {
           .add(SlotNames.of(new NodeId(member.name())));
     }
     var slots = dataDir.resolve("pg_replslot");
-    var existing = HostPlan.names(slots).toList();
+    var existing = DirectoryEntries.names(slots).toList();
     dropped.retainAll(existing);
     kept.retainAll(existing);
     if (!dropped.isEmpty()) {
@@ -171,7 +171,7 @@ final class ReturnedServer {
     plan.add(() -> PostgresShell.run("write to " + service.directory(), INSTALL, "", paths));
     service.register(plan);
     // An adoption has told the unit to neither start nor stop its server.
-    HostPlan.names(plan.etc("systemd/system"))
+    DirectoryEntries.names(plan.etc("systemd/system"))
         .filter(it -> it.matches("postgresql.*\\.service\\.d"))
         .map(it -> plan.etc("systemd/system/%s/matriarch.conf".formatted(it)))
         .forEach(it -> plan.run("rm", "-f", it.toString()));

@@ -72,7 +72,7 @@ record ServerLogin(
   static Map.Entry<String, String> onlySocket(List<Path> directories, Optional<String> port) {
     var byPort = new TreeMap<String, String>();
     for (var directory : directories) {
-      HostPlan.names(directory)
+      DirectoryEntries.names(directory)
           .filter(it -> it.matches("\\.s\\.PGSQL\\.\\d+\\.lock"))
           .map(it -> it.replaceAll("\\D", ""))
           .filter(it -> port.orElse(it).equals(it))

@@ -67,7 +67,7 @@ public final class RestoreTests {
   /** Called every second. */
   public void look(NodeView view) {
     for (var member : view.members().values()) {
-      var other = RestoreTestReport.of(member);
+      var other = member.restoreTests();
       report.updateAndGet(it -> it.merged(other.last(), other.canceled()));
     }
     view.record().ifPresent(record -> report.updateAndGet(it -> judged(it, record, view)));

@@ -121,7 +121,7 @@ public final class ArchiveWatch {
       backlog = isOff ? Optional.empty() : own.get().or(() -> backlog);
     } else {
       own.set(Optional.empty());
-      backlog = ArchiveBacklog.remembered(backlog, node.leaderStatus());
+      backlog = MemberStatus.rememberedBacklog(backlog, node.leaderStatus());
     }
     yieldToSuccessor(node, now);
     if (primary.isPresent() && node.work().isIdle() && hasQueue) {

@@ -386,7 +386,7 @@ final class Metrics {
     if (settings.isPresent()
         && view.settings().standbyCluster().isEmpty()
         && view.self().postgres().isPresent()) {
-      addRestoreTest(RestoreTestReport.of(view.self()).current());
+      addRestoreTest(view.self().restoreTests().current());
     }
     var report = view.self().backup().filter(_ -> view.holdsLease());
     if (settings.isEmpty() || report.isEmpty()) {

@@ -20,6 +20,7 @@ import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ConditionReport;
 import dev.matriarch.protocol.status.DiskSpace;
 import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
@@ -62,7 +63,7 @@ public final class Overview {
       var cause = String.valueOf(row.get("cause"));
       row.put("cause_text", DisplayText.cause(cause));
       if (row.get("kind") instanceof String kind) {
-        row.put("kind_text", DisplayText.kind(kind, cause));
+        row.put("kind_text", Failover.displayedKind(kind, cause));
       }
     }
     all.put(

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.status.Failover;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -60,7 +61,7 @@ public final class ReportedFailover {
             .collect(Collectors.joining(", "));
     return "%s to %s in term %s: %s; cause: %s; previous leader: %s"
         .formatted(
-            DisplayText.kind(told.path("kind").asText(), told.path("cause").asText()),
+            Failover.displayedKind(told.path("kind").asText(), told.path("cause").asText()),
             told.path("to").asText(),
             told.path("term"),
             phases,

@@ -164,7 +164,7 @@ final class CureRules {
   private static Optional<Stall> starved(NodeState node, Duration time, Duration now) {
     return node.rejoining()
         .stall()
-        .filter(it -> it.hasLasted(time, now) && !MemberReport.isArchiveOnly(node))
+        .filter(it -> it.hasLasted(time, now) && !node.receivesOnlyFromArchive())
         .filter(_ ->
             node.health().logins().accepted().filter(LoginAnswer.Accepted::awaitsWal).isPresent())
         .filter(_ -> hasHealthyLeader(node));

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.candidate.Candidate;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.PinnedData;
 import dev.matriarch.protocol.lifecycle.state.server.KnownData;
@@ -24,6 +25,16 @@ import java.util.Optional;
  * position is reported only for data that was observed and has not been replaced since.
  */
 record ElectionReport(NodeState node, Instance instance, LocalPostgres before, Duration now) {
+  /** Tells the election what has changed. */
+  static void send(NodeTurn turn) {
+    var local = of(turn.node(), turn.now);
+    if (!turn.reported.local().equals(Optional.of(local))) {
+      NodeInvariants.checkReport(turn.node(), local, turn.now);
+      turn.reported = turn.reported.with(local);
+      turn.emit(new NodeEffect.Report(local));
+    }
+  }
+
   static LocalPostgres of(NodeState node, Duration now) {
     return new ElectionReport(
             node, node.instance(now), node.reported().local().orElse(LocalPostgres.UNKNOWN), now)
@@ -41,7 +52,7 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
   }
 
   private LocalPostgres local() {
-    var tags = MemberReport.tags(node);
+    var tags = node.effectiveTags();
     var rebuilding = node.work().rebuildsData();
     var position = rebuilding || isUnfenced() ? Optional.<Position>empty() : position();
     // Data with an unknown end may be ahead of the other members or behind them.

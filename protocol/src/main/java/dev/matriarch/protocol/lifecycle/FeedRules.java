@@ -162,7 +162,7 @@ final class FeedRules {
         .filter(it ->
             CascadeRules.isNeeded(
                 node.self(),
-                MemberReport.tags(node),
+                node.effectiveTags(),
                 node.syncPolicy(it),
                 node.syncSet(),
                 node.members().all()))

@@ -46,7 +46,7 @@ final class LeadershipRules {
       return false;
     }
     if (!config(node).equals(config(before))) {
-      turn.dynamic = turn.machine.settings().apply(config(node));
+      turn.dynamic = turn.settings.apply(config(node));
     }
     // Its restore_command hides later timelines, and the same leader may begin one.
     if (node.readings().tags().noStream() && before.timeline() != node.timeline()) {
@@ -131,11 +131,11 @@ final class LeadershipRules {
       turn.eligibility = turn.eligibility.backOff(turn.endOfBackOff());
     }
     YieldRules.stepDown(turn);
-    turn.report();
+    ElectionReport.send(turn);
     turn.emit(request);
     // The election receives the new count after the request, and shows it in its view.
     turn.requests = turn.requests.released(turn.now.plus(ASK_AGAIN));
-    turn.report();
+    ElectionReport.send(turn);
   }
 
   static void identify(NodeTurn turn, Decision.Identify decision) {

@@ -13,7 +13,6 @@ import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
@@ -109,7 +108,7 @@ public final class MemberReport {
                         .filter(_ -> node.reported().state() == PgState.STARTING)))
         .cluster(node.record().flatMap(ClusterRecord::systemIdentifier))
         .serverVersion(status.map(InstanceStatus::serverVersion))
-        .tags(tags(node))
+        .tags(node.effectiveTags())
         .pendingRestart(pending.isPresent())
         .paused(node.dynamic().pause())
         .ready(agent.ready())
@@ -182,33 +181,7 @@ public final class MemberReport {
     if (standby.replayDelayed() && (node.readings().tags().isDelayed() || node.followsSource())) {
       return Optional.of(MemberStatus.WAITING);
     }
-    return Optional.of(MemberStatus.FROM_ARCHIVE).filter(_ -> isArchiveOnly(node));
-  }
-
-  static boolean isArchiveOnly(NodeState node) {
-    return node.ownSource()
-        .map(it -> it.hosts().isEmpty())
-        .orElse(node.readings().tags().noStream());
-  }
-
-  /**
-   * The configured tags, restricted by diverged WAL, by maintenance or by a setting that this agent
-   * cannot honor.
-   */
-  static Tags tags(NodeState node) {
-    var own = node.readings().tags();
-    // Once stopped it has no data that counts, and accept-data must be able to make it the leader.
-    if (node.postgres().ahead().isPresent() && node.reported().state() != PgState.STOPPED) {
-      return own.aheadOfLeader();
-    }
-    if (node.isInMaintenance()) {
-      return own.inMaintenance();
-    }
-    // Patroni does not report its slots in the form that this agent needs to follow them.
-    var leavesSlotsToPatroni =
-        node.record().filter(it -> !it.isElected() && it.config().containsKey("slots")).isPresent()
-            && node.members().all().values().stream().anyMatch(it -> it.ability().isEmpty());
-    return leavesSlotsToPatroni ? own.asBystander("slots") : own;
+    return Optional.of(MemberStatus.FROM_ARCHIVE).filter(_ -> node.receivesOnlyFromArchive());
   }
 
   /** What speaks against this node as the leader, as far as other members cannot see it. */

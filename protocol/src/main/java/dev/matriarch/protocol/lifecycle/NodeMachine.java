@@ -34,7 +34,7 @@ public record NodeMachine(
   }
 
   public NodeStep step(NodeState state, NodeInput input) {
-    var turn = new NodeTurn(this, state, input.now());
+    var turn = new NodeTurn(settings, timeScale, state, input.now());
     if (take(turn, input)) {
       turn.emit(new NodeEffect.PrepareDecision(GuardianWatchRules.order(turn.node(), turn.now)));
     }
@@ -45,7 +45,7 @@ public record NodeMachine(
   public boolean isIdle(NodeState state, Duration now) {
     return state.upgrade().outage().isEmpty()
         && state.replacement().stage() instanceof Replacement.Stage.Idle
-        && MaintenanceRules.isIdle(PolicyView.of(new NodeTurn(this, state, now)));
+        && MaintenanceRules.isIdle(PolicyView.of(new NodeTurn(settings, timeScale, state, now)));
   }
 
   /** Returns whether a decision is due. */
@@ -70,7 +70,7 @@ public record NodeMachine(
       }
       case NodeInput.WalReceived(_, var end) -> {
         turn.postgres = turn.postgres.with(turn.postgres.observed().map(it -> it.received(end)));
-        turn.report(); // the election waits for this, and for nothing else
+        ElectionReport.send(turn); // the election waits for this, and for nothing else
         return false;
       }
       case NodeInput.LoginTried(_, var answer) -> {
@@ -176,7 +176,7 @@ public record NodeMachine(
     // The election must know which standbys commits wait for before it is asked, below, to change
     // the synchronous set.
     SyncRules.read(turn);
-    turn.report();
+    ElectionReport.send(turn);
 
     // The log gets the state on which the decision was based. While the lease is being released
     // only a stop may begin: a start or promotion could finish without the lease.

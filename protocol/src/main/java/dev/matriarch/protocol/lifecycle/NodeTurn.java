@@ -40,7 +40,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * A mutable copy of the node's state during one step. Rules update its fields and add effects;
@@ -50,7 +52,8 @@ final class NodeTurn {
   /** Added to the lease, so that another member is elected while this one counts as failed. */
   private static final Duration BACK_OFF = Duration.ofSeconds(5);
 
-  final NodeMachine machine;
+  private final double timeScale;
+  final Function<Map<String, Object>, DynamicSettings> settings;
   final Duration now;
   final LocalMember member;
   HostObservations readings;
@@ -88,8 +91,13 @@ final class NodeTurn {
   private final List<NodeEffect> effects = new ArrayList<>();
   private final List<NodeEffect> last = new ArrayList<>();
 
-  NodeTurn(NodeMachine machine, NodeState state, Duration now) {
-    this.machine = machine;
+  NodeTurn(
+      Function<Map<String, Object>, DynamicSettings> settings,
+      double timeScale,
+      NodeState state,
+      Duration now) {
+    this.settings = settings;
+    this.timeScale = timeScale;
     this.now = now;
     member = state.member();
     readings = state.readings();
@@ -174,7 +182,7 @@ final class NodeTurn {
   }
 
   Duration scaled(Duration wait) {
-    return Duration.ofNanos(Math.round((double) wait.toNanos() * machine.timeScale()));
+    return Duration.ofNanos(Math.round((double) wait.toNanos() * timeScale));
   }
 
   Duration after(Duration wait) {
@@ -210,16 +218,6 @@ final class NodeTurn {
     if (!member.witness()) {
       emit(new NodeEffect.Observe(work.epoch()));
       guardian = guardian.checkDue();
-    }
-  }
-
-  /** Tells the election what has changed. */
-  void report() {
-    var local = ElectionReport.of(node(), now);
-    if (!reported.local().equals(Optional.of(local))) {
-      NodeInvariants.checkReport(node(), local, now);
-      reported = reported.with(local);
-      emit(new NodeEffect.Report(local));
     }
   }
 }

@@ -44,7 +44,8 @@ final class OperationRules {
           if (decision instanceof Decision.Follow(var upstream, _, _)) {
             turn.retries = turn.retries.following(upstream);
           }
-          turn.report(); // the election relies on hearing of an operation before it begins
+          ElectionReport.send(
+              turn); // the election relies on hearing of an operation before it begins
           turn.emit(effect);
         });
   }

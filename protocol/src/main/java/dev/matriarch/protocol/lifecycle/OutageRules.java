@@ -112,7 +112,7 @@ final class OutageRules {
       return false;
     }
     set(turn, outage.get().in(Outage.Stage.PROPOSED, outage.get().until()));
-    turn.report();
+    ElectionReport.send(turn);
     turn.emit(
         new NodeEffect.ProposeUpgrade(
             new RecordChange.Upgrade(

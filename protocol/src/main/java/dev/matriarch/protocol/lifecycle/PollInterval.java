@@ -18,8 +18,6 @@ final class PollInterval {
   /** A named successor is told of WAL as it arrives, and an observation costs the server 10 ms. */
   private static final Duration AS_NAMED_SUCCESSOR = Duration.ofMillis(40);
 
-  static final Duration AWAITING_PROOF = Duration.ofMillis(20);
-
   private PollInterval() {}
 
   static Duration next(NodeTurn turn, Decision decision) {
@@ -28,7 +26,7 @@ final class PollInterval {
       return node.isNamedSuccessor() ? AS_NAMED_SUCCESSOR : AS_SUCCESSOR;
     }
     if (SyncRules.awaitsProof(node, turn.now)) {
-      return AWAITING_PROOF;
+      return SyncRules.AWAITING_PROOF;
     }
     var interval =
         decision instanceof Decision.Stay && isCalm(node, turn.now)

@@ -148,7 +148,7 @@ final class ProcedureRules {
     } else if (proposing.nextAt().filter(turn::hasCome).isPresent()
         && turn.postgres.observed().isPresent()) {
       enter(turn, proposing.at(Optional.empty()));
-      turn.report();
+      ElectionReport.send(turn);
       turn.emit(new NodeEffect.ProposeReplacement(change));
     } else if (turn.hasCome(proposing.until().plus(turn.scaled(MARGIN)))) {
       fail(turn, proposing.request(), "the election did not respond");

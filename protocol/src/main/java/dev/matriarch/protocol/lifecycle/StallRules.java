@@ -59,7 +59,7 @@ final class StallRules {
         .standby()
         .map(it ->
             !it.replayDelayed()
-                && (MemberReport.isArchiveOnly(node) ? isArchived : lag > 0 || !it.isStreaming()))
+                && (node.receivesOnlyFromArchive() ? isArchived : lag > 0 || !it.isStreaming()))
         .orElse(true);
   }
 
@@ -142,7 +142,7 @@ final class StallRules {
     var isCutOff =
         standby
             .filter(it ->
-                !MemberReport.isArchiveOnly(node)
+                !node.receivesOnlyFromArchive()
                     && (!it.isStreaming()
                         || node.leader().filter(node.health().reach()::misses).isPresent()))
             .isPresent();
@@ -183,7 +183,7 @@ final class StallRules {
     if (node.postgres().standby().filter(InstanceStatus.Standby::isStreaming).isPresent()) {
       return "Check its disk, and look for queries that block WAL replay";
     }
-    return MemberReport.isArchiveOnly(node)
+    return node.receivesOnlyFromArchive()
         ? "Check the WAL archive and restore_command"
         : "Check the logs of its PostgreSQL and its agent";
   }

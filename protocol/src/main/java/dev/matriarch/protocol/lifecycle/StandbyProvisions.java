@@ -99,7 +99,7 @@ public final class StandbyProvisions {
     var standby = node.postgres().standby().filter(it -> it.timeline() == node.timeline());
     return new SlotView(
         node.self(),
-        MemberReport.tags(node),
+        node.effectiveTags(),
         place(node),
         node.dynamic(),
         peers(node),

@@ -30,6 +30,8 @@ public final class SyncRules {
   private static final Duration OBSERVE_SOON = Duration.ofMillis(100);
   private static final Duration RETRY = Duration.ofMillis(500);
 
+  static final Duration AWAITING_PROOF = Duration.ofMillis(20);
+
   private SyncRules() {}
 
   /**
@@ -178,9 +180,7 @@ public final class SyncRules {
       case SyncStep.SetPostgres(var setting, _) -> apply(turn, setting);
       case SyncStep.Abandon(var setting, _) -> apply(turn, setting);
       case SyncStep.Wait _ ->
-          observeAfter(
-              turn,
-              awaitsProof(turn.node(), turn.now) ? PollInterval.AWAITING_PROOF : OBSERVE_SOON);
+          observeAfter(turn, awaitsProof(turn.node(), turn.now) ? AWAITING_PROOF : OBSERVE_SOON);
       case SyncStep.Nothing _ ->
           observeAfter(turn, suspects ? OBSERVE_SOON : observesEvery(turn.node()).orElseThrow());
     }

@@ -27,8 +27,7 @@ public final class RestoreTestRules {
     return RestoreRules.unconfigured(view)
         .or(() ->
             view.members().values().stream()
-                .filter(
-                    it -> !it.node().equals(view.self().node()) && RestoreTestReport.of(it).runs())
+                .filter(it -> !it.node().equals(view.self().node()) && it.restoreTests().runs())
                 .findFirst()
                 .map(it -> "a restore test is running on " + it.node()))
         .or(() -> reasonToCancel(view.holdsLease(), view));

@@ -5,7 +5,6 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.RestoreTestReport;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -43,7 +42,7 @@ public final class TestRepetition {
   static Optional<NodeId> choose(List<MemberStatus> members, boolean areAll) {
     var withData = members.stream().filter(it -> it.postgres().isPresent()).toList();
     return withData.stream()
-        .filter(it -> RestoreTestReport.of(it).canceled().isPresent())
+        .filter(it -> it.restoreTests().canceled().isPresent())
         .filter(it -> it.replicates() || (areAll && withData.size() == 1))
         .filter(it ->
             it.conditions().orElse(List.of()).stream()
@@ -53,10 +52,6 @@ public final class TestRepetition {
   }
 
   private static boolean isOfOther(MemberStatus member) {
-    return !RestoreTestReport.of(member)
-        .canceled()
-        .orElseThrow()
-        .member()
-        .equals(member.node().value());
+    return !member.restoreTests().canceled().orElseThrow().member().equals(member.node().value());
   }
 }

@@ -1,10 +1,8 @@
 package dev.matriarch.protocol.status;
 
 import dev.matriarch.protocol.model.WalName;
-import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * What a primary has not archived yet. Its successor archives that in its place.
@@ -19,15 +17,6 @@ public record ArchiveBacklog(String firstSegment, List<String> historyFiles) {
 
   public boolean beginsBefore(int timeline) {
     return WalName.timeline(firstSegment) < timeline;
-  }
-
-  /** The backlog that a standby remembers: that of the most recent primary to report its status. */
-  public static Optional<ArchiveBacklog> remembered(
-      Optional<ArchiveBacklog> before, Optional<MemberStatus> leader) {
-    return leader
-        .filter(it -> it.role() == PgRole.PRIMARY && it.location().isPresent())
-        .map(MemberStatus::archiveBacklog)
-        .orElse(before);
   }
 
   /**

@@ -78,15 +78,6 @@ public final class DisplayText {
     return state.equals("not heard") ? "unreachable" : state;
   }
 
-  /** For {@link Failover#kind}. A leader also releases its lease after a crash of PostgreSQL. */
-  public static String kind(String kind, String cause) {
-    return switch (kind) {
-      case "hand-over" -> Failover.isPlanned(true, cause) ? "switchover" : "failover";
-      case "fail-over" -> "failover";
-      default -> kind;
-    };
-  }
-
   /** For {@link FailoverPhase#text}: a noun in lower case. */
   public static String phase(String phase) {
     return PHASES.getOrDefault(phase, phase);

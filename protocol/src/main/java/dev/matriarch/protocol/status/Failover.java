@@ -117,6 +117,18 @@ public record Failover(
     return isPlanned(released, cause);
   }
 
+  /**
+   * The word that people read for a {@link #kind}. A leader also releases its lease after a crash
+   * of PostgreSQL.
+   */
+  public static String displayedKind(String kind, String cause) {
+    return switch (kind) {
+      case "hand-over" -> isPlanned(true, cause) ? "switchover" : "failover";
+      case "fail-over" -> "failover";
+      default -> kind;
+    };
+  }
+
   public static boolean isPlanned(boolean released, String cause) {
     return new Departure(released, Stream.of(cause.split(": ", 2)).skip(1).findFirst()).isPlanned();
   }
@@ -145,7 +157,7 @@ public record Failover(
     var parts = phases.entrySet().stream().map(Failover::part).collect(Collectors.joining(", "));
     return "%s to %s in term %d: %s%s; cause: %s%s%s%s"
         .formatted(
-            DisplayText.kind(kind(), cause),
+            displayedKind(kind(), cause),
             to,
             term,
             parts,

@@ -308,4 +308,17 @@ public record MemberStatus(
   public PrimaryDuties duties() {
     return ability.flatMap(Ability::duties).orElse(PrimaryDuties.NONE);
   }
+
+  public RestoreTestReport restoreTests() {
+    return backup.flatMap(BackupReport::tests).orElse(RestoreTestReport.NONE);
+  }
+
+  /** The backlog that a standby remembers: that of the most recent primary to report its status. */
+  public static Optional<ArchiveBacklog> rememberedBacklog(
+      Optional<ArchiveBacklog> before, Optional<MemberStatus> leader) {
+    return leader
+        .filter(it -> it.role() == PgRole.PRIMARY && it.location().isPresent())
+        .map(MemberStatus::archiveBacklog)
+        .orElse(before);
+  }
 }

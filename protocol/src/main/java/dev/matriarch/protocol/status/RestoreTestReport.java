@@ -64,10 +64,6 @@ public record RestoreTestReport(
     CANCELED
   }
 
-  public static RestoreTestReport of(MemberStatus member) {
-    return member.backup().flatMap(BackupReport::tests).orElse(NONE);
-  }
-
   public boolean runs() {
     return job.filter(it -> it.state() == State.RUNNING).isPresent();
   }

@@ -252,7 +252,7 @@ public final class DrivenNode {
 
   /** Begins an operation as if the policy had decided it. */
   void begin(Decision decision) {
-    var turn = new NodeTurn(machine, state, now);
+    var turn = new NodeTurn(machine.settings(), machine.timeScale(), state, now);
     OperationRules.begin(turn, decision);
     state = turn.node();
   }
@@ -284,13 +284,13 @@ public final class DrivenNode {
   }
 
   HaView view() {
-    return PolicyView.of(new NodeTurn(machine, state, now));
+    return PolicyView.of(new NodeTurn(machine.settings(), machine.timeScale(), state, now));
   }
 
   /** What the election is told at this point. */
   LocalPostgres report() {
-    var turn = new NodeTurn(machine, state, now);
-    turn.report();
+    var turn = new NodeTurn(machine.settings(), machine.timeScale(), state, now);
+    ElectionReport.send(turn);
     state = turn.node();
     return state.reported().local().orElseThrow();
   }

@@ -21,7 +21,7 @@ class NodeInvariantsTest {
 
   @Test
   void startingAPrimaryWithoutTheLeaseFailsTheStep() {
-    var turn = new NodeTurn(new NodeMachine(DrivenNode::settings, 1), node.state, node.now);
+    var turn = new NodeTurn(DrivenNode::settings, 1, node.state, node.now);
     OperationRules.begin(turn, new Decision.Initialise("test"));
 
     assertThatIllegalStateException()

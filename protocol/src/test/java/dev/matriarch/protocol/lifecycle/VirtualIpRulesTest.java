@@ -32,7 +32,6 @@ class VirtualIpRulesTest {
   }
 
   private static boolean mayRelease(DrivenNode node) {
-    return VirtualIpRules.areGone(
-        new NodeTurn(new NodeMachine(DrivenNode::settings, 1), node.state, node.now));
+    return VirtualIpRules.areGone(new NodeTurn(DrivenNode::settings, 1, node.state, node.now));
   }
 }

@@ -100,7 +100,7 @@ class YieldRulesTest {
   @Test
   void aRecentFailureOnlyLetsAHealthyMemberGoFirst() {
     var node = following();
-    var turn = new NodeTurn(new NodeMachine(DrivenNode::settings, 1), node.state, node.now);
+    var turn = new NodeTurn(DrivenNode::settings, 1, node.state, node.now);
     turn.eligibility = turn.eligibility.backOff(node.now.plusSeconds(30));
     node.state = turn.node();
     var other = StatusBuilder.standby(DrivenNode.C, 9);

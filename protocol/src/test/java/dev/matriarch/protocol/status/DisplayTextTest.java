@@ -9,14 +9,14 @@ class DisplayTextTest {
   @Test
   void releasedValuesAreShownInTheWordsOfTheField() {
     assertThat(DisplayText.memberState("not heard")).isEqualTo("unreachable");
-    assertThat(DisplayText.kind(FailoverSummary.kind(false), "the leader is lost"))
+    assertThat(Failover.displayedKind(FailoverSummary.kind(false), "the leader is lost"))
         .isEqualTo("failover");
     assertThat(
-            DisplayText.kind(
+            Failover.displayedKind(
                 FailoverSummary.kind(true), "the leader handed over: an operator asked for it"))
         .isEqualTo("switchover");
     assertThat(
-            DisplayText.kind(
+            Failover.displayedKind(
                 FailoverSummary.kind(true), "the leader handed over: PostgreSQL has crashed"))
         .isEqualTo("failover");
     assertThat(DisplayText.phase(FailoverPhase.CANVASSED.text())).isEqualTo("pre-vote");

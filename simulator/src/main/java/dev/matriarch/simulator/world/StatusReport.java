@@ -54,7 +54,7 @@ final class StatusReport {
         host.world
             .archive
             .backlog(host)
-            .or(() -> ArchiveBacklog.remembered(archiveBacklog, node.leaderStatus()));
+            .or(() -> MemberStatus.rememberedBacklog(archiveBacklog, node.leaderStatus()));
     return Optional.of(status(node));
   }
 

@@ -3,6 +3,7 @@ package dev.matriarch.app.cli.table;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverPhase;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -67,7 +68,7 @@ public final class FailoverColumns {
       entry.forEach((column, value) -> row.put(header(column), value));
       var cause = Optional.ofNullable(row.get("Reason")).map(JsonNode::asText).orElse("");
       row.computeIfPresent(
-          "Kind", (_, it) -> TextNode.valueOf(DisplayText.kind(it.asText(), cause)));
+          "Kind", (_, it) -> TextNode.valueOf(Failover.displayedKind(it.asText(), cause)));
       row.computeIfPresent("Reason", (_, it) -> TextNode.valueOf(DisplayText.cause(it.asText())));
       rows.add(row);
     }

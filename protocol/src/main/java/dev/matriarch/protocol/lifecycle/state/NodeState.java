@@ -33,6 +33,7 @@ import dev.matriarch.protocol.lifecycle.state.server.Work;
 import dev.matriarch.protocol.lifecycle.state.server.Yielding;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
@@ -40,6 +41,7 @@ import dev.matriarch.protocol.operator.EarlyFollowing;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -342,5 +344,29 @@ public record NodeState(
   /** Whether clients of a new primary wait for its first standby. Background work waits too. */
   public boolean awaitsFirstStandby(Duration now) {
     return isSynchronous() && postgres.awaitsFirstStandby(now);
+  }
+
+  public boolean receivesOnlyFromArchive() {
+    return ownSource().map(it -> it.hosts().isEmpty()).orElse(readings().tags().noStream());
+  }
+
+  /**
+   * The configured tags, restricted by diverged WAL, by maintenance or by a setting that this agent
+   * cannot honor.
+   */
+  public Tags effectiveTags() {
+    var own = readings().tags();
+    // Once stopped it has no data that counts, and accept-data must be able to make it the leader.
+    if (postgres().ahead().isPresent() && reported().state() != PgState.STOPPED) {
+      return own.aheadOfLeader();
+    }
+    if (isInMaintenance()) {
+      return own.inMaintenance();
+    }
+    // Patroni does not report its slots in the form that this agent needs to follow them.
+    var leavesSlotsToPatroni =
+        record().filter(it -> !it.isElected() && it.config().containsKey("slots")).isPresent()
+            && members().all().values().stream().anyMatch(it -> it.ability().isEmpty());
+    return leavesSlotsToPatroni ? own.asBystander("slots") : own;
   }
 }

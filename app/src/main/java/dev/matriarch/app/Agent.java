@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * The agent process. It reads the configuration, and runs the actor system and the REST API until
  * shutdown.
  */
-final class Agent {
+public final class Agent {
   private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
   private static final String SYSTEM = "matriarch";
 
@@ -126,7 +126,7 @@ final class Agent {
    *
    * @return the exit status of the process: 0 after an orderly stop, 1 when it could not run
    */
-  static int run(Optional<Path> file) {
+  public static int run(Optional<Path> file) {
     try {
       // The library keeps the result. Meanwhile, this thread reads the certificates.
       BackgroundTask.start("pekko-settings", ConfigFactory::load);

@@ -24,7 +24,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 
 /** The result of reading an agent's configuration and the certificates that it names. */
-sealed interface AgentFile {
+public sealed interface AgentFile {
   /**
    * A valid configuration.
    *

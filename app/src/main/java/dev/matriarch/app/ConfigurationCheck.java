@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /** {@code --validate-config}: everything that is wrong with a file, one line each. */
-final class ConfigurationCheck {
+public final class ConfigurationCheck {
   private ConfigurationCheck() {}
 
   /**
@@ -25,7 +25,7 @@ final class ConfigurationCheck {
    *
    * @param shows whether to print the configuration, and then nothing else on standard output
    */
-  static int run(ConfigurationSource source, boolean shows, CommandLine command) {
+  public static int run(ConfigurationSource source, boolean shows, CommandLine command) {
     if (shows) {
       PrintedConfiguration.of(source).ifPresent(command.getOut()::print);
       command.getOut().flush();

@@ -11,12 +11,12 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** The messages of {@code --validate-config} as findings of {@code doctor}. */
-final class ConfigurationFindings {
+public final class ConfigurationFindings {
   private static final String WARNING = "warning: ";
 
   private ConfigurationFindings() {}
 
-  static List<Finding> of(ConfigurationSource source) {
+  public static List<Finding> of(ConfigurationSource source) {
     var messages = new StringWriter();
     var command =
         new CommandLine(CommandSpec.create())

@@ -40,7 +40,7 @@ import picocli.CommandLine.ParameterException;
       "Check a running cluster, or a host before its first start. Makes no changes.",
       "Exit status: 0 if there is no error, otherwise 1."
     })
-final class DoctorCommand extends ClusterCommand {
+public final class DoctorCommand extends ClusterCommand {
   private static final int LISTEN_MAX_SECONDS = 3600;
 
   @Mixin private final FormatOption format = new FormatOption();

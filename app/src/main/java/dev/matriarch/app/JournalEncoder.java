@@ -10,7 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Prefixes each line with its syslog priority, which the journal removes: sd-daemon(3). */
-final class JournalEncoder extends EncoderBase<ILoggingEvent> {
+public final class JournalEncoder extends EncoderBase<ILoggingEvent> {
   private final Encoder<ILoggingEvent> plain;
 
   JournalEncoder(Encoder<ILoggingEvent> plain) {
@@ -21,7 +21,7 @@ final class JournalEncoder extends EncoderBase<ILoggingEvent> {
    * Whether standard error goes to the journal. The mere presence of JOURNAL_STREAM does not show
    * that: it is also inherited when standard error is redirected.
    */
-  static boolean isStandardErrorTheJournal() {
+  public static boolean isStandardErrorTheJournal() {
     try {
       var file = Files.readAttributes(Path.of("/proc/self/fd/2"), "unix:dev,ino");
       return (file.get("dev") + ":" + file.get("ino")).equals(System.getenv("JOURNAL_STREAM"));

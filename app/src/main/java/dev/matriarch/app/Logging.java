@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * <p>Until then, and whenever the directory cannot be used, the log goes to standard error: an
  * agent is not kept from its work by its log.
  */
-final class Logging {
+public final class Logging {
   /** Of logback.xml. */
   private static final String STANDARD_ERROR = "stderr";
 
@@ -42,7 +42,7 @@ final class Logging {
 
   private Logging() {}
 
-  static void apply(LogSettings settings) {
+  public static void apply(LogSettings settings) {
     if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
       apply(settings, context, JournalEncoder.isStandardErrorTheJournal());
       LogQueue.install(context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME));
@@ -50,7 +50,7 @@ final class Logging {
   }
 
   /** Writes the queued entries before the agent exits. */
-  static void flush() {
+  public static void flush() {
     if (LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME) instanceof Logger root
         && root.getAppender(LogQueue.NAME) instanceof LogQueue queue) {
       queue.stop();
@@ -71,7 +71,7 @@ final class Logging {
   }
 
   /** How much is logged from now on; all else stays as it was applied. */
-  static void setLevels(LogSettings settings) {
+  public static void setLevels(LogSettings settings) {
     if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
       setLevels(settings, context);
     }

@@ -18,10 +18,10 @@ import javax.net.ssl.SSLContext;
  * @param warnings about files that cannot be used. They do not keep the agent from starting: the
  *     section {@code ctl} may name files that only an administrator can read
  */
-record MemberTls(Optional<SSLContext> context, List<String> warnings) {
+public record MemberTls(Optional<SSLContext> context, List<String> warnings) {
 
   /** Reads the files. */
-  static MemberTls of(AgentSettings settings) {
+  public static MemberTls of(AgentSettings settings) {
     var rest = settings.restApi();
     var isDefault =
         rest.client().equals(ClientTls.DEFAULT)
@@ -31,7 +31,8 @@ record MemberTls(Optional<SSLContext> context, List<String> warnings) {
         : of(settings, ClientTls::read);
   }
 
-  static MemberTls of(AgentSettings settings, Function<ClientTls, PemContext.Reading> reader) {
+  public static MemberTls of(
+      AgentSettings settings, Function<ClientTls, PemContext.Reading> reader) {
     var configured = settings.restApi().client();
     var server = settings.restApi().tls();
     // If client certificates are required, fall back to the REST API's own certificate.
@@ -56,7 +57,7 @@ record MemberTls(Optional<SSLContext> context, List<String> warnings) {
   }
 
   /** The certificate of the REST API itself. */
-  static PemContext.Own own(RestApiSettings.Tls files) {
+  public static PemContext.Own own(RestApiSettings.Tls files) {
     return new PemContext.Own(
         new PemContext.Named("restapi.certfile", files.certFile()),
         new PemContext.Named("restapi.keyfile", files.keyFile()),

@@ -44,7 +44,7 @@ import picocli.CommandLine.Option;
       "Recover the cluster from this member after a majority of the members was lost permanently.",
       "Commits that exist only on the lost members are lost. This member's agent must be stopped."
     })
-final class RecoverMajorityCommand extends ClusterCommand {
+public final class RecoverMajorityCommand extends ClusterCommand {
 
   @Option(
       names = "--show",

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
     name = "remove",
     description =
         "Remove the state of a cluster: its keys in etcd, or this member's voter state file.")
-final class RemoveClusterCommand extends ClusterCommand {
+public final class RemoveClusterCommand extends ClusterCommand {
   private static final String PHRASE = "Yes I am aware";
 
   @Option(

@@ -10,7 +10,7 @@ import picocli.CommandLine.Parameters;
     name = "run",
     description = "Run this member's agent in the foreground.",
     mixinStandardHelpOptions = true)
-final class RunCommand implements Callable<Integer> {
+public final class RunCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "FILE",

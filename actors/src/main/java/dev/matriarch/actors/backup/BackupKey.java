@@ -43,7 +43,7 @@ public record BackupKey(String passphrase) {
   }
 
   /** The key that pgBackRest finds on this host. */
-  static Optional<BackupKey> installed() {
+  public static Optional<BackupKey> installed() {
     return Stream.of(LINK, FILE).flatMap(it -> parse(included(it)).stream()).findFirst();
   }
 
@@ -99,7 +99,7 @@ public record BackupKey(String passphrase) {
         .formatted(passphrase);
   }
 
-  String fingerprint() {
+  public String fingerprint() {
     try {
       return HexFormat.of()
           .formatHex(

@@ -36,7 +36,7 @@ public final class InstalledPgBackRest {
   }
 
   /** The included files and the environment variables, in the form of a configuration file. */
-  static String operatorsOptions() {
+  public static String operatorsOptions() {
     return BackupKey.allIncluded()
         + System.getenv().entrySet().stream()
             .filter(it -> it.getKey().startsWith(VARIABLE))

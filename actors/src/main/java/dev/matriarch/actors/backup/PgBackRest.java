@@ -152,14 +152,14 @@ public record PgBackRest(
    * From 2.60 on, {@code restore} and {@code expire} fail at a backup with invalid page checksums
    * unless they get these options. The agent's rules have already decided about such a backup.
    */
-  List<String> acceptingDamage() {
+  public List<String> acceptingDamage() {
     return read("help", "restore").contains("--checksum-page-error")
         ? List.of("--no-checksum-page-error")
         : List.of();
   }
 
   /** Runs a command for its messages of level INFO. */
-  List<String> log(String command, List<String> options) {
+  public List<String> log(String command, List<String> options) {
     var lines = new ConcurrentLinkedQueue<String>();
     PgCommand.Listener listener = line -> line.contains("INFO: ") && lines.add(line);
     var _ = run(List.of(), command, options, "info", IDLE_TIMEOUT, listener);
@@ -167,7 +167,7 @@ public record PgBackRest(
   }
 
   /** Returns the standard output, which must be short. */
-  String read(String command, String... options) {
+  public String read(String command, String... options) {
     return run(
         List.of(), command, List.of(options), "error", IDLE_TIMEOUT, PgCommand.Listener.NONE);
   }
@@ -223,7 +223,7 @@ public record PgBackRest(
    *
    * @param progress gets the percentage of the data that is copied
    */
-  void write(String command, List<String> options, IntConsumer progress) throws IOException {
+  public void write(String command, List<String> options, IntConsumer progress) throws IOException {
     var settings = host().settings();
     try (var passwords =
         SecretFile.passFile(

@@ -39,7 +39,7 @@ public final class PgBackRestFile {
   private final Latest<Optional<Source>> written = new Latest<>(Optional.empty());
   private final RepeatedCheck writes;
 
-  PgBackRestFile(PostgresHost host, Problems problems) {
+  public PgBackRestFile(PostgresHost host, Problems problems) {
     this.host = host;
     this.problems = problems;
     writes = new RepeatedCheck("write " + SUBJECT, EVERY, problems);
@@ -50,7 +50,7 @@ public final class PgBackRestFile {
   }
 
   /** Does not block. Without a repository the file stays, so that the backups can still be read. */
-  void look(NodeState node, Duration now) {
+  public void look(NodeState node, Duration now) {
     if (node.dynamic().backup().flatMap(BackupSettings::repository).isEmpty()) {
       problems.report(SUBJECT, Optional.empty());
       writes.suspend(now);
@@ -61,7 +61,7 @@ public final class PgBackRestFile {
   }
 
   /** The repository that the file is known to name. */
-  Optional<BackupSettings.Repository> repository() {
+  public Optional<BackupSettings.Repository> repository() {
     return written.get().flatMap(it -> it.dynamic().backup()).flatMap(BackupSettings::repository);
   }
 

@@ -7,16 +7,16 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Finds the formats of backups in their manifests, each of which it reads once. It blocks. */
-final class StoredFormats {
+public final class StoredFormats {
   private final PgBackRest pgBackRest;
   private final Map<String, BackupFormat> known = new ConcurrentHashMap<>();
 
-  StoredFormats(PgBackRest pgBackRest) {
+  public StoredFormats(PgBackRest pgBackRest) {
     this.pgBackRest = pgBackRest;
   }
 
   /** Those of a stanza's labels that are in one of its repositories. */
-  List<String> present(int repository, List<String> labels) {
+  public List<String> present(int repository, List<String> labels) {
     if (labels.isEmpty()) {
       return labels;
     }
@@ -24,7 +24,7 @@ final class StoredFormats {
     return labels.stream().filter(listed::containsKey).toList();
   }
 
-  BackupFormat of(int repository, String label) {
+  public BackupFormat of(int repository, String label) {
     var format =
         ifKnown(label).orElseGet(() -> BackupManifest.read(pgBackRest, repository, label).format());
     known.put(label, format);
@@ -32,7 +32,7 @@ final class StoredFormats {
   }
 
   /** Does not block. */
-  Optional<BackupFormat> ifKnown(String label) {
+  public Optional<BackupFormat> ifKnown(String label) {
     return Optional.ofNullable(known.get(label));
   }
 }

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * Keeps the {@link LoginFiles} current while a PgBouncer of this host includes them. For any
  * thread.
  */
-final class LoginUpkeep {
+public final class LoginUpkeep {
   private static final Logger LOG = LoggerFactory.getLogger(LoginUpkeep.class);
   private static final String SUBJECT = "pgbouncer logins";
 
@@ -91,7 +91,7 @@ final class LoginUpkeep {
   }
 
   /** An entry of {@code [databases]} can name the lookup role if {@code auth_user} does not. */
-  Optional<PoolerReport.Logins> report(Path socket, Collection<String> databaseOptions) {
+  public Optional<PoolerReport.Logins> report(Path socket, Collection<String> databaseOptions) {
     return Optional.ofNullable(seen.get(socket))
         .map(it ->
             new PoolerReport.Logins(

@@ -24,7 +24,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param site empty for an earlier agent
  */
 public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> site) {
-  static final String OTHER_CHECKSUMS = "its data_checksums setting differs from the leader's.";
+  public static final String OTHER_CHECKSUMS =
+      "its data_checksums setting differs from the leader's.";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final JsonMapper JSON =
@@ -33,7 +34,7 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .build();
 
-  static MemberFacts of(PostgresHost host) throws IOException {
+  public static MemberFacts of(PostgresHost host) throws IOException {
     var checksums =
         host.control() instanceof ControlData.Reading.Read(var control)
             ? Optional.of(control.dataChecksums())
@@ -41,7 +42,7 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
     return new MemberFacts(checksums, Optional.of(CloneSite.of(host.dataDir())));
   }
 
-  String json() throws IOException {
+  public String json() throws IOException {
     return JSON.writeValueAsString(this);
   }
 
@@ -85,7 +86,7 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
   }
 
   /** The members whose table files may not fit the control file of this one, with the reasons. */
-  static SortedMap<NodeId, String> unlinkable(PostgresHost host, UpgradeLinks links)
+  public static SortedMap<NodeId, String> unlinkable(PostgresHost host, UpgradeLinks links)
       throws IOException {
     var own = of(host).hasChecksums();
     var reasons = new TreeMap<NodeId, String>();

@@ -30,7 +30,7 @@ public record UpgradeLinks(
   private static final Duration POLL_EVERY = Duration.ofMillis(200);
 
   /** Returns the text of the answer, and gives up early on a member that becomes unreachable. */
-  String call(NodeId member, PeerCall call, Duration timeout) throws InterruptedException {
+  public String call(NodeId member, PeerCall call, Duration timeout) throws InterruptedException {
     var deadline = HostClock.now().plus(timeout);
     var answer = calls.apply(member, call);
     try {
@@ -55,13 +55,13 @@ public record UpgradeLinks(
   }
 
   /** Work for one member. */
-  interface Work {
+  public interface Work {
     void run(NodeId member) throws IOException, InterruptedException;
   }
 
   /** Work that runs for several members at the same time. */
-  record Parallel(SortedMap<NodeId, FutureTask<Void>> tasks) implements AutoCloseable {
-    static Parallel start(Collection<NodeId> members, Work work) {
+  public record Parallel(SortedMap<NodeId, FutureTask<Void>> tasks) implements AutoCloseable {
+    public static Parallel start(Collection<NodeId> members, Work work) {
       var tasks = new TreeMap<NodeId, FutureTask<Void>>();
       for (var member : members) {
         var task =
@@ -76,7 +76,7 @@ public record UpgradeLinks(
     }
 
     /** Waits for all, and returns why the work has failed for some. */
-    SortedMap<NodeId, String> failures() throws InterruptedException {
+    public SortedMap<NodeId, String> failures() throws InterruptedException {
       var failures = new TreeMap<NodeId, String>();
       for (var task : tasks.entrySet()) {
         try {

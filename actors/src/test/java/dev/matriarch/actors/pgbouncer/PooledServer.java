@@ -39,12 +39,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
 /** A server with TLS, a PgBouncer with the shipped configuration, and the agent's work on both. */
-final class PooledServer implements AutoCloseable {
-  final int port = FreePorts.next();
-  final Path root = TestPlace.directory("matriarch-actors");
-  final Path socket = root.resolve(".s.PGSQL." + port);
-  final TestHost host;
-  final LoginUpkeep logins;
+public final class PooledServer implements AutoCloseable {
+  public final int port = FreePorts.next();
+  public final Path root = TestPlace.directory("matriarch-actors");
+  public final Path socket = root.resolve(".s.PGSQL." + port);
+  public final TestHost host;
+  public final LoginUpkeep logins;
   final ConsoleWork work;
 
   private final LookupUpkeep upkeep = new LookupUpkeep();
@@ -54,7 +54,8 @@ final class PooledServer implements AutoCloseable {
   private volatile DynamicSettings dynamic;
   private Endpoint target;
 
-  PooledServer(String version, List<String> hba, UnaryOperator<String> edit) throws Exception {
+  public PooledServer(String version, List<String> hba, UnaryOperator<String> edit)
+      throws Exception {
     PgFixture.own(root);
     certify("member", "127.0.0.1");
     Files.copy(root.resolve("member.crt"), root.resolve("ca.crt"));
@@ -113,7 +114,7 @@ final class PooledServer implements AutoCloseable {
   }
 
   /** Writes a self-signed certificate and its key. */
-  void certify(String name, String address) {
+  public void certify(String name, String address) {
     TestInstance.run(
         PgFixture.OS_USER,
         "openssl req -x509 -nodes -subj /CN=%2$s -newkey ec -pkeyopt ec_paramgen_curve:P-256 -addext subjectAltName=IP:%3$s -keyout %1$s/%2$s.key -out %1$s/%2$s.crt"
@@ -121,7 +122,7 @@ final class PooledServer implements AutoCloseable {
             .split(" ", -1));
   }
 
-  synchronized void configure(UnaryOperator<String> edit) throws IOException {
+  public synchronized void configure(UnaryOperator<String> edit) throws IOException {
     var own =
         """
         listen_addr = 127.0.0.1
@@ -141,22 +142,22 @@ final class PooledServer implements AutoCloseable {
             .replace("/var/lib/matriarch", root + "/state"));
   }
 
-  static DynamicSettings secure() {
+  public static DynamicSettings secure() {
     return DynamicSettingsReader.read(
             Map.of("security", Map.of("pgbouncer_hba", true, "verify_servers", true)))
         .settings();
   }
 
-  void apply(DynamicSettings next) {
+  public void apply(DynamicSettings next) {
     dynamic = next;
     round();
   }
 
-  synchronized void setAccess(CatalogAccess access) {
+  public synchronized void setAccess(CatalogAccess access) {
     assertThat(LookupRole.ensure(session, host.agent, access)).isInstanceOf(Outcome.Done.class);
   }
 
-  synchronized void round() {
+  public synchronized void round() {
     try {
       var _ =
           upkeep.run(
@@ -188,7 +189,7 @@ final class PooledServer implements AutoCloseable {
     return new Console(Console.command(tools, socket));
   }
 
-  Connection connect(
+  public Connection connect(
       int to, String role, String password, String database, String from, String sslMode)
       throws SQLException {
     return DriverManager.getConnection(
@@ -198,7 +199,7 @@ final class PooledServer implements AutoCloseable {
         password);
   }
 
-  String log() throws IOException {
+  public String log() throws IOException {
     return Files.readString(root.resolve("pgbouncer.log"));
   }
 

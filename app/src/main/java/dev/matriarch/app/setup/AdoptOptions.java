@@ -8,7 +8,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
 /** The options of {@code init --adopt}. */
-final class AdoptOptions {
+public final class AdoptOptions {
   @Option(
       names = "--adopt",
       description =
@@ -24,11 +24,11 @@ final class AdoptOptions {
               + " socket).")
   private Optional<String> dsn = Optional.empty();
 
-  boolean isGiven() {
+  public boolean isGiven() {
     return adopt;
   }
 
-  Optional<DataOrigin> origin(
+  public Optional<DataOrigin> origin(
       List<Member> members, ClusterOptions options, CommandLine.ParseResult typed) {
     if (!adopt) {
       if (dsn.isPresent()) {

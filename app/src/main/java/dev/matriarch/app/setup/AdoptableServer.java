@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /** A primary on this host that an agent can take over. */
-record AdoptableServer(ServerLogin login, RunningServer running, String systemIdentifier) {
+public record AdoptableServer(ServerLogin login, RunningServer running, String systemIdentifier) {
   /**
    * @throws CliFailure if it cannot be adopted
    */
@@ -49,7 +49,7 @@ record AdoptableServer(ServerLogin login, RunningServer running, String systemId
             Long.parseLong(login.value("SELECT system_identifier FROM pg_control_system()"))));
   }
 
-  static void require(boolean holds, String otherwise) {
+  public static void require(boolean holds, String otherwise) {
     if (!holds) {
       throw new CliFailure(
           "could not adopt the server: %s Nothing was changed.".formatted(otherwise));

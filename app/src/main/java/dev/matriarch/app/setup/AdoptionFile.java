@@ -19,13 +19,14 @@ import java.util.Optional;
  * @param loginHost the socket directory or address at which the superuser has logged in
  * @param checksum see {@link AdoptableServer#checksum}
  */
-record AdoptionFile(String member, String host, String loginHost, int checksum, DataNeeds needs) {
+public record AdoptionFile(
+    String member, String host, String loginHost, int checksum, DataNeeds needs) {
   static final String NAME = "adoption.json";
 
   /**
    * A folder that {@code member replace} has written again has no pin, and its file is outdated.
    */
-  static Optional<AdoptionFile> in(MemberFolder folder, AgentSettings settings) {
+  public static Optional<AdoptionFile> in(MemberFolder folder, AgentSettings settings) {
     if (settings.bootstrap().systemIdentifier().isEmpty()) {
       return Optional.empty();
     }
@@ -50,7 +51,7 @@ record AdoptionFile(String member, String host, String loginHost, int checksum, 
    *
    * @return the handover, if this is the adopted server's member
    */
-  Optional<ServerHandover> prepare(HostPlan plan, AgentSettings settings) {
+  public Optional<ServerHandover> prepare(HostPlan plan, AgentSettings settings) {
     var isSource = settings.name().equals(new NodeId(member));
     if (isSource != HostAddresses.include(host)) {
       throw new CliFailure(

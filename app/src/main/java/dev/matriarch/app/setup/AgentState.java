@@ -28,7 +28,7 @@ public record AgentState(Path directory, Optional<Path> dataDir) {
         settings.cluster().dataDir(), settings.postgresql().map(PostgresSettings::dataDir));
   }
 
-  Path voterFile() {
+  public Path voterFile() {
     return directory.resolve(VoterFile.NAME);
   }
 
@@ -36,7 +36,7 @@ public record AgentState(Path directory, Optional<Path> dataDir) {
    * Whether the agent has been part of a cluster; true in doubt. With etcd, only its data shows
    * that.
    */
-  boolean hasJoined() {
+  public boolean hasJoined() {
     return Files.notExists(voterFile())
         ? Files.exists(AgentDirectory.control(directory))
             && dataDir.filter(it -> Files.exists(it.resolve("PG_VERSION"))).isPresent()
@@ -66,7 +66,7 @@ public record AgentState(Path directory, Optional<Path> dataDir) {
    *
    * @throws CliFailure as {@link #moveVoterFileAside}
    */
-  void moveIdentityAside() {
+  public void moveIdentityAside() {
     if (Files.exists(voterFile())) {
       moveVoterFileAside();
     }
@@ -87,7 +87,7 @@ public record AgentState(Path directory, Optional<Path> dataDir) {
   }
 
   /** An unused name for a file that is replaced: its own, with the time. */
-  static Path keptAs(Path file) {
+  public static Path keptAs(Path file) {
     for (var time = Instant.now().getEpochSecond(); ; time++) {
       var kept = file.resolveSibling(file.getFileName() + "." + time);
       if (!Files.exists(kept)) {

@@ -33,16 +33,16 @@ public final class BackupKeyFile {
         + advice(file);
   }
 
-  static String advice(Path file) {
+  public static String advice(Path file) {
     return "Keep a copy of %s apart from the cluster and the repository:%nno backup can be restored without it.%n"
         .formatted(file);
   }
 
-  boolean isGiven() {
+  public boolean isGiven() {
     return file.isPresent();
   }
 
-  Optional<BackupKey> given() {
+  public Optional<BackupKey> given() {
     key = key.or(() -> file.map(BackupKeyFile::read));
     return key;
   }
@@ -53,7 +53,8 @@ public final class BackupKeyFile {
    * @param replacesMember the installed key is that of a member that has never joined a cluster
    * @throws CliFailure if that would otherwise replace the installed key
    */
-  Optional<BackupKey> toInstall(MemberFolder source, MemberFolder target, boolean replacesMember) {
+  public Optional<BackupKey> toInstall(
+      MemberFolder source, MemberFolder target, boolean replacesMember) {
     var installed = in(target);
     var wanted = given().or(() -> in(source)).or(() -> installed);
     if (!replacesMember && installed.isPresent() && !installed.equals(wanted)) {

@@ -13,19 +13,19 @@ import java.util.stream.Stream;
  * The files for the applications' hosts: HAProxy's configuration and, with TLS, the CA. They have
  * no secret, and everybody can read them. A directory of 0.5.0 has no such folder.
  */
-record ClientFolder(Path path) {
-  static final String HAPROXY = "haproxy.cfg";
+public record ClientFolder(Path path) {
+  public static final String HAPROXY = "haproxy.cfg";
   private static final String NAME = "client";
 
   /** For a cluster with a member named {@code client}; member names have no dot. */
   private static final String OTHER_NAME = "client.d";
 
-  static ClientFolder forNew(Path directory, List<Member> members) {
+  public static ClientFolder forNew(Path directory, List<Member> members) {
     var isTaken = members.stream().anyMatch(it -> it.name().equals(NAME));
     return new ClientFolder(directory.resolve(isTaken ? OTHER_NAME : NAME));
   }
 
-  static ClientFolder in(Path directory) {
+  public static ClientFolder in(Path directory) {
     var usual = directory.resolve(NAME);
     var other = directory.resolve(OTHER_NAME);
     var isTaken =
@@ -34,24 +34,24 @@ record ClientFolder(Path path) {
     return new ClientFolder(isTaken || Files.exists(other) ? other : usual);
   }
 
-  Path haproxy() {
+  public Path haproxy() {
     return path.resolve(HAPROXY);
   }
 
-  Path ca() {
+  public Path ca() {
     return path.resolve(MemberFolder.CA);
   }
 
-  boolean exists() {
+  public boolean exists() {
     return Files.exists(haproxy());
   }
 
-  boolean isInTheWayOf(MemberFolder member) {
+  public boolean isInTheWayOf(MemberFolder member) {
     return exists() && path.equals(member.path());
   }
 
   /** Takes the other name if a new member needs this one. */
-  void makeRoomFor(MemberFolder member) {
+  public void makeRoomFor(MemberFolder member) {
     if (!isInTheWayOf(member)) {
       return;
     }

@@ -23,14 +23,14 @@ import java.util.stream.Collectors;
  * clients. {@code ca.crt} holds the current CA and, while it is being replaced, the old one after
  * it. Member names have no dot, so they cannot collide with these files.
  */
-record ClusterDirectory(Path path) {
+public record ClusterDirectory(Path path) {
   private static final String END = "-----END CERTIFICATE-----";
 
-  Path caKey() {
+  public Path caKey() {
     return path.resolve("ca.key");
   }
 
-  Path pgpass() {
+  public Path pgpass() {
     return path.resolve("superuser.pgpass");
   }
 
@@ -42,20 +42,20 @@ record ClusterDirectory(Path path) {
     return path.resolve(MemberFolder.CA);
   }
 
-  MemberFolder folder(Member member) {
+  public MemberFolder folder(Member member) {
     return new MemberFolder(path.resolve(member.name()));
   }
 
-  ClientFolder clients() {
+  public ClientFolder clients() {
     return ClientFolder.in(path);
   }
 
   /** The file with the CAs that clients should get. */
-  Path caForClients() {
+  public Path caForClients() {
     return Files.exists(clients().ca()) ? clients().ca() : bundle();
   }
 
-  void create(NewCluster cluster, List<Member> members, ClusterOptions options) {
+  public void create(NewCluster cluster, List<Member> members, ClusterOptions options) {
     requireAbsent(path, "Specify another directory with --dir.");
     var keys = options.s3Keys();
     var backupKey = options.backupKey().map(BackupKey::text);
@@ -93,7 +93,7 @@ record ClusterDirectory(Path path) {
   }
 
   /** Creates the folder of one more member, with its TLS files. */
-  Member add(String written, int days) {
+  public Member add(String written, int days) {
     var ca = ca(days);
     var members = new ArrayList<>(members());
     var member = Member.parse(written, members.size() + 1, false);
@@ -114,7 +114,7 @@ record ClusterDirectory(Path path) {
    *
    * @param names empty for all members
    */
-  List<Member> renew(List<String> names, int days) {
+  public List<Member> renew(List<String> names, int days) {
     var ca = ca(days);
     var members = members();
     var known = members.stream().map(Member::name).toList();
@@ -155,7 +155,7 @@ record ClusterDirectory(Path path) {
     return new OperatorFolder(path.resolve(name + OperatorFolder.SUFFIX));
   }
 
-  OperatorFolder addOperator(String name, int days) {
+  public OperatorFolder addOperator(String name, int days) {
     var folder = operator(name);
     requireAbsent(
         folder.path(),
@@ -165,7 +165,7 @@ record ClusterDirectory(Path path) {
     return folder;
   }
 
-  List<X509Certificate> operators() {
+  public List<X509Certificate> operators() {
     var _ = authorities();
     return entries().stream()
         .filter(it -> it.toString().endsWith(OperatorFolder.SUFFIX))
@@ -186,7 +186,7 @@ record ClusterDirectory(Path path) {
    *
    * @return whether there was a previous one
    */
-  boolean newCa() {
+  public boolean newCa() {
     var hasOld = Files.exists(bundle());
     if (!hasOld) {
       requireAbsent(caKey(), "Restore its certificate as %s.".formatted(bundle()));
@@ -214,7 +214,7 @@ record ClusterDirectory(Path path) {
     return hasOld;
   }
 
-  void dropOldCa() {
+  public void dropOldCa() {
     var authorities = authorities();
     if (authorities.size() == 1) {
       throw new CliFailure(bundle() + " has only one CA; there is nothing to drop.");
@@ -246,7 +246,7 @@ record ClusterDirectory(Path path) {
   }
 
   /** The current CA, checked for signing a certificate that is valid for {@code days}. */
-  Openssl.Pair ca(int days) {
+  public Openssl.Pair ca(int days) {
     if (days < 1) {
       throw new CliFailure("--days must be at least 1.");
     }
@@ -260,7 +260,7 @@ record ClusterDirectory(Path path) {
     return new Openssl.Pair(PrivateFiles.read(caKey()), PrivateFiles.read(bundle()));
   }
 
-  List<X509Certificate> authorities() {
+  public List<X509Certificate> authorities() {
     if (!Files.exists(bundle())) {
       throw new CliFailure(
           "%s has no CA. Specify the directory that \"matriarch init\" or \"certificate new-ca\" created."
@@ -270,7 +270,7 @@ record ClusterDirectory(Path path) {
   }
 
   /** A copy under another name, such as a backup, is not a member's folder. */
-  List<Member> members() {
+  public List<Member> members() {
     return entries().stream()
         .map(MemberFolder::new)
         .filter(it ->
@@ -297,7 +297,7 @@ record ClusterDirectory(Path path) {
   }
 
   /** Quotes a path for the shell if necessary. */
-  static String word(Path path) {
+  public static String word(Path path) {
     return ShellWords.quoted(path.toString());
   }
 }

@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options of {@code init} that go into the members' configuration. */
-final class ClusterOptions {
+public final class ClusterOptions {
   @Option(
       names = "--data-dir",
       paramLabel = "DIRECTORY",
@@ -113,12 +113,12 @@ final class ClusterOptions {
   private boolean isCopy;
 
   /** The repository is then encrypted exactly if a key is given. */
-  void useExistingStanza(String name) {
+  public void useExistingStanza(String name) {
     existingStanza = Optional.of(name);
   }
 
   /** Turns on what a recovered cluster has used. A copy only reads the repository. */
-  void inherit(DynamicSettings carried, boolean usedTls, boolean asCopy) {
+  public void inherit(DynamicSettings carried, boolean usedTls, boolean asCopy) {
     withTls |= usedTls;
     withPgBouncer |= !carried.routing().poolerSockets().isEmpty();
     secure |= carried.security().equals(new Security(true, true, true));
@@ -128,55 +128,55 @@ final class ClusterOptions {
     isCopy = asCopy;
   }
 
-  void usePgBouncer() {
+  public void usePgBouncer() {
     withPgBouncer = true;
   }
 
-  EtcdOptions etcd() {
+  public EtcdOptions etcd() {
     return etcd;
   }
 
-  boolean archives() {
+  public boolean archives() {
     return withBackups() && !isCopy;
   }
 
-  boolean isStrict() {
+  public boolean isStrict() {
     return strict;
   }
 
-  boolean withPgBouncer() {
+  public boolean withPgBouncer() {
     return withPgBouncer;
   }
 
-  boolean withTls() {
+  public boolean withTls() {
     return withTls || secure;
   }
 
-  boolean isSecure() {
+  public boolean isSecure() {
     return secure;
   }
 
-  boolean withBackups() {
+  public boolean withBackups() {
     return repository.isPresent();
   }
 
-  List<String> virtualIps() {
+  public List<String> virtualIps() {
     return virtualIps;
   }
 
-  boolean encryptsBackups() {
+  public boolean encryptsBackups() {
     return withBackups() && ((isSecure() && existingStanza.isEmpty()) || backupKey.isGiven());
   }
 
   /** The given key, or else a new one with each call. */
-  Optional<BackupKey> backupKey() {
+  public Optional<BackupKey> backupKey() {
     return backupKey
         .given()
         .or(() -> Optional.of(BackupKey.random()))
         .filter(_ -> encryptsBackups());
   }
 
-  Optional<String> s3Keys() {
+  public Optional<String> s3Keys() {
     return keys.options();
   }
 
@@ -185,7 +185,7 @@ final class ClusterOptions {
    *
    * @throws CliFailure if the agents would not accept them
    */
-  Map<String, Object> dynamic(String scope, List<Member> members) {
+  public Map<String, Object> dynamic(String scope, List<Member> members) {
     var config = new LinkedHashMap<>(etcd.dynamic());
     if (!virtualIps.isEmpty()) {
       config.put("virtual_ip", virtualIps);

@@ -8,10 +8,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The text of {@code compose.yaml}. */
-record ComposeFile(String scope, String image) {
-  static final String NAME = "compose.yaml";
-  static final String SCRIPTS = "initdb.d";
-  static final String HAPROXY = "haproxy";
+public record ComposeFile(String scope, String image) {
+  public static final String NAME = "compose.yaml";
+  public static final String SCRIPTS = "initdb.d";
+  public static final String HAPROXY = "haproxy";
 
   /** Where a container has its member's folder. */
   static final String FOLDER = "/etc/matriarch";
@@ -24,7 +24,7 @@ record ComposeFile(String scope, String image) {
    * @param clients the name of the {@link ClientFolder}. Its files are replaced by renaming, which
    *     a mount of the file itself would miss
    */
-  String forOneHost(List<Member> members, String clients, boolean withPgBouncer) {
+  public String forOneHost(List<Member> members, String clients, boolean withPgBouncer) {
     var services = new StringBuilder();
     for (var member : members) {
       services.append(serviceOnOneHost(member, REST_PORT + members.indexOf(member)));
@@ -49,14 +49,14 @@ record ComposeFile(String scope, String image) {
   }
 
   /** One member on its host's network; the file lies in the member's folder. */
-  String forHostOf(Member member) {
+  public String forHostOf(Member member) {
     return file(service(member, ".", "network_mode: host"), List.of(member));
   }
 
   /**
    * Adds a member to a file from {@link #forOneHost}; empty if it was edited beyond recognition.
    */
-  static Optional<String> with(String text, Member member) {
+  public static Optional<String> with(String text, Member member) {
     if (serviceKey(member.name()).matcher(text).find()) {
       return Optional.of(text);
     }
@@ -72,7 +72,7 @@ record ComposeFile(String scope, String image) {
   /**
    * Turns the file of {@code owner} from {@link #forHostOf} into another member's, with its edits.
    */
-  static String renamed(String text, String owner, Member member) {
+  public static String renamed(String text, String owner, Member member) {
     return serviceKey(owner)
         .matcher(text)
         .replaceAll("  \"%s\":".formatted(member.name()))

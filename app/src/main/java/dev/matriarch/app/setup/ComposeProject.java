@@ -15,9 +15,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 
 /** Turns the directory of {@code init} into a Compose project, or into one for each host. */
-record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBouncer) {
+public record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBouncer) {
   /** The options of {@code init} for containers. */
-  static final class Options {
+  public static final class Options {
     @Option(
         names = "--compose",
         description =
@@ -43,7 +43,7 @@ record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBoun
      *
      * @throws CliFailure if the other options or the members do not fit containers
      */
-    Optional<ComposeProject> project(String scope, List<Member> members, ParseResult given) {
+    public Optional<ComposeProject> project(String scope, List<Member> members, ParseResult given) {
       if (!isWanted) {
         refuseIf(image.isPresent(), "--image requires --compose.");
         refuseIf(withoutPgBouncer, "--no-pgbouncer requires --compose.");
@@ -81,7 +81,7 @@ record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBoun
           "--pgbouncer",
           "--no-pgbouncer");
 
-  ComposeProject {
+  public ComposeProject {
     refuseIf(
         members.stream().map(ComposeProject::isService).distinct().count() > 1,
         "the members mix service names and hosts. Use plain names for one host, or an address for"
@@ -97,12 +97,12 @@ record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBoun
     }
   }
 
-  static boolean isService(Member member) {
+  public static boolean isService(Member member) {
     return member.name().equals(member.host());
   }
 
   /** Those with PostgreSQL. */
-  int membersPerHost() {
+  public int membersPerHost() {
     return isOnOneHost() ? (int) members.stream().filter(it -> !it.isWitness()).count() : 1;
   }
 
@@ -111,7 +111,7 @@ record ComposeProject(ComposeFile file, List<Member> members, boolean withPgBoun
   }
 
   /** Adapts the directory, which was just created, and returns the next steps for the user. */
-  String write(ClusterDirectory target, ClusterOptions options) {
+  public String write(ClusterDirectory target, ClusterOptions options) {
     try {
       for (var member : members) {
         var folder = target.folder(member);

@@ -11,7 +11,7 @@ import java.util.Map;
  * Where the data of a new cluster comes from, and the configuration that comes with it. The maps
  * are merge patches, in which {@code null} removes a key.
  */
-interface DataOrigin {
+public interface DataOrigin {
   /**
    * The first leader runs initdb. Unlike adopted or recovered data, it has no settings, so it is
    * sized.

@@ -5,10 +5,10 @@ import java.util.Arrays;
 import java.util.stream.Stream;
 
 /** Lists a directory. One that is missing or unreadable has no entries. */
-final class DirectoryEntries {
+public final class DirectoryEntries {
   private DirectoryEntries() {}
 
-  static Stream<String> names(Path directory) {
+  public static Stream<String> names(Path directory) {
     return Stream.ofNullable(directory.toFile().list()).flatMap(Arrays::stream).sorted();
   }
 }

@@ -25,7 +25,7 @@ import org.yaml.snakeyaml.Yaml;
 import picocli.CommandLine.Option;
 
 /** The options of {@code init} for a cluster whose leader lease is in etcd. */
-final class EtcdOptions {
+public final class EtcdOptions {
   /**
    * With Patroni's defaults, a failover would wait 30 s for the lease. Failsafe mode keeps the
    * primary running when etcd stalls for longer than this short one.
@@ -72,7 +72,7 @@ final class EtcdOptions {
   /** Kept, because the file may be a pipe. */
   private Optional<String> password = Optional.empty();
 
-  boolean isGiven() {
+  public boolean isGiven() {
     return !urls.isEmpty();
   }
 
@@ -86,7 +86,7 @@ final class EtcdOptions {
    *
    * @throws CliFailure if the options do not fit each other or the members, or a file is unusable
    */
-  void check(String scope, List<Member> members, boolean isSecure) {
+  public void check(String scope, List<Member> members, boolean isSecure) {
     if (!isGiven()) {
       refuseIf(
           Stream.of(authority, certificate, key, username, passwordFile)
@@ -121,7 +121,7 @@ final class EtcdOptions {
    * @return a warning if etcd could not be read, which this host need not be able to
    * @throws CliFailure if etcd has a cluster of this name
    */
-  Optional<String> requireUnusedName(String scope) {
+  public Optional<String> requireUnusedName(String scope) {
     if (!isGiven()) {
       return Optional.empty();
     }

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
 /** The options of {@code init --from-backup}, which it checks against the repository. */
-final class FromBackupOptions {
+public final class FromBackupOptions {
   /** A leader writes to its stanza every minute. */
   private static final Duration SILENCE = Duration.ofMinutes(3);
 
@@ -79,7 +79,7 @@ final class FromBackupOptions {
    *
    * @param clients the networks of {@code --clients}
    */
-  Optional<DataOrigin> origin(
+  public Optional<DataOrigin> origin(
       String scope, List<Member> members, List<String> clients, ClusterOptions options) {
     if (!isGiven) {
       if (time.isPresent()
@@ -159,7 +159,7 @@ final class FromBackupOptions {
         () -> RecoveryPlan.read(pgBackRest, request, RecoveryRules.Refused.STOP_AT_HOLE));
   }
 
-  static PgBackRest pgBackRest(String stanza, Map<String, String> environment) {
+  public static PgBackRest pgBackRest(String stanza, Map<String, String> environment) {
     if (ProgramRun.of(List.of("pgbackrest", "version"), Path.of("/")).isEmpty()) {
       throw new CliFailure(
           "init reads the repository with pgBackRest. Install the package pgbackrest on this"
@@ -168,7 +168,7 @@ final class FromBackupOptions {
     return new PgBackRest(Optional.empty(), stanza, environment);
   }
 
-  static <T> T reading(Supplier<T> work) {
+  public static <T> T reading(Supplier<T> work) {
     try {
       return work.get();
     } catch (PgBackRest.Failure e) {

@@ -18,14 +18,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The shipped HAProxy configuration, with these servers in place of the example's. */
-record HaproxyConfiguration(List<Server> servers) {
+public record HaproxyConfiguration(List<Server> servers) {
   private static final Pattern SERVERS = Pattern.compile("(.*node1.*\n)(.*node[23].*\n)*");
   private static final Pattern SOCKET_PORT = Pattern.compile("(?<=[.]s[.]PGSQL[.])\\d{1,5}$");
   private static final Pattern WORD = Pattern.compile("[\\w.:-]+");
 
   /** A member with PostgreSQL, and the REST API that answers its health checks. */
-  record Server(String name, Endpoint postgres, Endpoint api, boolean usesHttps) {
-    Server {
+  public record Server(String name, Endpoint postgres, Endpoint api, boolean usesHttps) {
+    public Server {
       for (var word : List.of(name, postgres.host(), api.host())) {
         if (!WORD.matcher(word).matches()) {
           throw new CliFailure(
@@ -36,7 +36,7 @@ record HaproxyConfiguration(List<Server> servers) {
     }
 
     /** Empty for a witness. The member's API URL must be known. */
-    static Optional<Server> of(ClusterReport.Member member) {
+    public static Optional<Server> of(ClusterReport.Member member) {
       var url = member.apiUrl().orElseThrow();
       var api = Connection.endpoint(Connection.address(url));
       return member
@@ -59,21 +59,21 @@ record HaproxyConfiguration(List<Server> servers) {
   }
 
   /** The port in the name of the first {@code pgbouncer.socket} of this dynamic configuration. */
-  static Optional<Integer> pgBouncerPort(JsonNode configuration) {
+  public static Optional<Integer> pgBouncerPort(JsonNode configuration) {
     var sockets = configuration.at("/pgbouncer/socket");
     var port = SOCKET_PORT.matcher((sockets.isArray() ? sockets.path(0) : sockets).asText());
     return port.find() ? Optional.of(Integer.valueOf(port.group())) : Optional.empty();
   }
 
   /** A socket that only the members' files name is not reported, so this is the usual port. */
-  static Optional<Integer> assumedPgBouncerPort(List<ClusterReport.Member> members) {
+  public static Optional<Integer> assumedPgBouncerPort(List<ClusterReport.Member> members) {
     return members.stream().allMatch(it -> it.pgbouncer().orElse(List.of()).isEmpty())
         ? Optional.empty()
         : Optional.of(6432);
   }
 
   /** With a section for the members' PgBouncers, if their port is given. */
-  String text(Optional<Integer> pgBouncerPort) {
+  public String text(Optional<Integer> pgBouncerPort) {
     var main =
         adapted("haproxy/haproxy.cfg", Optional.empty())
             .replaceFirst("(?m)^# Replace the addresses with those of your members. ", "# ");
@@ -111,7 +111,7 @@ record HaproxyConfiguration(List<Server> servers) {
   }
 
   /** Makes HAProxy start although a name is unknown, and notice new addresses. */
-  static String followingDns(String configuration) {
+  public static String followingDns(String configuration) {
     if (configuration.contains("\nresolvers dns\n")) {
       return configuration;
     }

@@ -7,10 +7,10 @@ import java.net.NetworkInterface;
 import java.util.Map;
 
 /** Tells by this host's addresses whose host it is. */
-final class HostAddresses {
+public final class HostAddresses {
   private HostAddresses() {}
 
-  static boolean include(String host) {
+  public static boolean include(String host) {
     try {
       for (var address : InetAddress.getAllByName(host)) {
         // Debian resolves a host's own name to 127.0.1.1, which no interface lists.
@@ -30,7 +30,7 @@ final class HostAddresses {
    * @param hosts those of the members, by name
    * @throws CliFailure if this host has another member's address, and not {@code host}
    */
-  static void refuseOtherMembers(String member, String host, Map<String, String> hosts) {
+  public static void refuseOtherMembers(String member, String host, Map<String, String> hosts) {
     if (include(host)) {
       return;
     }

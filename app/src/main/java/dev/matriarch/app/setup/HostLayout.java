@@ -44,12 +44,12 @@ public enum HostLayout {
   }
 
   /** The user of the packaged {@code pgbouncer.service}. */
-  String pgBouncerUser() {
+  public String pgBouncerUser() {
     return this == RED_HAT ? "pgbouncer" : "postgres";
   }
 
   /** Red Hat systems have no /var/log/postgresql, so PgBouncer logs to the journal there. */
-  String withPgBouncerLog(String configuration) {
+  public String withPgBouncerLog(String configuration) {
     return this == RED_HAT
         ? configuration.replaceFirst("(?m)^logfile = /var/log/postgresql/.*\n", "")
         : configuration;
@@ -59,7 +59,7 @@ public enum HostLayout {
    * Replaces another layout's default data directory in a member's configuration. It stays if its
    * parent exists on this host, because the operator may have put a volume or data there.
    */
-  String withDataDirectory(String configuration, Predicate<Path> exists) {
+  public String withDataDirectory(String configuration, Predicate<Path> exists) {
     var text = configuration;
     for (var other : values()) {
       if (!exists.test(Path.of(other.home))) {

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** What root will do on this host. Making a plan changes nothing. */
-final class HostPlan {
+public final class HostPlan {
   private final Path root;
   private final List<String> changes = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
@@ -24,64 +24,64 @@ final class HostPlan {
   private final List<List<String>> unitCommands = new ArrayList<>();
 
   /** Plans for the system whose {@code /etc} is in this directory. */
-  HostPlan(Path root) {
+  public HostPlan(Path root) {
     this.root = root;
   }
 
-  Path etc(String name) {
+  public Path etc(String name) {
     return root.resolve("etc").resolve(name);
   }
 
-  Path usr(String name) {
+  public Path usr(String name) {
     return root.resolve("usr").resolve(name);
   }
 
   /** For the operator to confirm, a sentence each. */
-  List<String> changes() {
+  public List<String> changes() {
     return changes;
   }
 
   /** Risks that the operator has to accept, a sentence each. */
-  List<String> warnings() {
+  public List<String> warnings() {
     return warnings;
   }
 
   /** Changes that need no confirmation, because they interrupt nothing; a sentence each. */
-  List<String> repairs() {
+  public List<String> repairs() {
     return repairs;
   }
 
   /** What is left to the operator, a sentence each. */
-  List<String> obstacles() {
+  public List<String> obstacles() {
     return obstacles;
   }
 
-  void announce(String change) {
+  public void announce(String change) {
     changes.add(change);
   }
 
-  void warn(String warning) {
+  public void warn(String warning) {
     warnings.add(warning);
   }
 
-  void reportRepair(String repair) {
+  public void reportRepair(String repair) {
     repairs.add(repair);
   }
 
-  void leave(String obstacle) {
+  public void leave(String obstacle) {
     obstacles.add(obstacle);
   }
 
-  void add(Runnable step) {
+  public void add(Runnable step) {
     steps.add(step);
   }
 
-  void run(String... command) {
+  public void run(String... command) {
     add(() -> require(List.of(command)));
   }
 
   /** Creates the directory if necessary. */
-  void giveToPostgres(Path directory) {
+  public void giveToPostgres(Path directory) {
     add(() -> {
       try {
         RootAccess.createDirectory(directory, "rwxr-xr-x");
@@ -99,12 +99,12 @@ final class HostPlan {
   }
 
   /** Runs after all other steps. */
-  void systemctl(String... arguments) {
+  public void systemctl(String... arguments) {
     unitCommands.add(Stream.concat(Stream.of("systemctl"), Stream.of(arguments)).toList());
   }
 
   /** Whether a package's program is installed; if not, that is left to the operator. */
-  boolean requireProgram(String program, String ofPackage) {
+  public boolean requireProgram(String program, String ofPackage) {
     var isInstalled =
         Stream.of("usr/local/bin", "usr/bin", "usr/sbin", "sbin")
             .anyMatch(it -> Files.exists(root.resolve(it).resolve(program)));
@@ -115,7 +115,7 @@ final class HostPlan {
   }
 
   /** The enabled units whose names begin like this. */
-  List<String> enabled(String prefix) {
+  public List<String> enabled(String prefix) {
     return Stream.of("multi-user", "timers")
         .flatMap(it -> DirectoryEntries.names(etc("systemd/system/" + it + ".target.wants")))
         .filter(it -> it.startsWith(prefix))
@@ -123,7 +123,7 @@ final class HostPlan {
   }
 
   /** Enables and starts a unit, unless the operator has masked it. */
-  void enable(String unit) {
+  public void enable(String unit) {
     var own = etc("systemd/system/" + unit);
     if (Files.exists(own) && own.toFile().length() == 0) {
       return;
@@ -135,32 +135,32 @@ final class HostPlan {
   }
 
   /** Stops a unit that is no longer configured, unless another agent on this host may need it. */
-  void disable(String unit) {
+  public void disable(String unit) {
     if (!hasOtherAgents()) {
       announce(unit + " will be stopped and disabled, because the cluster does not use it.");
       systemctl("disable", "--now", unit);
     }
   }
 
-  boolean hasOtherAgents() {
+  public boolean hasOtherAgents() {
     return DirectoryEntries.names(etc("matriarch"))
         .anyMatch(it -> it.endsWith(".yml") && !it.equals(MemberFolder.CONFIGURATION));
   }
 
   /** Makes a unit of the archive known to systemd. A package installs its units itself. */
-  void link(String unit) {
+  public void link(String unit) {
     var shipped = Path.of(System.getProperty("matriarch.home", ""), "systemd", unit);
     if (Files.exists(shipped) && Files.notExists(etc("systemd/system/" + unit))) {
       systemctl("link", "/opt/matriarch/systemd/" + unit);
     }
   }
 
-  void changeFiles() {
+  public void changeFiles() {
     steps.forEach(Runnable::run);
   }
 
   /** A service that fails must not keep the others, or the agent, from starting. */
-  void changeUnits() {
+  public void changeUnits() {
     for (var command : unitCommands) {
       try {
         require(command);
@@ -171,26 +171,26 @@ final class HostPlan {
   }
 
   /** Empty for a missing file. */
-  static String textOf(Path file) {
+  public static String textOf(Path file) {
     return Files.exists(file) ? PrivateFiles.read(file) : "";
   }
 
   /** The output of a command that changes nothing; empty if it fails. */
-  static Optional<String> ask(String... command) {
+  public static Optional<String> ask(String... command) {
     return ProgramRun.of(List.of(command), Path.of("/"))
         .filter(it -> it.status() == 0)
         .map(it -> it.output().strip());
   }
 
-  static String[] asPostgres(String... command) {
+  public static String[] asPostgres(String... command) {
     return PostgresUser.command(List.of(command)).toArray(String[]::new);
   }
 
-  static boolean postgresCanWriteTo(Path directory) {
+  public static boolean postgresCanWriteTo(Path directory) {
     return PostgresUser.passes("-w", directory.resolve("."));
   }
 
-  static void require(List<String> command) {
+  public static void require(List<String> command) {
     ProgramRun.of(command, Path.of("/"))
         .orElseThrow(() ->
             new CliFailure(

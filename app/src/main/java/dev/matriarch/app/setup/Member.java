@@ -33,7 +33,7 @@ public record Member(String name, String host, boolean isWitness) {
    *
    * @throws CliFailure if one is not valid, or two conflict
    */
-  static List<Member> parseAll(List<String> withPostgres, List<String> witnesses) {
+  public static List<Member> parseAll(List<String> withPostgres, List<String> witnesses) {
     var members = new ArrayList<Member>();
     withPostgres.forEach(it -> members.add(parse(it, members.size() + 1, false)));
     witnesses.forEach(it -> members.add(parse(it, members.size() + 1, true)));
@@ -41,7 +41,7 @@ public record Member(String name, String host, boolean isWitness) {
     return List.copyOf(members);
   }
 
-  static void requireDistinct(List<Member> members) {
+  public static void requireDistinct(List<Member> members) {
     requireDistinct(
         members,
         it -> SlotNames.of(new NodeId(it.name)),
@@ -99,7 +99,7 @@ public record Member(String name, String host, boolean isWitness) {
   /**
    * @param kind "member" or "cluster"
    */
-  static String validName(String kind, String name) {
+  public static String validName(String kind, String name) {
     if (!NAME.matcher(name).matches()) {
       throw new CliFailure(
           ("\"%s\" is not a valid %s name. Begin with a letter, and use at most %d letters, digits,"
@@ -110,15 +110,15 @@ public record Member(String name, String host, boolean isWitness) {
   }
 
   /** Empty for a host name. */
-  Optional<InetAddress> address() {
+  public Optional<InetAddress> address() {
     return ListenAddress.literal(host);
   }
 
-  boolean isIpv6() {
+  public boolean isIpv6() {
     return host.contains(":");
   }
 
-  String at(int port) {
+  public String at(int port) {
     return new Endpoint(host, port).format();
   }
 

@@ -22,23 +22,23 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The files of one member, as {@code init} writes them and as they are installed. */
-record MemberFolder(Path path) {
-  static final String CONFIGURATION = "matriarch.yml";
-  static final String CA = "ca.crt";
-  static final String KEY = "member.key";
-  static final String CERTIFICATE = "member.crt";
-  static final List<String> TLS_FILES = List.of(CA, KEY, CERTIFICATE);
-  static final String ETCD_CA = "etcd-ca.crt";
-  static final String ETCD_KEY = "etcd-client.key";
-  static final String ETCD_CERTIFICATE = "etcd-client.crt";
-  static final List<String> ETCD_FILES = List.of(ETCD_CA, ETCD_KEY, ETCD_CERTIFICATE);
+public record MemberFolder(Path path) {
+  public static final String CONFIGURATION = "matriarch.yml";
+  public static final String CA = "ca.crt";
+  public static final String KEY = "member.key";
+  public static final String CERTIFICATE = "member.crt";
+  public static final List<String> TLS_FILES = List.of(CA, KEY, CERTIFICATE);
+  public static final String ETCD_CA = "etcd-ca.crt";
+  public static final String ETCD_KEY = "etcd-client.key";
+  public static final String ETCD_CERTIFICATE = "etcd-client.crt";
+  public static final List<String> ETCD_FILES = List.of(ETCD_CA, ETCD_KEY, ETCD_CERTIFICATE);
 
-  Path file(String name) {
+  public Path file(String name) {
     return path.resolve(name);
   }
 
   /** Its {@code matriarch.yml} as written; empty if that cannot be read. */
-  Optional<Section> configuration() {
+  public Optional<Section> configuration() {
     var findings = new Findings();
     return new ConfigurationSource(Optional.of(file(CONFIGURATION)), Map.of())
         .read(findings)
@@ -46,12 +46,12 @@ record MemberFolder(Path path) {
   }
 
   /** The names of the files for etcd that it has. All members have the same. */
-  List<String> etcdFiles() {
+  public List<String> etcdFiles() {
     return ETCD_FILES.stream().filter(it -> Files.exists(file(it))).toList();
   }
 
   /** Adds its TLS files to those that are to be written. */
-  void put(Openssl.Pair own, String authorities, PrivateFiles files) {
+  public void put(Openssl.Pair own, String authorities, PrivateFiles files) {
     files
         .put(file(CA), authorities)
         .put(file(KEY), own.key())
@@ -62,7 +62,7 @@ record MemberFolder(Path path) {
    * Gives the folder to the owner of its parent, and lets the group read it. The container's user
    * does not exist on the host; the entry point adds it to that group.
    */
-  void shareWithContainer() throws IOException {
+  public void shareWithContainer() throws IOException {
     var parent = Files.readAttributes(path.resolve(".."), PosixFileAttributes.class);
     try (var open = RootAccess.directory(path)) {
       for (var name : Stream.concat(DirectoryEntries.names(path), Stream.of(".")).toList()) {
@@ -83,20 +83,20 @@ record MemberFolder(Path path) {
     }
   }
 
-  X509Certificate certificate() {
+  public X509Certificate certificate() {
     return certificates(file(CERTIFICATE)).getFirst();
   }
 
-  List<X509Certificate> authorities() {
+  public List<X509Certificate> authorities() {
     return certificates(file(CA));
   }
 
-  String commonName() {
+  public String commonName() {
     return certificate().getSubjectX500Principal().getName().replaceFirst("^CN=", "");
   }
 
   /** The member that its certificate was issued for. */
-  Member member() {
+  public Member member() {
     return Certificates.hosts(certificate()).stream()
         .findFirst()
         .map(it -> Member.parse(commonName() + "=" + it, 0, false))
@@ -105,14 +105,14 @@ record MemberFolder(Path path) {
   }
 
   /** Whether one of these CAs has signed its certificate, which may have expired. */
-  boolean isSignedBy(List<X509Certificate> authorities) {
+  public boolean isSignedBy(List<X509Certificate> authorities) {
     return Certificates.isSignedBy(certificate(), authorities);
   }
 
   /**
    * @throws CliFailure unless the certificate, its key and the CA belong together
    */
-  void requireConsistent() {
+  public void requireConsistent() {
     var certified = certificate().getPublicKey();
     read(file(KEY), it -> it.keyOf(certified, Optional.empty()));
     if (!isSignedBy(authorities())) {
@@ -122,7 +122,7 @@ record MemberFolder(Path path) {
     }
   }
 
-  static List<X509Certificate> certificates(Path file) {
+  public static List<X509Certificate> certificates(Path file) {
     return read(file, PemFile::certificates);
   }
 

@@ -29,7 +29,7 @@ import org.yaml.snakeyaml.Yaml;
  * The configuration of a new cluster: the shipped examples with other names, addresses and
  * passwords. Their comments and all other values stay.
  */
-final class NewCluster {
+public final class NewCluster {
   private static final String HBA_LINE = "    - ";
   private static final String EXAMPLE_NETWORK = "10.0.0.0/24";
 
@@ -48,7 +48,7 @@ final class NewCluster {
   /**
    * @param clients addresses as {@code pg_hba.conf} has them
    */
-  NewCluster(
+  public NewCluster(
       String name,
       List<Member> members,
       List<String> clients,
@@ -90,17 +90,17 @@ final class NewCluster {
     dynamic = merged;
   }
 
-  DataOrigin origin() {
+  public DataOrigin origin() {
     return origin;
   }
 
   /** The first dynamic configuration. */
-  DynamicSettings settings() {
+  public DynamicSettings settings() {
     return DynamicSettingsReader.read(dynamic).settings();
   }
 
   /** The default lines of {@code pg_hba}, with other names for the agents' roles. */
-  static List<String> withRoles(List<String> hba, String replication, String rewind) {
+  public static List<String> withRoles(List<String> hba, String replication, String rewind) {
     return hba.stream()
         .map(it ->
             it.contains(" replicator ")
@@ -259,7 +259,7 @@ final class NewCluster {
   }
 
   /** PostgreSQL matches a host name only if the reverse lookup returns exactly that name. */
-  static String hbaAddress(Member member) {
+  public static String hbaAddress(Member member) {
     return member.address().isEmpty() ? "all" : member.host() + (member.isIpv6() ? "/128" : "/32");
   }
 
@@ -276,7 +276,7 @@ final class NewCluster {
         .text(Optional.of(6432).filter(_ -> withPgBouncer));
   }
 
-  Stream<Member> withPostgres() {
+  public Stream<Member> withPostgres() {
     return members.stream().filter(it -> !it.isWitness());
   }
 

@@ -15,10 +15,10 @@ import java.util.stream.Stream;
 /**
  * PgBouncer's own files, made from the shipped example. The paths are those of Debian's package.
  */
-final class NewPgBouncer {
-  static final String CONFIGURATION = "pgbouncer.ini";
-  static final String USERS = "userlist.txt";
-  static final String NO_USERS =
+public final class NewPgBouncer {
+  public static final String CONFIGURATION = "pgbouncer.ini";
+  public static final String USERS = "userlist.txt";
+  public static final String NO_USERS =
       "; The agent provides the lookup role's password. Add only users of your own.\n";
   static final String SOCKET = "/var/run/postgresql/.s.PGSQL.6432";
 
@@ -33,7 +33,7 @@ final class NewPgBouncer {
   }
 
   /** Serves PostgreSQL's certificate, and requires TLS if a line of {@code pg_hba.conf} does. */
-  static String configuration(Map<String, String> parameters, List<String> hba) {
+  public static String configuration(Map<String, String> parameters, List<String> hba) {
     var example = NewCluster.shipped("conf/" + CONFIGURATION);
     var certificate = parameters.getOrDefault("ssl_cert_file", "");
     var key = parameters.getOrDefault("ssl_key_file", "");
@@ -60,7 +60,7 @@ final class NewPgBouncer {
    * Lets the agent manage the logins of a file that an earlier version has written. It stays as it
    * is if the operator has changed the authentication, which the agent's settings would override.
    */
-  static String withLogins(String text, String role, LoginFiles files) {
+  public static String withLogins(String text, String role, LoginFiles files) {
     var lines = new ArrayList<>(List.of(text.split("(?<=\n)", -1)));
     if (!OperatorFile.parse(lines, files).canBeHandedOver(role)) {
       return text;
@@ -84,7 +84,7 @@ final class NewPgBouncer {
    * The lines of {@code pg_hba} that admit the lookup role only from the members. They must precede
    * those of the clients. A member with a host name may have any address, so there are none then.
    */
-  static Stream<String> lookupHba(String role, List<Member> members, boolean withTls) {
+  public static Stream<String> lookupHba(String role, List<Member> members, boolean withTls) {
     if (members.stream().anyMatch(it -> it.address().isEmpty())) {
       return Stream.empty();
     }
@@ -96,12 +96,12 @@ final class NewPgBouncer {
         Stream.of("host %s all reject".formatted(subject)));
   }
 
-  static boolean requiresTls(List<String> hba) {
+  public static boolean requiresTls(List<String> hba) {
     return hba.stream().anyMatch(it -> it.strip().startsWith("hostssl"));
   }
 
   /** The content of {@code auth_file}, for the role that is {@code auth_user}. */
-  static String userlist(Credentials role) {
+  public static String userlist(Credentials role) {
     return Stream.of(role.username(), role.password().orElse(""))
         .map(it -> '"' + it.replace("\"", "\"\"") + '"')
         .collect(Collectors.joining(" ", "", "\n"));

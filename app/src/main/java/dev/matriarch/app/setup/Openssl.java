@@ -15,11 +15,11 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /** Creates keys and certificates with the openssl program, in a private temporary directory. */
-final class Openssl {
+public final class Openssl {
   static final int CA_DAYS = 3650;
 
   /** Apple's systems reject a server certificate that is valid for more than 825 days. */
-  static final int MEMBER_DAYS = 820;
+  public static final int MEMBER_DAYS = 820;
 
   /** For a port that an SSH tunnel or a container engine forwards. */
   private static final List<String> FORWARDED = List.of("localhost", "127.0.0.1");
@@ -32,7 +32,7 @@ final class Openssl {
       """;
 
   /** A private key and its certificate, in PEM format. */
-  record Pair(String key, String certificate) {}
+  public record Pair(String key, String certificate) {}
 
   private Openssl() {}
 
@@ -40,7 +40,7 @@ final class Openssl {
    * Creates a CA with a unique name, because the old and the new CA are both trusted during a
    * rotation.
    */
-  static Pair newCa() {
+  public static Pair newCa() {
     return create(
         "CN = Matriarch CA " + UUID.randomUUID(),
         CA_DAYS,
@@ -55,7 +55,7 @@ final class Openssl {
   /**
    * @param shared further names and addresses at which clients reach it, such as virtual IPs
    */
-  static Pair newMember(Member member, List<String> shared, int days, Pair ca) {
+  public static Pair newMember(Member member, List<String> shared, int days, Pair ca) {
     return create(
         "CN = " + member.name(),
         days,
@@ -65,7 +65,7 @@ final class Openssl {
   }
 
   /** As {@link #newMember}, for a key that the member already has. */
-  static X509Certificate renewal(
+  public static X509Certificate renewal(
       Member member, PublicKey key, List<String> shared, int days, Pair ca) {
     return Certificates.decode(
         create(
@@ -77,7 +77,7 @@ final class Openssl {
             .certificate());
   }
 
-  static Pair newOperator(String name, int days, Pair ca) {
+  public static Pair newOperator(String name, int days, Pair ca) {
     return create(
         "OU = operator\nCN = " + name,
         days,

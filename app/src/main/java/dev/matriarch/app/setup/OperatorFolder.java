@@ -12,12 +12,12 @@ import org.yaml.snakeyaml.Yaml;
  * One person's key and certificate, and a configuration for the commands. It works from any
  * location.
  */
-record OperatorFolder(Path path) {
+public record OperatorFolder(Path path) {
   static final String SUFFIX = ".operator";
   private static final String KEY = "operator.key";
   private static final String CERTIFICATE = "operator.crt";
 
-  Path configuration() {
+  public Path configuration() {
     return path.resolve(MemberFolder.CONFIGURATION);
   }
 
@@ -27,7 +27,7 @@ record OperatorFolder(Path path) {
         .map(it -> MemberFolder.certificates(it).getFirst());
   }
 
-  void write(String name, int days, ClusterDirectory directory) {
+  public void write(String name, int days, ClusterDirectory directory) {
     var ca = directory.ca(days);
     var own = Openssl.newOperator(name, days, ca);
     new PrivateFiles()

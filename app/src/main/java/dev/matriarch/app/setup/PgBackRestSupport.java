@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /** Whether this host's pgBackRest can work with a repository, and with its PostgreSQL. */
-record PgBackRestSupport(BackupSettings.Repository repository) {
-  static Optional<PgBackRestSupport> of(DynamicSettings dynamic) {
+public record PgBackRestSupport(BackupSettings.Repository repository) {
+  public static Optional<PgBackRestSupport> of(DynamicSettings dynamic) {
     return dynamic.backup().flatMap(BackupSettings::repository).map(PgBackRestSupport::new);
   }
 
@@ -23,7 +23,7 @@ record PgBackRestSupport(BackupSettings.Repository repository) {
    *
    * @param major the version of the cluster's data, if there is any yet
    */
-  static Optional<String> refusal(
+  public static Optional<String> refusal(
       AgentSettings settings, DynamicSettings dynamic, Optional<Integer> major) {
     if (major.isPresent()) {
       return of(dynamic).flatMap(it -> it.refusalFor(major));
@@ -37,7 +37,7 @@ record PgBackRestSupport(BackupSettings.Repository repository) {
   }
 
   /** The member may get the data of any installed PostgreSQL, so the oldest one decides. */
-  Optional<String> refusalWithoutData(Optional<Path> binDir) {
+  public Optional<String> refusalWithoutData(Optional<Path> binDir) {
     if (!(PgBinaries.find(binDir, Optional.empty())
         instanceof PgBinaries.Search.Found(var newest))) {
       return refusalFor(Optional.empty());
@@ -59,7 +59,7 @@ record PgBackRestSupport(BackupSettings.Repository repository) {
   }
 
   /** What other hosts need beyond the oldest supported version. */
-  Optional<String> requirement() {
+  public Optional<String> requirement() {
     return repository
         .bucket()
         .filter(it -> it.name().contains("."))

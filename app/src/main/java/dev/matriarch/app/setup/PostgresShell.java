@@ -17,8 +17,8 @@ import java.util.stream.Stream;
  * Runs scripts as user postgres, who controls the server's directories and may log in by peer
  * authentication.
  */
-final class PostgresShell {
-  static final String ORIGINAL = ".before-matriarch";
+public final class PostgresShell {
+  public static final String ORIGINAL = ".before-matriarch";
 
   private static final String REPLACE =
       """
@@ -37,17 +37,17 @@ final class PostgresShell {
   private PostgresShell() {}
 
   /** Replaces a file atomically, and keeps its first original beside it. */
-  static void replace(Path file, String text) {
+  public static void replace(Path file, String text) {
     var _ = run("write " + file, REPLACE, text, List.of(file.toString(), ORIGINAL, ""));
   }
 
-  static void replaceByLink(Path file, Path target) {
+  public static void replaceByLink(Path file, Path target) {
     var _ =
         run("write " + file, REPLACE, "", List.of(file.toString(), ORIGINAL, target.toString()));
   }
 
   /** Returns the standard output. Secrets belong in {@code input}, which other users cannot see. */
-  static String run(String task, String script, String input, List<String> arguments) {
+  public static String run(String task, String script, String input, List<String> arguments) {
     var command = Stream.concat(Stream.of("sh", "-c", script, "sh"), arguments.stream()).toList();
     try {
       var process =

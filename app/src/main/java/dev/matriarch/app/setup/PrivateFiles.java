@@ -31,24 +31,24 @@ import java.util.UUID;
  * a missing permission changes nothing. New files have mode 0600 and new directories 0700, unless
  * they are put as public. A file that is replaced keeps its owner, group and mode.
  */
-final class PrivateFiles {
+public final class PrivateFiles {
   private static final String PRIVATE_DIRECTORY = "rwx------";
 
   private final Map<Path, String> texts = new LinkedHashMap<>();
   private final Set<Path> publicFiles = new HashSet<>();
 
-  PrivateFiles put(Path file, String text) {
+  public PrivateFiles put(Path file, String text) {
     texts.put(file.toAbsolutePath(), text);
     return this;
   }
 
   /** A file without secrets: if new, it gets mode 0644, and its own directory 0755. */
-  PrivateFiles putPublic(Path file, String text) {
+  public PrivateFiles putPublic(Path file, String text) {
     publicFiles.add(file.toAbsolutePath());
     return put(file, text);
   }
 
-  static String read(Path file) {
+  public static String read(Path file) {
     try {
       return RootAccess.readString(file);
     } catch (IOException e) {
@@ -56,14 +56,14 @@ final class PrivateFiles {
     }
   }
 
-  void write() {
+  public void write() {
     write(Optional.empty());
   }
 
   /**
    * @param readers a group that may read the new files
    */
-  void write(Optional<GroupPrincipal> readers) {
+  public void write(Optional<GroupPrincipal> readers) {
     var created = new ArrayDeque<Path>();
     try {
       var staged = new LinkedHashMap<Path, Path>();

@@ -25,7 +25,7 @@ public record ProgramRun(List<String> command, int status, String output) {
     }
   }
 
-  void requireSuccess() {
+  public void requireSuccess() {
     if (status != 0) {
       throw new CliFailure(
           "\"%s\" failed: %s".formatted(String.join(" ", command), output.strip()));

@@ -7,9 +7,9 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.Option;
 
 /** The keys of the backup repository. They are only in files on the members' hosts. */
-final class S3Keys {
+public final class S3Keys {
   /** Its name in a member's folder, and in {@code /etc/matriarch}. */
-  static final String FILE = "s3-keys.conf";
+  public static final String FILE = "s3-keys.conf";
 
   private static final Pattern PAIR = Pattern.compile("([!-~]+?):([!-~]+)");
 
@@ -21,12 +21,12 @@ final class S3Keys {
 
   private Optional<String> options = Optional.empty();
 
-  boolean isGiven() {
+  public boolean isGiven() {
     return file.isPresent();
   }
 
   /** Reads the file, which may be a pipe, and returns the keys as options of pgBackRest. */
-  Optional<String> options() {
+  public Optional<String> options() {
     options = options.or(this::read);
     return options;
   }

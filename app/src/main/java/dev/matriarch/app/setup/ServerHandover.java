@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * Gives a running server the file layout of any other member. No step changes a setting or stops
  * the server, so an interrupted handover can be repeated.
  */
-final class ServerHandover {
+public final class ServerHandover {
   private static final Duration ELECTION = Duration.ofMinutes(1);
 
   private final AdoptableServer server;
@@ -86,7 +86,7 @@ final class ServerHandover {
         : "a majority of the agents is running and connected";
   }
 
-  void moveConfiguration() {
+  public void moveConfiguration() {
     var running = server.running();
     var conf = new AdoptedConf(dataDir);
     var parameters = new TreeMap<>(running.parameters());
@@ -124,7 +124,7 @@ final class ServerHandover {
   }
 
   /** Waits for the election if it needs no further agents, so that a restart can follow at once. */
-  boolean awaitAdoption() {
+  public boolean awaitAdoption() {
     var members = settings.cluster().members().values();
     if (!usesEtcd()
         && members.stream().filter(it -> answers(it.host())).count() * 2 <= members.size()) {
@@ -154,7 +154,7 @@ final class ServerHandover {
     }
   }
 
-  String nextSteps(boolean isAdopted) {
+  public String nextSteps(boolean isAdopted) {
     var text =
         isAdopted
             ? "The cluster has adopted the server."

@@ -19,13 +19,13 @@ import java.util.Optional;
  * Decides the fate of a {@link PreparedUpgrade}. It replaces the data directory once the upgrade is
  * known to be chosen, and is discarded once a leader has written past its checkpoint.
  */
-final class AdoptionRules {
+public final class AdoptionRules {
   /** An election that is under way goes first. */
   private static final Duration ASK_AFTER = Duration.ofSeconds(3);
 
   private AdoptionRules() {}
 
-  static void prepared(NodeTurn turn, PreparedUpgrade data) {
+  public static void prepared(NodeTurn turn, PreparedUpgrade data) {
     var activity = OutageRules.propose(turn, data) ? Activity.ASKING : Activity.NONE;
     set(turn, new Pending(data, activity, Optional.empty(), turn.after(ASK_AFTER)));
   }
@@ -34,7 +34,7 @@ final class AdoptionRules {
     return turn.upgrade.pending().filter(it -> it.activity() == Activity.ASKING).isPresent();
   }
 
-  static void decided(NodeTurn turn, ElectionEffect.Verdict verdict) {
+  public static void decided(NodeTurn turn, ElectionEffect.Verdict verdict) {
     if (isAsking(turn)) {
       var pending = turn.upgrade.pending().orElseThrow();
       var term =
@@ -49,14 +49,14 @@ final class AdoptionRules {
     return turn.upgrade.pending().filter(it -> it.activity() == Activity.ADOPTING).isPresent();
   }
 
-  static void settled(NodeTurn turn) {
+  public static void settled(NodeTurn turn) {
     if (isAdopting(turn)) {
       ObservationRules.directoryChanged(turn);
     }
     turn.upgrade = turn.upgrade.withPending(Optional.empty());
   }
 
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     var node = turn.node();
     var idle = turn.upgrade.pending().filter(it -> it.activity() == Activity.NONE);
     if (idle.isEmpty() || node.record().isEmpty() || turn.upgrade.outage().isPresent()) {
@@ -104,7 +104,7 @@ final class AdoptionRules {
   }
 
   /** The old data must not be moved aside for a clone, nor the new data started half adopted. */
-  static Decision restrict(NodeTurn turn, Decision intended) {
+  public static Decision restrict(NodeTurn turn, Decision intended) {
     var record = turn.node().record();
     return turn.upgrade
         .pending()

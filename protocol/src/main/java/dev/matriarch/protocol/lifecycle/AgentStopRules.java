@@ -19,13 +19,13 @@ import java.util.HashSet;
 import java.util.Optional;
 
 /** The shutdown of the agent: leave the synchronous set, stop PostgreSQL, release the lease. */
-final class AgentStopRules {
+public final class AgentStopRules {
   /** Half a rewind costs a whole clone, so a rewind gets time to finish. */
   private static final Duration REWIND_MAY_END = Duration.ofSeconds(60);
 
   private AgentStopRules() {}
 
-  static void asked(NodeTurn turn) {
+  public static void asked(NodeTurn turn) {
     turn.stop =
         new AgentStop(true, turn.stop.since(), turn.stop.mayProceed(), turn.members.streaming());
     // A canceled stop would become an immediate one.
@@ -34,7 +34,7 @@ final class AgentStopRules {
     }
   }
 
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     var stop = turn.stop;
     if (!stop.asked()) {
       return;
@@ -74,7 +74,7 @@ final class AgentStopRules {
   }
 
   /** Until its adoption a primary is its owner's, and no other data can become the leader's. */
-  static boolean isUnadopted(NodeState node, HaView view) {
+  public static boolean isUnadopted(NodeState node, HaView view) {
     return new PinnedData(node).awaited().isPresent()
         && node.leader().isEmpty()
         && view.busy().isEmpty()
@@ -83,7 +83,7 @@ final class AgentStopRules {
   }
 
   /** The best candidate to take over from this member. */
-  static Optional<NodeId> successor(NodeState node) {
+  public static Optional<NodeId> successor(NodeState node) {
     // With etcd, a standby's own report that it streams can be many seconds late.
     var streamed = new HashSet<>(node.stop().streamed());
     node.writes().tenure().ifPresent(it -> streamed.addAll(it.standbys().nodes()));
@@ -91,7 +91,7 @@ final class AgentStopRules {
   }
 
   /** The agent may exit once PostgreSQL is down, the lease is gone and PgBouncer is resumed. */
-  static void finish(NodeTurn turn, Instance instance) {
+  public static void finish(NodeTurn turn, Instance instance) {
     if (!turn.stop.asked()) {
       return;
     }

@@ -48,7 +48,7 @@ public final class AheadRules {
   }
 
   /** Stops the standby, whose WAL receiver would overwrite its WAL, and keeps its data. */
-  static Decision restrict(NodeState node, HaView view, Decision intended) {
+  public static Decision restrict(NodeState node, HaView view, Decision intended) {
     if (node.postgres().ahead().isEmpty() || view.busy().isPresent()) {
       return intended;
     }
@@ -63,7 +63,7 @@ public final class AheadRules {
         : intended;
   }
 
-  static Optional<Condition> condition(NodeState node) {
+  public static Optional<Condition> condition(NodeState node) {
     return node.postgres()
         .ahead()
         .map(it ->

@@ -22,7 +22,7 @@ import java.util.Set;
  * Tells a slow standby from a failed one. PostgreSQL connects to a new primary only after replaying
  * the WAL that it holds, and confirms commits only after receiving what it lacks.
  */
-final class CatchUpRules {
+public final class CatchUpRules {
   /** Covers a few status reports, and the replay of one slow record. */
   private static final Duration STALLS_AFTER = Duration.ofSeconds(3);
 
@@ -80,7 +80,7 @@ final class CatchUpRules {
   }
 
   /** Whether the member could be a synchronous standby once it streams. */
-  static boolean mayConfirm(NodeState node, MemberStatus member) {
+  public static boolean mayConfirm(NodeState node, MemberStatus member) {
     return node.record().filter(it -> isOutsider(member, it)).isEmpty()
         && StandbyRules.tags(node, member.node()).syncPriority() > 0;
   }
@@ -117,7 +117,7 @@ final class CatchUpRules {
   }
 
   /** In etcd, a member may publish its position only once per {@code loop_wait}. */
-  static Duration stallsAfter(NodeState node) {
+  public static Duration stallsAfter(NodeState node) {
     return node.record().filter(ClusterRecord::isElected).isPresent()
         ? STALLS_AFTER
         : STALLS_AFTER.plus(node.dynamic().loopWait());

@@ -15,12 +15,12 @@ import java.util.Optional;
  * Shuts PostgreSQL down in a stopped cluster, the leader's first, and keeps it down. The cluster is
  * paused too, so the voters elect no other leader, and safety does not depend on these rules.
  */
-final class ClusterStopRules {
-  static final String STOPPED = "the cluster is stopped";
+public final class ClusterStopRules {
+  public static final String STOPPED = "the cluster is stopped";
 
   private ClusterStopRules() {}
 
-  static Decision restrict(NodeState node, HaView view, Decision intended) {
+  public static Decision restrict(NodeState node, HaView view, Decision intended) {
     if (!node.isClusterStopped() || view.busy().isPresent() || node.isForeign(view.instance())) {
       return intended;
     }
@@ -47,7 +47,7 @@ final class ClusterStopRules {
   }
 
   /** Whether a forced election has to wait for the candidate's server, which is being started. */
-  static boolean delaysElection(NodeState node) {
+  public static boolean delaysElection(NodeState node) {
     return node.isClusterStopped()
         && node.reported().local().filter(LocalPostgres::promotable).isEmpty();
   }

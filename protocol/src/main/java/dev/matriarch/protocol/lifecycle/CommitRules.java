@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Tries commits on the leader's primary, and counts the time for which none has succeeded. */
-final class CommitRules {
+public final class CommitRules {
   private static final Duration TRY_AT_LEAST_EVERY = Duration.ofSeconds(2);
   private static final Duration TRY_AT_MOST_EVERY = Duration.ofMillis(200);
   private static final Duration ATTEMPT_AT_LEAST = Duration.ofMinutes(1);
@@ -117,7 +117,7 @@ final class CommitRules {
             due));
   }
 
-  static void tried(NodeTurn turn, long number, CommitAnswer answer) {
+  public static void tried(NodeTurn turn, long number, CommitAnswer answer) {
     var attempt = turn.commits.attempt();
     if (attempt.running() && attempt.number() == number) {
       turn.commits = turn.commits.idle();
@@ -125,7 +125,7 @@ final class CommitRules {
     }
   }
 
-  static void loadChecked(NodeTurn turn, boolean waitsForCpu) {
+  public static void loadChecked(NodeTurn turn, boolean waitsForCpu) {
     turn.commits =
         turn.commits.with(
             new CommitWatch.Load(waitsForCpu, Optional.of(turn.now.plus(CommitHealth.SHORT))));

@@ -30,7 +30,7 @@ import java.util.Optional;
  * restart, then a clone. Each step needs evidence that the server is not merely slow, and waits
  * longer each time.
  */
-final class CureRules {
+public final class CureRules {
 
   private static final Duration RECONNECT_AFTER = Duration.ofSeconds(30);
   private static final Duration RESTART_AFTER = Duration.ofMinutes(2);
@@ -49,7 +49,7 @@ final class CureRules {
   private CureRules() {}
 
   /** Delays a step that is likely to fail, and repairs the server if nothing else is to be done. */
-  static Decision amend(NodeTurn turn, HaView view, Decision intended) {
+  public static Decision amend(NodeTurn turn, HaView view, Decision intended) {
     if (view.instance().isDown() || view.instance().runsAsPrimary()) {
       turn.cures = turn.cures.needing(Optional.empty());
     }
@@ -231,7 +231,7 @@ final class CureRules {
     return false;
   }
 
-  static void startChecked(NodeTurn turn, Optional<String> failure) {
+  public static void startChecked(NodeTurn turn, Optional<String> failure) {
     turn.cures = turn.cures.with(new Cures.Check(false, failure, turn.now.plus(CHECK_HOLDS)));
   }
 
@@ -252,7 +252,7 @@ final class CureRules {
     return start;
   }
 
-  static Optional<Condition> condition(NodeState node) {
+  public static Optional<Condition> condition(NodeState node) {
     return node.cures()
         .check()
         .failure()

@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  * Ends the synchronous set of a cluster that is being demoted. A standby cluster elects
  * asynchronously, so the set stays until the leader's last WAL is on as many members as a commit.
  */
-final class DemotionRules {
+public final class DemotionRules {
   private static final Duration ASK_AGAIN = Duration.ofMillis(500);
 
   private DemotionRules() {}
@@ -23,7 +23,7 @@ final class DemotionRules {
    * How many standbys of the set are missing: before the primary stops, those that stream from it;
    * afterwards, those that have all of its WAL.
    */
-  static int missingCopies(NodeState node, Instance instance) {
+  public static int missingCopies(NodeState node, Instance instance) {
     var set = node.syncSet().filter(_ -> node.dynamic().synchronous().mode() != SyncMode.OFF);
     if (set.isEmpty()) {
       return 0;
@@ -45,7 +45,7 @@ final class DemotionRules {
     return (int) Math.max(0, set.get().copies() - 1 - standbys);
   }
 
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     var node = turn.node();
     if (node.dynamic().standbyCluster().isPresent()
         && node.holdsLease()

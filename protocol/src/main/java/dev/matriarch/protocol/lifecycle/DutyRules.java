@@ -8,12 +8,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Which {@link PrimaryDuties} this member reports. */
-final class DutyRules {
+public final class DutyRules {
 
   private DutyRules() {}
 
   /** The leader of a standby cluster has none. */
-  static PrimaryDuties of(NodeState node) {
+  public static PrimaryDuties of(NodeState node) {
     var own = node.readings().duties();
     var all =
         missingAddress(node)

@@ -24,9 +24,10 @@ import java.util.Optional;
  * <p>The timeline is reported whenever PostgreSQL is, or may be about to become, a primary. A
  * position is reported only for data that was observed and has not been replaced since.
  */
-record ElectionReport(NodeState node, Instance instance, LocalPostgres before, Duration now) {
+public record ElectionReport(
+    NodeState node, Instance instance, LocalPostgres before, Duration now) {
   /** Tells the election what has changed. */
-  static void send(NodeTurn turn) {
+  public static void send(NodeTurn turn) {
     var local = of(turn.node(), turn.now);
     if (!turn.reported.local().equals(Optional.of(local))) {
       NodeInvariants.checkReport(turn.node(), local, turn.now);
@@ -42,7 +43,7 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
   }
 
   /** Why this node must not lead, whatever its data. */
-  static Optional<String> obstacle(NodeState node, Duration now) {
+  public static Optional<String> obstacle(NodeState node, Duration now) {
     return node.readings()
         .guardian()
         .obstacle()

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Decides where a standby gets its WAL: from the leader, another standby or the archive. */
-final class FeedRules {
+public final class FeedRules {
   /** Long enough for the parent to report its position twice. */
   private static final Duration LEAVE_AFTER = Duration.ofSeconds(3);
 
@@ -21,7 +21,7 @@ final class FeedRules {
 
   private FeedRules() {}
 
-  static Goal.Feed of(NodeState node) {
+  public static Goal.Feed of(NodeState node) {
     if (node.readings().tags().noStream()) {
       return new Goal.Feed.Archive();
     }
@@ -36,14 +36,14 @@ final class FeedRules {
    * Whether this is a delayed or archive-only standby that no commit waits for. It is neither
    * fenced nor measured, because both would restart a delayed replica at each election.
    */
-  static boolean isPassive(NodeState node) {
+  public static boolean isPassive(NodeState node) {
     return node.readings().tags().isPassive()
         && !node.holdsLease()
         && node.syncSet().filter(it -> it.names(node.self())).isEmpty();
   }
 
   /** Its voter then promises without a position, which counts for the majority only. */
-  static boolean skipsFence(NodeState node, Instance instance) {
+  public static boolean skipsFence(NodeState node, Instance instance) {
     return node.orders().fenceFor().isPresent()
         && isPassive(node)
         && node.work().becomingPrimaryOn().isEmpty()
@@ -54,7 +54,7 @@ final class FeedRules {
         };
   }
 
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     var tags = turn.readings.tags();
     var tagged = tags.replicateFrom().filter(_ -> !tags.noStream());
     if (tagged.isEmpty()) {
@@ -132,7 +132,7 @@ final class FeedRules {
   }
 
   /** For operators: why this standby does not follow its {@code replicatefrom} tag. */
-  static Optional<String> problem(NodeState node) {
+  public static Optional<String> problem(NodeState node) {
     var tags = node.readings().tags();
     return tags.replicateFrom()
         .filter(_ ->

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * the primary has more connections of that name than the member's agent reports. No election can
  * consult that server, so its confirmations must not count.
  */
-final class ForeignStandbyRules {
+public final class ForeignStandbyRules {
   /** A member reports nothing of its stream during each short operation. */
   private static final Duration REPORT_HOLDS = Duration.ofSeconds(3);
 
@@ -69,7 +69,7 @@ final class ForeignStandbyRules {
     return names;
   }
 
-  static Stream<Condition> conditions(NodeState node, Duration now) {
+  public static Stream<Condition> conditions(NodeState node, Duration now) {
     return misused(node, now).stream()
         .sorted(Comparator.comparing(IncarnationName::format))
         .map(name -> condition(name, connections(node).getOrDefault(name, List.of())));

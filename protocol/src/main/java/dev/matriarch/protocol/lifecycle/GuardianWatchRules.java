@@ -16,12 +16,12 @@ import java.util.Optional;
  * Keeps PostgreSQL under a guardian that knows the lease. A server without one is adopted, and a
  * primary that cannot be protected is stopped.
  */
-final class GuardianWatchRules {
+public final class GuardianWatchRules {
   private static final Duration UNGUARDED_AT_MOST = Duration.ofSeconds(2);
 
   private GuardianWatchRules() {}
 
-  static GuardianRules.Order order(NodeState node, Duration now) {
+  public static GuardianRules.Order order(NodeState node, Duration now) {
     var mayOutliveLease =
         MaintenanceRules.mayOutliveLease(
             node.lease(),
@@ -38,7 +38,7 @@ final class GuardianWatchRules {
         now);
   }
 
-  static void read(NodeTurn turn, HostObservations readings) {
+  public static void read(NodeTurn turn, HostObservations readings) {
     var isLost = turn.readings.guardian().present() && !readings.guardian().present();
     turn.readings = readings;
     if (isLost && turn.postgres.postmaster().isPresent()) {
@@ -70,7 +70,7 @@ final class GuardianWatchRules {
    * A guardian may start slowly on a busy server. No member copies the pinned data before the
    * record has its identifier, so that step waits, and the server keeps running.
    */
-  static boolean delaysAdoption(NodeState node) {
+  public static boolean delaysAdoption(NodeState node) {
     return new PinnedData(node).awaited().isPresent()
         && !node.followsSource()
         && !node.readings().guardian().protects();

@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** What the node does when the leadership changes, and what the leader asks of the election. */
-final class LeadershipRules {
+public final class LeadershipRules {
   private static final Duration ASK_AGAIN = Duration.ofSeconds(2);
 
   /**
@@ -36,7 +36,7 @@ final class LeadershipRules {
   private LeadershipRules() {}
 
   /** Returns whether a decision is due. */
-  static boolean heard(NodeTurn turn, ElectionView view) {
+  public static boolean heard(NodeTurn turn, ElectionView view) {
     var before = turn.node();
     turn.election = turn.election.heard(view, turn.now);
     var node = turn.node();
@@ -87,12 +87,12 @@ final class LeadershipRules {
    * While the lease is being released, nothing begins that the release could overtake. A request
    * that the election has not processed yet also ends a lease that was regained meanwhile.
    */
-  static boolean isReleasing(NodeTurn turn) {
+  public static boolean isReleasing(NodeTurn turn) {
     var isPending = turn.election.view().releases() < turn.requests.releases();
     return (isPending || !turn.hasCome(turn.requests.releaseAfter())) && turn.node().holdsLease();
   }
 
-  static void release(NodeTurn turn, Decision.ReleaseLease decision) {
+  public static void release(NodeTurn turn, Decision.ReleaseLease decision) {
     var failure = turn.writes.verdict().reasonToLeave();
     if (decision.successor().isPresent()) {
       REJOINING.forEach(it -> turn.retries = turn.retries.delay(it, turn.after(SUCCESSOR_FIRST)));
@@ -122,7 +122,7 @@ final class LeadershipRules {
             turn.work.stopBegan().map(turn.now::minus)));
   }
 
-  static void resign(NodeTurn turn) {
+  public static void resign(NodeTurn turn) {
     giveUp(turn, true, new NodeEffect.Resign());
   }
 
@@ -138,7 +138,7 @@ final class LeadershipRules {
     ElectionReport.send(turn);
   }
 
-  static void identify(NodeTurn turn, Decision.Identify decision) {
+  public static void identify(NodeTurn turn, Decision.Identify decision) {
     if (turn.hasCome(turn.requests.identifyAfter())
         && !GuardianWatchRules.delaysAdoption(turn.node())) {
       turn.requests = turn.requests.identified(turn.after(ASK_AGAIN));
@@ -147,7 +147,7 @@ final class LeadershipRules {
   }
 
   /** The election records where a timeline is to begin; the promotion shows where it did. */
-  static void recordFork(NodeTurn turn) {
+  public static void recordFork(NodeTurn turn) {
     if (!turn.hasCome(turn.requests.forkAfter())
         || !(turn.node().lease() instanceof LeaseView.Mine(_, _, var record))
         || turn.postgres.primary().filter(it -> it.timeline() == record.timeline()).isEmpty()) {

@@ -58,7 +58,7 @@ public final class LoginRules {
   }
 
   /** After each decision. */
-  static void advance(NodeTurn turn, Instance instance) {
+  public static void advance(NodeTurn turn, Instance instance) {
     var node = turn.node();
     var health = turn.health;
     // A quick crash recovery shows only as one lost connection.
@@ -96,7 +96,7 @@ public final class LoginRules {
   }
 
   /** Why no client gets a session. Storage may stall for as long as the operator allows. */
-  static Optional<String> outage(NodeState node) {
+  public static Optional<String> outage(NodeState node) {
     var logins = node.health().logins();
     var isSilent = logins.fault().equals(Optional.of(LoginFault.SILENT));
     var limit = isSilent ? node.dynamic().commitTimeout() : CONFIRMED_AFTER;
@@ -136,7 +136,7 @@ public final class LoginRules {
             .isPresent();
   }
 
-  static Optional<Access> access(NodeState node, Duration now) {
+  public static Optional<Access> access(NodeState node, Duration now) {
     var health = node.health();
     if (health.reach().peers().isEmpty()) {
       return Optional.empty();
@@ -152,7 +152,7 @@ public final class LoginRules {
         new Access(reaches, misses, health.logins().accepted().isPresent(), isUnstable));
   }
 
-  static Optional<Condition> condition(NodeState node) {
+  public static Optional<Condition> condition(NodeState node) {
     return outage(node)
         .map(ConditionCode.LOGINS_FAILING::of)
         .or(() ->

@@ -185,7 +185,7 @@ public final class MemberReport {
   }
 
   /** What speaks against this node as the leader, as far as other members cannot see it. */
-  static Ability ability(NodeState node, Duration now) {
+  public static Ability ability(NodeState node, Duration now) {
     var instance = node.instance(now);
     var hindrances = EnumSet.noneOf(Hindrance.class);
     if (node.stop().asked() || node.postgres().shuttingDownSince().isPresent()) {
@@ -267,7 +267,7 @@ public final class MemberReport {
   }
 
   /** The state and role to report after a decision. An unobserved server keeps the last ones. */
-  static Reported next(NodeState node, Duration now) {
+  public static Reported next(NodeState node, Duration now) {
     var before = node.reported();
     var instance = node.instance(now);
     var followers =

@@ -12,7 +12,7 @@ import java.time.Duration;
  * What every step of the node machine must preserve. A step that does not is a bug in the rules. It
  * ends with an exception, so none of its effects is performed.
  */
-final class NodeInvariants {
+public final class NodeInvariants {
   private NodeInvariants() {}
 
   static void check(NodeStep step) {
@@ -28,7 +28,7 @@ final class NodeInvariants {
   }
 
   /** Checked when the report is made, because the state may change later in the step. */
-  static void checkReport(NodeState node, LocalPostgres report, Duration now) {
+  public static void checkReport(NodeState node, LocalPostgres report, Duration now) {
     if (report.replication().fencedFor().isEmpty()) {
       return;
     }

@@ -48,50 +48,50 @@ import java.util.function.Function;
  * A mutable copy of the node's state during one step. Rules update its fields and add effects;
  * nothing outside the step sees it.
  */
-final class NodeTurn {
+public final class NodeTurn {
   /** Added to the lease, so that another member is elected while this one counts as failed. */
   private static final Duration BACK_OFF = Duration.ofSeconds(5);
 
   private final double timeScale;
-  final Function<Map<String, Object>, DynamicSettings> settings;
-  final Duration now;
-  final LocalMember member;
-  HostObservations readings;
-  HeardElection election;
-  DynamicSettings dynamic;
-  HeardMembers members;
-  SeenPostgres postgres;
-  Work work;
-  Retries retries;
-  Eligibility eligibility;
-  Rejoining rejoining;
-  Cascade cascade;
-  Failures failures;
-  WalFence walFence;
-  GuardianWatch guardian;
-  Tasks tasks;
-  AgentStop stop;
-  Optional<Switchover> switchover;
-  Optional<SwitchoverOrder> handover;
-  Optional<Restart> restart;
-  Optional<PlannedStop> plannedStop;
-  MajorUpgrade upgrade;
-  Replacement replacement;
-  SyncProgress sync;
-  CommitWatch commits;
-  Writes writes;
-  Health health;
-  Cures cures;
-  SlotWatch slots;
-  Yielding yielding;
-  ClientRoutes clients;
-  ElectionRequests requests;
-  Reported reported;
+  public final Function<Map<String, Object>, DynamicSettings> settings;
+  public final Duration now;
+  public final LocalMember member;
+  public HostObservations readings;
+  public HeardElection election;
+  public DynamicSettings dynamic;
+  public HeardMembers members;
+  public SeenPostgres postgres;
+  public Work work;
+  public Retries retries;
+  public Eligibility eligibility;
+  public Rejoining rejoining;
+  public Cascade cascade;
+  public Failures failures;
+  public WalFence walFence;
+  public GuardianWatch guardian;
+  public Tasks tasks;
+  public AgentStop stop;
+  public Optional<Switchover> switchover;
+  public Optional<SwitchoverOrder> handover;
+  public Optional<Restart> restart;
+  public Optional<PlannedStop> plannedStop;
+  public MajorUpgrade upgrade;
+  public Replacement replacement;
+  public SyncProgress sync;
+  public CommitWatch commits;
+  public Writes writes;
+  public Health health;
+  public Cures cures;
+  public SlotWatch slots;
+  public Yielding yielding;
+  public ClientRoutes clients;
+  public ElectionRequests requests;
+  public Reported reported;
 
   private final List<NodeEffect> effects = new ArrayList<>();
   private final List<NodeEffect> last = new ArrayList<>();
 
-  NodeTurn(
+  public NodeTurn(
       Function<Map<String, Object>, DynamicSettings> settings,
       double timeScale,
       NodeState state,
@@ -134,7 +134,7 @@ final class NodeTurn {
   }
 
   /** The state as it is at this point of the step. */
-  NodeState node() {
+  public NodeState node() {
     return new NodeState(
         member,
         readings,
@@ -170,51 +170,51 @@ final class NodeTurn {
         reported);
   }
 
-  NodeStep result() {
+  public NodeStep result() {
     effects.addAll(last);
     var step = new NodeStep(node(), Collections.unmodifiableList(effects));
     NodeInvariants.check(step);
     return step;
   }
 
-  Instance instance() {
+  public Instance instance() {
     return node().instance(now);
   }
 
-  Duration scaled(Duration wait) {
+  public Duration scaled(Duration wait) {
     return Duration.ofNanos(Math.round((double) wait.toNanos() * timeScale));
   }
 
-  Duration after(Duration wait) {
+  public Duration after(Duration wait) {
     return now.plus(scaled(wait));
   }
 
-  boolean hasCome(Duration time) {
+  public boolean hasCome(Duration time) {
     return now.compareTo(time) >= 0;
   }
 
-  Duration endOfBackOff() {
+  public Duration endOfBackOff() {
     return after(BACK_OFF).plus(dynamic.ttl());
   }
 
-  void emit(NodeEffect effect) {
+  public void emit(NodeEffect effect) {
     effects.add(effect);
   }
 
   /** After the status is published, so that an operator who has an answer can see its result. */
-  void emitLast(NodeEffect effect) {
+  public void emitLast(NodeEffect effect) {
     last.add(effect);
   }
 
-  void info(String text) {
+  public void info(String text) {
     emit(new NodeEffect.Log(NodeEffect.Log.Level.INFO, text));
   }
 
-  void warn(String text) {
+  public void warn(String text) {
     emit(new NodeEffect.Log(NodeEffect.Log.Level.WARN, text));
   }
 
-  void observe() {
+  public void observe() {
     if (!member.witness()) {
       emit(new NodeEffect.Observe(work.epoch()));
       guardian = guardian.checkDue();

@@ -12,7 +12,7 @@ import dev.matriarch.protocol.postgres.Observation;
 import java.util.Optional;
 
 /** What follows from observing PostgreSQL and its processes. */
-final class ObservationRules {
+public final class ObservationRules {
   private ObservationRules() {}
 
   /**
@@ -20,7 +20,7 @@ final class ObservationRules {
    *
    * @param runs the guardian's postmaster exists, so PostgreSQL runs whatever its files say
    */
-  static void observed(NodeTurn turn, Observation look, boolean runs) {
+  public static void observed(NodeTurn turn, Observation look, boolean runs) {
     if (look.epoch() < turn.work.epoch()) {
       if (turn.work.isIdle()) {
         turn.observe(); // otherwise the operation ends with one
@@ -74,7 +74,7 @@ final class ObservationRules {
   }
 
   /** Forgets what was observed of a stopped directory, so that no start is based on it. */
-  static void observeAgain(NodeTurn turn) {
+  public static void observeAgain(NodeTurn turn) {
     if (turn.work.isIdle()) {
       turn.work = turn.work.nextEpoch();
       if (turn.postgres
@@ -88,7 +88,7 @@ final class ObservationRules {
   }
 
   /** Other data is in the data directory, so all earlier observations are out of date. */
-  static void directoryChanged(NodeTurn turn) {
+  public static void directoryChanged(NodeTurn turn) {
     turn.work = turn.work.nextEpoch();
     turn.postgres = turn.postgres.changed();
     invalidate(turn);
@@ -96,7 +96,7 @@ final class ObservationRules {
   }
 
   /** Forgets the position after anything that may have shortened or replaced the WAL. */
-  static void invalidate(NodeTurn turn) {
+  public static void invalidate(NodeTurn turn) {
     // A stop in progress has read the final position itself.
     var data = turn.postgres.data();
     turn.postgres =
@@ -138,7 +138,7 @@ final class ObservationRules {
         .isPresent();
   }
 
-  static void shutDown(NodeTurn turn, String systemIdentifier, Position checkpoint) {
+  public static void shutDown(NodeTurn turn, String systemIdentifier, Position checkpoint) {
     if (turn.work.is(Operation.STOP)) {
       turn.postgres =
           turn.postgres.shutDown(
@@ -147,7 +147,7 @@ final class ObservationRules {
     }
   }
 
-  static void exited(NodeTurn turn, boolean byGuardian) {
+  public static void exited(NodeTurn turn, boolean byGuardian) {
     turn.health = turn.health.with(Logins.NONE);
     foundDown(turn, byGuardian);
     invalidate(turn);
@@ -165,7 +165,7 @@ final class ObservationRules {
     }
   }
 
-  static void countCrash(NodeTurn turn) {
+  public static void countCrash(NodeTurn turn) {
     var crashes = turn.eligibility.crashes();
     if (crashes + 1 >= HaView.CRASHES_MAX) {
       turn.eligibility = turn.eligibility.backOff(turn.endOfBackOff());

@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** What is known after an operation has ended, and when it may be tried again. */
-final class OperationResultRules {
+public final class OperationResultRules {
   private static final Duration RETRY = Duration.ofSeconds(2);
 
   /** An election waits for the fence. */
@@ -36,7 +36,7 @@ final class OperationResultRules {
 
   private OperationResultRules() {}
 
-  static void ended(NodeTurn turn, OperationResult result, boolean postmasterRuns) {
+  public static void ended(NodeTurn turn, OperationResult result, boolean postmasterRuns) {
     turn.work = turn.work.ended();
     turn.walFence = turn.walFence.with(WalFence.Gate.PASSED);
     switch (result.outcome()) {

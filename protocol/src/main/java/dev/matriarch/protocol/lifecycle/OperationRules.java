@@ -15,10 +15,10 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Begins and cancels operations on PostgreSQL. */
-final class OperationRules {
+public final class OperationRules {
   private OperationRules() {}
 
-  static void begin(NodeTurn turn, Decision decision) {
+  public static void begin(NodeTurn turn, Decision decision) {
     if (decision instanceof Decision.Stop(var immediate, _) && !turn.work.isIdle()) {
       // The operation may be starting PostgreSQL, so the stop does not wait for its end.
       if (cancel(turn)) {
@@ -99,7 +99,7 @@ final class OperationRules {
   }
 
   /** Only once, because a second interrupt would hit the operation's cleanup. */
-  static boolean cancel(NodeTurn turn) {
+  public static boolean cancel(NodeTurn turn) {
     if (turn.work.isIdle() || turn.work.canceled()) {
       return false;
     }
@@ -108,7 +108,7 @@ final class OperationRules {
     return true;
   }
 
-  static void asked(NodeTurn turn, NodeTask task) {
+  public static void asked(NodeTurn turn, NodeTask task) {
     turn.tasks = turn.tasks.ask(task);
     if (task.rebuilds()) {
       turn.retries = turn.retries.allowCopy();
@@ -116,7 +116,7 @@ final class OperationRules {
     }
   }
 
-  static void aboutToFollow(NodeTurn turn) {
+  public static void aboutToFollow(NodeTurn turn) {
     var allowed = turn.walFence.gate() != WalFence.Gate.CLOSED;
     if (allowed) {
       turn.walFence = turn.walFence.with(WalFence.Gate.PASSED);

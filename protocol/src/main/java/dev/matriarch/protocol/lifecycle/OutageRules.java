@@ -23,10 +23,10 @@ import java.util.Optional;
  * lease while the data is converted. The data directory is not changed, so if anything fails the
  * primary starts again, or an ordinary failover follows.
  */
-final class OutageRules {
+public final class OutageRules {
   private OutageRules() {}
 
-  static void asked(NodeTurn turn, NodeInput.OutageAsked asked) {
+  public static void asked(NodeTurn turn, NodeInput.OutageAsked asked) {
     var node = turn.node();
     if (!node.servesAsLeader() || !turn.upgrade.equals(MajorUpgrade.NONE)) {
       var why =
@@ -41,7 +41,7 @@ final class OutageRules {
         new Outage(asked.id(), node.term(), asked.limit(), Outage.Stage.HOLDING_CLIENTS, turn.now));
   }
 
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     if (turn.upgrade.outage().isEmpty()) {
       return;
     }
@@ -89,7 +89,7 @@ final class OutageRules {
   }
 
   /** Does nothing once the upgrade is proposed. */
-  static void abort(NodeTurn turn, String why) {
+  public static void abort(NodeTurn turn, String why) {
     turn.upgrade
         .outage()
         .filter(it -> it.stage() != Outage.Stage.PROPOSED)
@@ -160,7 +160,7 @@ final class OutageRules {
   }
 
   /** Stops the primary in place of {@code intended}, and lets nothing start it. */
-  static Decision restrict(NodeTurn turn, Decision intended) {
+  public static Decision restrict(NodeTurn turn, Decision intended) {
     if (turn.upgrade.outage().filter(it -> it.stage() != Outage.Stage.HOLDING_CLIENTS).isEmpty()) {
       return intended;
     }

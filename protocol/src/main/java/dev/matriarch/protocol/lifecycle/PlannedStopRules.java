@@ -20,12 +20,12 @@ import java.util.Optional;
  * <p>Only the request waits for this. The policy still decides in every step, so a fence, a lost
  * lease or failing commits stop the primary without delay.
  */
-final class PlannedStopRules {
+public final class PlannedStopRules {
   /** The checkpoint is given up this much earlier, which leaves time to list the transactions. */
   private static final Duration LISTING = Duration.ofSeconds(1);
 
   /** Whether the request may take its next step. */
-  sealed interface Verdict {
+  public sealed interface Verdict {
     record Wait() implements Verdict {}
 
     record Proceed() implements Verdict {}
@@ -40,7 +40,7 @@ final class PlannedStopRules {
    *
    * @param isUrgent never refuse
    */
-  static Verdict await(NodeTurn turn, Cause cause, boolean isUrgent) {
+  public static Verdict await(NodeTurn turn, Cause cause, boolean isUrgent) {
     if (!awaitCheckpoint(turn, cause)) {
       return new Verdict.Wait();
     }
@@ -48,7 +48,7 @@ final class PlannedStopRules {
   }
 
   /** Begins or continues the checkpoint, and returns whether the wait for it is over. */
-  static boolean awaitCheckpoint(NodeTurn turn, Cause cause) {
+  public static boolean awaitCheckpoint(NodeTurn turn, Cause cause) {
     if (!isPlanned(turn.node(), cause)) {
       return true;
     }
@@ -73,12 +73,12 @@ final class PlannedStopRules {
     return stop.checkpoint() != Checkpoint.RUNNING;
   }
 
-  static boolean lacksCheckpoint(NodeTurn turn) {
+  public static boolean lacksCheckpoint(NodeTurn turn) {
     return turn.plannedStop.filter(it -> it.checkpoint() == Checkpoint.INCOMPLETE).isPresent();
   }
 
   /** Lets the members prepare their pause, while a switchover does something else. */
-  static void announce(NodeTurn turn, Cause cause) {
+  public static void announce(NodeTurn turn, Cause cause) {
     if (needsHold(turn.node(), cause)) {
       HoldRules.announce(turn);
     }
@@ -114,7 +114,7 @@ final class PlannedStopRules {
         || writes instanceof WritePathVerdict.AwaitDiskCheck;
   }
 
-  static void checkpointEnded(NodeTurn turn, boolean done) {
+  public static void checkpointEnded(NodeTurn turn, boolean done) {
     turn.plannedStop =
         turn.plannedStop.map(it ->
             it.checkpoint() == Checkpoint.RUNNING
@@ -122,16 +122,16 @@ final class PlannedStopRules {
                 : it);
   }
 
-  static void listed(NodeTurn turn, List<String> transactions) {
+  public static void listed(NodeTurn turn, List<String> transactions) {
     turn.plannedStop = turn.plannedStop.map(it -> it.with(transactions));
   }
 
-  static void shutdownBegins(NodeTurn turn) {
+  public static void shutdownBegins(NodeTurn turn) {
     aborted(turn).ifPresent(turn::warn);
   }
 
   /** Adds what clients have noticed to the answer of a request that has succeeded. */
-  static OperatorAnswer withNotes(NodeTurn turn, Cause cause, OperatorAnswer answer) {
+  public static OperatorAnswer withNotes(NodeTurn turn, Cause cause, OperatorAnswer answer) {
     if (answer.result() != OperatorAnswer.Result.DONE
         || turn.plannedStop.filter(it -> it.cause() == cause).isEmpty()) {
       return answer;
@@ -149,7 +149,7 @@ final class PlannedStopRules {
   }
 
   /** Ends the preparation, and the pause, of a request that has been answered. */
-  static void finish(NodeTurn turn) {
+  public static void finish(NodeTurn turn) {
     turn.plannedStop =
         turn.plannedStop.filter(it ->
             switch (it.cause()) {

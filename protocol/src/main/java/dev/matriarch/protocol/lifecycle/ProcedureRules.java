@@ -20,7 +20,7 @@ import java.util.TreeMap;
  * Admits one {@link Procedure} at a time, and does for it what replaces the data of a paused
  * cluster: stopping PostgreSQL, swapping the data directory, and proposing the new data.
  */
-final class ProcedureRules {
+public final class ProcedureRules {
   private static final Duration REPEAT_AFTER = Duration.ofMillis(500);
   private static final Duration MARGIN = Duration.ofSeconds(20);
   private static final String BECAUSE = "the cluster's data is being replaced";
@@ -28,7 +28,7 @@ final class ProcedureRules {
 
   private ProcedureRules() {}
 
-  static void take(NodeTurn turn, NodeInput.OfProcedure input) {
+  public static void take(NodeTurn turn, NodeInput.OfProcedure input) {
     switch (input) {
       case NodeInput.ProcedureAsked(_, var id, var procedure) -> admit(turn, id, procedure);
       case NodeInput.ProcedureEnded(_, var procedure) -> ended(turn, procedure);
@@ -84,7 +84,7 @@ final class ProcedureRules {
     }
   }
 
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     switch (turn.replacement.stage()) {
       case Stage.Idle _, Stage.Swapping _ -> {}
       case Stage.Stopping(var request) -> {
@@ -109,7 +109,7 @@ final class ProcedureRules {
     return turn.work.isIdle() && !(turn.instance() instanceof Instance.Unobserved);
   }
 
-  static void stopFailed(NodeTurn turn, String reason) {
+  public static void stopFailed(NodeTurn turn, String reason) {
     if (turn.replacement.stage() instanceof Stage.Stopping(var request)) {
       fail(turn, request, reason);
     }
@@ -178,7 +178,7 @@ final class ProcedureRules {
   /**
    * Stops PostgreSQL in place of {@code intended}, and lets nothing else use the data directory.
    */
-  static Decision restrict(NodeTurn turn, Decision intended) {
+  public static Decision restrict(NodeTurn turn, Decision intended) {
     return switch (turn.replacement.stage()) {
       case Stage.Idle _, Stage.Proposing _ -> intended;
       case Stage.Stopping _ when isSettled(turn) && !(intended instanceof Decision.Stop) ->
@@ -188,7 +188,7 @@ final class ProcedureRules {
     };
   }
 
-  static boolean isSwapping(NodeTurn turn) {
+  public static boolean isSwapping(NodeTurn turn) {
     return turn.replacement.stage() instanceof Stage.Swapping;
   }
 

@@ -45,7 +45,7 @@ public final class PromotionRules {
   }
 
   /** Notes how far the leader's WAL is known to reach. A standby leader may be rewound. */
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     var node = turn.node();
     if (node.record().flatMap(ClusterRecord::systemIdentifier).isEmpty()) {
       turn.eligibility = turn.eligibility.withoutTenure(); // a new cluster reuses the timelines
@@ -64,7 +64,7 @@ public final class PromotionRules {
   }
 
   /** Replaces a promotion by a fence, which repairs and measures the WAL, or by stepping down. */
-  static Decision restrict(NodeTurn turn, HaView view, Decision decision) {
+  public static Decision restrict(NodeTurn turn, HaView view, Decision decision) {
     if (!(decision instanceof Decision.Promote)
         || !(view.instance() instanceof Instance.Standby standby)) {
       return decision;

@@ -37,7 +37,7 @@ public final class ReachRules {
 
   private ReachRules() {}
 
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     var reach = turn.health.reach();
     // A server that does not answer its own host has another problem, or is overloaded.
     var isCutOff = turn.health.logins().accepted().isPresent() && isBlamed(turn.node());
@@ -81,7 +81,7 @@ public final class ReachRules {
     return node.record().filter(ClusterRecord::isElected).isPresent();
   }
 
-  static Optional<String> obstacle(NodeState node, Duration now) {
+  public static Optional<String> obstacle(NodeState node, Duration now) {
     return Optional.of(CUT_OFF).filter(_ -> hasLasted(node, CONFIRMED_AFTER, now));
   }
 
@@ -148,7 +148,7 @@ public final class ReachRules {
         || (Access.of(source).isPresent() && node.health().reach().misses(source.node()));
   }
 
-  static Optional<Condition> condition(NodeState node, Duration now) {
+  public static Optional<Condition> condition(NodeState node, Duration now) {
     var code =
         node.holdsLease() ? ConditionCode.PRIMARY_UNREACHABLE : ConditionCode.STANDBY_UNREACHABLE;
     return obstacle(node, now)

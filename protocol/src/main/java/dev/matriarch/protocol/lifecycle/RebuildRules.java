@@ -33,11 +33,11 @@ import java.util.stream.Collectors;
  * <p>The member decides from the record and the others' status. It needs no answer from the leader,
  * which may be an older agent or Patroni.
  */
-final class RebuildRules {
+public final class RebuildRules {
   private RebuildRules() {}
 
   /** Returns {@code intended}, or a {@code Stay} if it is a repair that has to wait. */
-  static Decision restrict(NodeTurn turn, Instance instance, Decision intended) {
+  public static Decision restrict(NodeTurn turn, Instance instance, Decision intended) {
     var before = turn.cures.rebuild().filter(it -> isCurrent(it, turn.node(), instance));
     turn.cures = turn.cures.withRebuild(before.map(it -> it.because(Optional.empty())));
     if (intended.operation().filter(Operation::rebuildsData).isEmpty()
@@ -62,14 +62,14 @@ final class RebuildRules {
   }
 
   /** A member can be elected while it waits, because it may be the last one with some commits. */
-  static void cancelOnLeader(NodeTurn turn) {
+  public static void cancelOnLeader(NodeTurn turn) {
     if (turn.tasks.asked().filter(NodeTask::rebuilds).isPresent() && turn.node().holdsLease()) {
       turn.warn("canceling the requested reinitialization: this member has become the leader");
       turn.tasks = turn.tasks.canceled();
     }
   }
 
-  static Optional<Condition> condition(NodeState node) {
+  public static Optional<Condition> condition(NodeState node) {
     return node.cures()
         .rebuild()
         .flatMap(RebuildWait::reason)

@@ -14,13 +14,13 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Answers an operator's restart from the results of its operations. */
-final class RestartRules {
+public final class RestartRules {
   /** A server that is still down after this long keeps failing for an earlier reason. */
   private static final Duration RETRIED = Duration.ofSeconds(5);
 
   private RestartRules() {}
 
-  static void asked(NodeTurn turn, NodeInput.RestartAsked asked) {
+  public static void asked(NodeTurn turn, NodeInput.RestartAsked asked) {
     if (turn.node().isClusterStopped()) {
       failed(ClusterStopRules.STOPPED + ". To start it, run: matriarch start-cluster")
           .ifPresent(it -> turn.emitLast(new NodeEffect.Answer(asked.id(), it)));
@@ -39,7 +39,7 @@ final class RestartRules {
     begin(turn);
   }
 
-  static void begin(NodeTurn turn) {
+  public static void begin(NodeTurn turn) {
     var restart = turn.restart.filter(Restart::isHeldBack);
     if (restart.isEmpty()) {
       return;
@@ -59,7 +59,7 @@ final class RestartRules {
     }
   }
 
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     turn.restart
         .filter(it -> !it.isHeldBack())
         .ifPresent(restart -> answer(turn, restart).ifPresent(it -> end(turn, restart, it)));

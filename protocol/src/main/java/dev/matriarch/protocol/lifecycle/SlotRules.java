@@ -19,11 +19,11 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** What logical replication slots change about a node's settings and its status. */
-final class SlotRules {
+public final class SlotRules {
   private SlotRules() {}
 
   /** Before each decision. */
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     var node = turn.node();
     var watch = turn.slots;
     var copies = SlotCopies.NONE;
@@ -50,7 +50,7 @@ final class SlotRules {
   }
 
   /** The logical slots of a primary that standbys should have a copy of. */
-  static Set<String> keptLogical(NodeState node) {
+  public static Set<String> keptLogical(NodeState node) {
     return node.postgres().status().map(InstanceStatus::slots).orElse(List.of()).stream()
         .filter(it -> node.postgres().primary().isPresent() && !it.isPhysical() && it.isUsable())
         .filter(it -> SlotOverview.whyNotKept(it, node.dynamic(), Set.of()).isEmpty())
@@ -58,7 +58,7 @@ final class SlotRules {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  static Optional<SlotReport> report(NodeState node) {
+  public static Optional<SlotReport> report(NodeState node) {
     return node.postgres()
         .status()
         .map(it ->
@@ -68,7 +68,7 @@ final class SlotRules {
   }
 
   /** For operators: the slot, the agent's or a user's, whose WAL is filling the local disk. */
-  static Optional<String> problem(NodeState node) {
+  public static Optional<String> problem(NodeState node) {
     var end = StandbyProvisions.walEnd(node).orElse(Lsn.ZERO);
     var space = node.writes().disk().space();
     var slots = node.postgres().status().map(InstanceStatus::slots).orElse(List.of());

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Notices a replica that makes no progress, whatever the reason, and reports or replaces it. */
-final class StallRules {
+public final class StallRules {
   /** A reconnection or a restart takes less than this. */
   private static final Duration REPORT_AFTER = Duration.ofSeconds(10);
 
@@ -29,7 +29,7 @@ final class StallRules {
   private StallRules() {}
 
   /** After each observation. */
-  static void observed(NodeTurn turn) {
+  public static void observed(NodeTurn turn) {
     var node = turn.node();
     var replayed =
         node.postgres().standby().flatMap(InstanceStatus.Standby::replayed).orElse(Lsn.ZERO);
@@ -63,12 +63,12 @@ final class StallRules {
         .orElse(true);
   }
 
-  static void logged(NodeTurn turn, String cause) {
+  public static void logged(NodeTurn turn, String cause) {
     turn.rejoining = turn.rejoining.with(turn.rejoining.stall().map(it -> it.with(cause)));
   }
 
   /** The standby needs WAL that only its archive could still have. */
-  static OperationResult.Learned.WalCompared judge(
+  public static OperationResult.Learned.WalCompared judge(
       NodeTurn turn, OperationResult.Learned.NeedsArchive found) {
     var gap = found.gap();
     var patience = found.isImplied() ? CLONE_AFTER_IMPLIED : CLONE_AFTER;
@@ -109,7 +109,7 @@ final class StallRules {
    * Why a server that keeps exiting has to be cloned. Clients can influence the log, so it never
    * condemns a server that is running.
    */
-  static Optional<String> damage(NodeState node, Duration now) {
+  public static Optional<String> damage(NodeState node, Duration now) {
     return node.rejoining()
         .stall()
         .filter(it -> it.hasLasted(CLONE_AFTER, now))
@@ -127,7 +127,7 @@ final class StallRules {
    *
    * @param known what the agent itself has found, which replaces the symptom
    */
-  static Optional<String> trouble(NodeState node, Optional<String> known, Duration now) {
+  public static Optional<String> trouble(NodeState node, Optional<String> known, Duration now) {
     var standby = node.postgres().standby();
     var stall = node.rejoining().stall().filter(it -> it.hasLasted(REPORT_AFTER, now));
     if (stall.isEmpty()

@@ -23,7 +23,7 @@ import java.util.Set;
  * Combines what PostgreSQL shows of each standby with what is known of its agent. A standby whose
  * agent is gone could not vote in an election, so it is a poor member of the synchronous set.
  */
-final class StandbyRules {
+public final class StandbyRules {
   private static final Tags NOSYNC = new Tags(Map.of("nosync", true));
 
   private StandbyRules() {}
@@ -87,7 +87,7 @@ final class StandbyRules {
   }
 
   /** Commits must not wait for a standby that is about to stop. */
-  static Tags tags(NodeState node, NodeId standby) {
+  public static Tags tags(NodeState node, NodeId standby) {
     return node.members()
         .of(standby)
         .map(it -> isStopping(it) ? NOSYNC : inEffect(node, it))

@@ -30,7 +30,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** Runs the {@link SwitchoverStep steps} of a switchover, and undoes them when one fails. */
-final class SwitchoverRules {
+public final class SwitchoverRules {
   /** Standbys move within a few hundred milliseconds. Without them clients wait longer. */
   private static final Duration STANDBYS_TIMEOUT = Duration.ofSeconds(2);
 
@@ -49,7 +49,7 @@ final class SwitchoverRules {
     successor = plan.successor();
   }
 
-  static void asked(NodeTurn turn, NodeInput.SwitchoverAsked asked) {
+  public static void asked(NodeTurn turn, NodeInput.SwitchoverAsked asked) {
     if (asked.request().kind() == SwitchoverRequest.Kind.FAILOVER) {
       turn.switchover
           .filter(it -> it.step() == SwitchoverStep.AWAIT_PREWARM)
@@ -122,7 +122,7 @@ final class SwitchoverRules {
         : Optional.empty();
   }
 
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     turn.switchover.ifPresent(it -> new SwitchoverRules(turn, it).check());
     turn.switchover.ifPresent(it -> new SwitchoverRules(turn, it).cancelIfHopeless());
   }

@@ -30,7 +30,7 @@ public final class SyncRules {
   private static final Duration OBSERVE_SOON = Duration.ofMillis(100);
   private static final Duration RETRY = Duration.ofMillis(500);
 
-  static final Duration AWAITING_PROOF = Duration.ofMillis(20);
+  public static final Duration AWAITING_PROOF = Duration.ofMillis(20);
 
   private SyncRules() {}
 
@@ -69,7 +69,7 @@ public final class SyncRules {
   }
 
   /** How often the leader observes its standbys; empty if it does not. */
-  static Optional<Duration> observesEvery(NodeState node) {
+  public static Optional<Duration> observesEvery(NodeState node) {
     // With a priority list, commits wait for chosen standbys, so a lost one must be noticed soon.
     return managed(node)
         .map(_ ->
@@ -91,7 +91,7 @@ public final class SyncRules {
   }
 
   /** Takes in for whom the commits of the local primary wait, and for whom they may. */
-  static void read(NodeTurn turn) {
+  public static void read(NodeTurn turn) {
     var node = turn.node();
     var sync = node.readings().sync();
     turn.sync =
@@ -102,7 +102,7 @@ public final class SyncRules {
     ProofRules.advance(turn);
   }
 
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     var node = turn.node();
     var lease = managed(node);
     turn.sync =
@@ -255,7 +255,7 @@ public final class SyncRules {
     turn.emit(effect);
   }
 
-  static void workEnded(NodeTurn turn, boolean failed) {
+  public static void workEnded(NodeTurn turn, boolean failed) {
     if (failed) {
       turn.sync = turn.sync.with(turn.sync.proofs().needingMarker(true));
     }
@@ -266,7 +266,7 @@ public final class SyncRules {
                 false, pace.beganAt(), failed ? turn.after(RETRY) : pace.notBefore()));
   }
 
-  static void decided(NodeTurn turn, ElectionEffect.Verdict verdict) {
+  public static void decided(NodeTurn turn, ElectionEffect.Verdict verdict) {
     var pace = turn.sync.pace();
 
     turn.sync =

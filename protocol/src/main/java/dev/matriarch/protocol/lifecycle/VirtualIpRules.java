@@ -11,14 +11,14 @@ import java.time.Duration;
  * Binds the virtual IP addresses to the leadership. The address keeper removes them at its deadline
  * even if the agent is dead, and a leader releases the lease only once they are gone.
  */
-final class VirtualIpRules {
+public final class VirtualIpRules {
   /** By then the kernel has removed them, even if the keeper is dead. */
   private static final Duration GONE_WITHIN = Duration.ofSeconds(3);
 
   private VirtualIpRules() {}
 
   /** Gives the keeper its order. Called before each decision, and when the lease is renewed. */
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     if (!hasAddresses(turn)) {
       // The agent drops an address as soon as it leaves the configuration.
       use(turn, new AddressUse.Unused());
@@ -70,7 +70,7 @@ final class VirtualIpRules {
   }
 
   /** Drops the addresses, and returns whether the lease may be released. */
-  static boolean areGone(NodeTurn turn) {
+  public static boolean areGone(NodeTurn turn) {
     if (!hasAddresses(turn)) {
       return true;
     }
@@ -86,7 +86,7 @@ final class VirtualIpRules {
     };
   }
 
-  static void gone(NodeTurn turn, Duration since) {
+  public static void gone(NodeTurn turn, Duration since) {
     if (turn.clients.address().equals(new AddressUse.Dropping(since))) {
       use(turn, new AddressUse.Gone());
     }

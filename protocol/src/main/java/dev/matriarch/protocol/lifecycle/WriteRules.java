@@ -30,7 +30,7 @@ public final class WriteRules {
 
   private WriteRules() {}
 
-  static void judge(NodeTurn turn) {
+  public static void judge(NodeTurn turn) {
     if (turn.member.witness()) {
       return;
     }
@@ -141,14 +141,14 @@ public final class WriteRules {
   }
 
   /** Whether this leader cannot commit and stays, so that only an operator can move the lease. */
-  static boolean remainsWithoutCommits(NodeState node, Duration now) {
+  public static boolean remainsWithoutCommits(NodeState node, Duration now) {
     return node.writes().verdict() instanceof WritePathVerdict.RemainLeader
         && !node.dynamic().pause()
         && !(node.servesAsLeader() && isCalm(node, now));
   }
 
   /** Whether an automatic failover would accept this member, apart from its free space. */
-  static boolean couldSucceed(NodeState node, NodeId member) {
+  public static boolean couldSucceed(NodeState node, NodeId member) {
     return node.writes()
         .tenure()
         .flatMap(it -> successor(node, it, false, member::equals))
@@ -203,12 +203,12 @@ public final class WriteRules {
         .map(now::minus);
   }
 
-  static boolean isCalm(NodeState node, Duration now) {
+  public static boolean isCalm(NodeState node, Duration now) {
     return node.commits().health().isCalm() && endingFor(node, now).isEmpty();
   }
 
   /** The leader reports a full disk through {@link #status}, once its commits fail. */
-  static Optional<String> diskProblem(NodeState node) {
+  public static Optional<String> diskProblem(NodeState node) {
     return node.writes()
         .disk()
         .space()

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * <p>It still votes and provides its WAL, so no safety argument depends on these rules. It yields
  * under a leader too, because an election may begin before it could report a change.
  */
-final class YieldRules {
+public final class YieldRules {
 
   /** A preferred member usually wins in this time, and all have reported their last WAL. */
   private static final Duration HEAD_START = Duration.ofSeconds(2);
@@ -39,7 +39,7 @@ final class YieldRules {
   private YieldRules() {}
 
   /** Before each decision. */
-  static void advance(NodeTurn turn) {
+  public static void advance(NodeTurn turn) {
     update(turn, LeadershipRules.isReleasing(turn));
   }
 

@@ -50,28 +50,28 @@ import java.util.stream.Stream;
 
 /** Feeds inputs to a node machine, by default that of member a, and records the effects. */
 public final class DrivenNode {
-  static final NodeId A = new NodeId("a");
-  static final NodeId B = new NodeId("b");
-  static final NodeId C = new NodeId("c");
+  public static final NodeId A = new NodeId("a");
+  public static final NodeId B = new NodeId("b");
+  public static final NodeId C = new NodeId("c");
 
   public NodeState state;
   public Duration now = Duration.ofHours(1);
-  HostObservations.Guardian guardian =
+  public HostObservations.Guardian guardian =
       new HostObservations.Guardian(
           true, true, new HaView.GuardianDeadline.In(Duration.ofSeconds(4)), Optional.empty());
-  Set<NodeId> present = Set.of(A, B, C);
-  boolean storeFull;
-  int unprocessedReleases;
-  FencedVoters fenced = FencedVoters.NONE;
+  public Set<NodeId> present = Set.of(A, B, C);
+  public boolean storeFull;
+  public int unprocessedReleases;
+  public FencedVoters fenced = FencedVoters.NONE;
   public long incarnation = 1;
-  Tags tags = Tags.NONE;
+  public Tags tags = Tags.NONE;
   public HostObservations.Sync sync = HostObservations.Sync.UNKNOWN;
 
   private final NodeMachine machine;
   private final boolean decides;
   private final List<NodeEffect> effects = new ArrayList<>();
 
-  DrivenNode() {
+  public DrivenNode() {
     this(true);
   }
 
@@ -91,7 +91,7 @@ public final class DrivenNode {
   /**
    * A node that decides only on {@link #decide}, so that a test can {@link #begin} any operation.
    */
-  static DrivenNode undecided() {
+  public static DrivenNode undecided() {
     return new DrivenNode(false);
   }
 
@@ -167,11 +167,11 @@ public final class DrivenNode {
     return found;
   }
 
-  List<OperatorAnswer> answers() {
+  public List<OperatorAnswer> answers() {
     return drain(NodeEffect.Answer.class).stream().map(NodeEffect.Answer::answer).toList();
   }
 
-  void pass(Duration time) {
+  public void pass(Duration time) {
     now = now.plus(time);
     take(new NodeInput.Poll(now));
   }
@@ -180,14 +180,14 @@ public final class DrivenNode {
     hear(lease, state.orders());
   }
 
-  void leads(ClusterRecord record) {
+  public void leads(ClusterRecord record) {
     lease(
         new LeaseView.Mine(
             new Ballot(record.term(), A, new StoreId("a")), now.plusSeconds(600), record));
   }
 
   /** Leads with an idle primary whose configuration is written. */
-  void leadsAsPrimary(ClusterRecord record) {
+  public void leadsAsPrimary(ClusterRecord record) {
     leads(record);
     see(Samples.primary());
     assertThat(state.work().busy()).contains(Operation.CONFIGURE);
@@ -251,7 +251,7 @@ public final class DrivenNode {
   }
 
   /** Begins an operation as if the policy had decided it. */
-  void begin(Decision decision) {
+  public void begin(Decision decision) {
     var turn = new NodeTurn(machine.settings(), machine.timeScale(), state, now);
     OperationRules.begin(turn, decision);
     state = turn.node();
@@ -263,7 +263,7 @@ public final class DrivenNode {
     assertThat(state.work().busy()).as(effects::toString).contains(operation);
   }
 
-  void end() {
+  public void end() {
     end(new Learned.Nothing());
   }
 
@@ -271,11 +271,11 @@ public final class DrivenNode {
     end(new OperationResult(state.work().busy().orElseThrow(), new Outcome.Done(""), learned));
   }
 
-  void end(OperationResult result) {
+  public void end(OperationResult result) {
     take(new NodeInput.OperationEnded(now, result, false));
   }
 
-  void fail(String why) {
+  public void fail(String why) {
     end(OperationResult.of(state.work().busy().orElseThrow(), new Outcome.Failed(why)));
   }
 
@@ -283,12 +283,12 @@ public final class DrivenNode {
     return state.instance(now);
   }
 
-  HaView view() {
+  public HaView view() {
     return PolicyView.of(new NodeTurn(machine.settings(), machine.timeScale(), state, now));
   }
 
   /** What the election is told at this point. */
-  LocalPostgres report() {
+  public LocalPostgres report() {
     var turn = new NodeTurn(machine.settings(), machine.timeScale(), state, now);
     ElectionReport.send(turn);
     state = turn.node();

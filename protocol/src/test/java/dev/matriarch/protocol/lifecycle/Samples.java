@@ -21,22 +21,22 @@ import java.util.TreeMap;
 public final class Samples {
   public static final String ID = "7000000000000000001";
   public static final int TIMELINE = 3;
-  static final Seen DOWN = down(Instance.Shutdown.PRIMARY_UNCLEAN);
+  public static final Seen DOWN = down(Instance.Shutdown.PRIMARY_UNCLEAN);
   private static final NodeId OTHER = new NodeId("b");
 
   private Samples() {}
 
-  static Seen down(Instance.Shutdown how) {
+  public static Seen down(Instance.Shutdown how) {
     return new Seen.Down(ID, new Position(TIMELINE, new Lsn(9)), how);
   }
 
-  static Seen primary(int timeline, Instant startedAt) {
+  public static Seen primary(int timeline, Instant startedAt) {
     var role = new InstanceStatus.Primary(timeline, new Lsn(9), new Lsn(9));
     return new Seen.Up(
         new InstanceStatus(ID, 150_000, startedAt, role, List.of(), List.of(), List.of()), false);
   }
 
-  static ClusterRecord record(long term, NodeId leader, int timeline) {
+  public static ClusterRecord record(long term, NodeId leader, int timeline) {
     return new ClusterRecord(
         term,
         Optional.of(leader),
@@ -51,7 +51,7 @@ public final class Samples {
         Map.of());
   }
 
-  static Seen primary() {
+  public static Seen primary() {
     return primary(TIMELINE, Instant.EPOCH);
   }
 
@@ -63,7 +63,7 @@ public final class Samples {
     return standby(TIMELINE, conninfo, Optional.empty());
   }
 
-  static Seen streaming(int timeline) {
+  public static Seen streaming(int timeline) {
     return streaming(timeline, Duration.ZERO);
   }
 
@@ -96,7 +96,7 @@ public final class Samples {
             receiver));
   }
 
-  static Seen up(InstanceStatus.Role role) {
+  public static Seen up(InstanceStatus.Role role) {
     return new Seen.Up(
         new InstanceStatus(ID, 150_000, Instant.EPOCH, role, List.of(), List.of(), List.of()),
         false);
@@ -107,7 +107,7 @@ public final class Samples {
   }
 
   /** A record of the built-in election, in quorum mode. */
-  static ClusterRecord quorumRecord(NodeId leader, SyncSet set) {
+  public static ClusterRecord quorumRecord(NodeId leader, SyncSet set) {
     return new ClusterRecord(
         5,
         Optional.of(leader),

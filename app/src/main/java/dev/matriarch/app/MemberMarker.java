@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * whose volume is not mounted looks like a new one, and would bootstrap an empty cluster.
  */
 record MemberMarker(Path file, AgentSettings settings) {
-  private static final Logger LOG = LoggerFactory.getLogger(MemberMarker.class);
+  private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.app.MemberMarker");
 
   /**
    * In the service's state directory; empty if there is none, or if it is the agent's directory.

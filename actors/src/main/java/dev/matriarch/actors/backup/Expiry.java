@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
  * @param repository its number, as in {@code --repo}
  */
 record Expiry(PgBackRest pgBackRest, int repository) {
-  private static final Logger LOG = LoggerFactory.getLogger(BackupJob.class);
+  private static final Logger LOG =
+      LoggerFactory.getLogger("dev.matriarch.actors.backup.BackupJob");
   private static final int UNLIMITED = 9_999_999;
   private static final Pattern REMOVED = Pattern.compile("(?<=remove expired backup )\\S+");
 

@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  * times in a row.
  */
 final class RestoreWatch {
-  private static final Logger LOG = LoggerFactory.getLogger(RestoreWatch.class);
+  private static final Logger LOG =
+      LoggerFactory.getLogger("dev.matriarch.actors.operation.RestoreWatch");
   private static final Duration LOOK_EVERY = Duration.ofMillis(25);
 
   /** The leader has the WAL that the standby needs, as a rule. */

@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /** Performs the actions of {@link PoolerRules} on one PgBouncer process. For one thread. */
 final class ConsoleWork implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(ConsoleWork.class);
+  private static final Logger LOG =
+      LoggerFactory.getLogger("dev.matriarch.actors.pgbouncer.ConsoleWork");
 
   /**
    * Like PAUSE, RELOAD fails the logins to the server that it interrupts, so it waits this long for

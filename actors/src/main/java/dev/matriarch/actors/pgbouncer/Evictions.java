@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
  * undo} afterward.
  */
 record Evictions(Console console, PendingUndo undo) {
-  private static final Logger LOG = LoggerFactory.getLogger(Evictions.class);
+  private static final Logger LOG =
+      LoggerFactory.getLogger("dev.matriarch.actors.pgbouncer.Evictions");
 
   private static final String LOGIN_TIMEOUT = "client_login_timeout";
 

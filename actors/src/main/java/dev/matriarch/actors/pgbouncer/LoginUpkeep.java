@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
  * thread.
  */
 public final class LoginUpkeep {
-  private static final Logger LOG = LoggerFactory.getLogger(LoginUpkeep.class);
+  private static final Logger LOG =
+      LoggerFactory.getLogger("dev.matriarch.actors.pgbouncer.LoginUpkeep");
   private static final String SUBJECT = "pgbouncer logins";
 
   /** What the files depend on besides the member's own settings. */

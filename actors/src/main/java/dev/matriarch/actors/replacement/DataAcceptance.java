@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
 
 /** Carries out the steps of {@code matriarch accept-data} on this member, one at a time. */
 public final class DataAcceptance {
-  private static final Logger LOG = LoggerFactory.getLogger(DataAcceptance.class);
+  private static final Logger LOG =
+      LoggerFactory.getLogger("dev.matriarch.actors.replacement.DataAcceptance");
 
   /** Absent on a witness. */
   private final Optional<PostgresHost> host;

@@ -35,7 +35,8 @@ import org.slf4j.LoggerFactory;
 
 /** Answers the steps of {@code matriarch restore} on this member, which has one restore at most. */
 public final class Restores {
-  private static final Logger LOG = LoggerFactory.getLogger(Restores.class);
+  private static final Logger LOG =
+      LoggerFactory.getLogger("dev.matriarch.actors.restore.Restores");
 
   private final PostgresHost host;
   private final OwnAgent cluster;

@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
  * calls back each time, so the caller polls meanwhile.
  */
 final class Watch implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Watch.class);
+  private static final Logger LOG =
+      LoggerFactory.getLogger("dev.matriarch.persistence.etcd.client.Watch");
   private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration PAUSE = Duration.ofSeconds(1);
 

@@ -22,6 +22,10 @@
     <module>config</module>
     <module>persistence</module>
     <module>postgres</module>
+    <module>replacement</module>
+    <module>backup</module>
+    <module>upgrade</module>
+    <module>routing</module>
     <module>actors</module>
     <module>http</module>
     <module>testkit</module>

@@ -41,6 +41,33 @@
     </dependency>
     <dependency>
       <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-replacement</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-backup</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-upgrade</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-routing</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-routing</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.matriarch</groupId>
       <artifactId>matriarch-postgres</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

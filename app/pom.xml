@@ -34,6 +34,26 @@
     </dependency>
     <dependency>
       <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-replacement</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-backup</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-upgrade</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-routing</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.matriarch</groupId>
       <artifactId>matriarch-actors</artifactId>
       <version>${project.version}</version>
       <exclusions>

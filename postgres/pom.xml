@@ -69,7 +69,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The tests of actors use these fixtures. Maven resolves the jar even if it skips the tests. -->
+            <!-- The tests of other modules use these fixtures. Maven resolves the jar even if it skips the tests. -->
             <goals>
               <goal>test-jar</goal>
             </goals>

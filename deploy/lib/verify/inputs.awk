@@ -17,11 +17,13 @@ function by_table(file, path, prefix, longest, found) {
 
 function module(file) { return substr(file, 1, index(file, "/") - 1) }
 
-# The fixtures of two modules are also used by others.
+function above_postgres() { return tags["replacement"] tags["backup"] tags["upgrade"] tags["routing"] tags["actors"] }
+
+# The fixtures of three modules are also used by others.
 function by_tags(file) {
   if (file ~ /Test[.]java$/) return tags[file]
-  if (file ~ /^protocol.*[.]java$/) return tags["protocol"] tags["simulator"] tags["actors"] tags["http"] tags["app"]
-  return tags[module(file)] (file ~ /^postgres/ ? tags["actors"] : "")
+  if (file ~ /^protocol.*[.]java$/) return tags["protocol"] tags["simulator"] above_postgres() tags["http"] tags["app"]
+  return tags[module(file)] (file ~ /^postgres/ ? above_postgres() : file ~ /^routing/ ? tags["actors"] : "")
 }
 
 FILENAME == ARGV[1] {

@@ -1,7 +1,6 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.actors.certificate.CertificateStore;
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.etcd.LeadershipSource;
 import dev.matriarch.actors.event.EventRecorder;
 import dev.matriarch.actors.leadership.ElectionWarmUp;
@@ -17,6 +16,7 @@ import dev.matriarch.actors.server.StatusPublisher;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.HostResources;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.condition.ConditionCode;

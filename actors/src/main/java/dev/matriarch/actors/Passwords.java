@@ -1,7 +1,6 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.actors.certificate.CertificateStore;
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.password.LocalPasswords;
 import dev.matriarch.actors.password.PasswordUpkeep;
@@ -9,6 +8,7 @@ import dev.matriarch.actors.password.Receipt;
 import dev.matriarch.actors.password.RotationRun;
 import dev.matriarch.actors.password.RotationWatch;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.HostClock;

@@ -1,9 +1,9 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.condition.Problems;
-import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.HostMemory;
 import dev.matriarch.postgres.os.Latest;

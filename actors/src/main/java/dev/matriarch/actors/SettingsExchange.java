@@ -1,8 +1,6 @@
 package dev.matriarch.actors;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import dev.matriarch.actors.condition.Problems;
-import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.actors.settings.ClusterTrial;
 import dev.matriarch.actors.settings.LeaderComparison;
 import dev.matriarch.actors.settings.MemberTrial;
@@ -10,6 +8,8 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.ProfileQuery;
+import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.model.NodeId;

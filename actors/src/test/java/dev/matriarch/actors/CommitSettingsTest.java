@@ -3,10 +3,10 @@ package dev.matriarch.actors;
 import static dev.matriarch.postgres.PgFixture.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.upkeep.CommitSettingsWatch;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.Severity;

@@ -2,7 +2,6 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.password.LocalPasswords;
 import dev.matriarch.actors.password.RotationStore;
@@ -10,6 +9,7 @@ import dev.matriarch.actors.password.RotationWatch;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.protocol.explain.Members;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.password.Account;

@@ -2,7 +2,6 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.replacement.NewData;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.file.RebuildMark;
@@ -19,6 +18,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.VoterSet;
+import dev.matriarch.replacement.NewData;
 import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;

@@ -3,7 +3,6 @@ package dev.matriarch.actors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.event.EventRecorder;
 import dev.matriarch.actors.password.RotationStore;
 import dev.matriarch.config.SettingsLoader;
@@ -11,6 +10,7 @@ import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.persistence.VoterStoreConfig;
 import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;

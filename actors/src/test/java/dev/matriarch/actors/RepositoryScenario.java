@@ -2,8 +2,9 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.backup.PgBackRestFile;
+import dev.matriarch.backup.repository.PgBackRestFile;
 import dev.matriarch.config.dynamic.Spool;
+import dev.matriarch.postgres.ChildJvm;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.TestPlace;

@@ -3,12 +3,12 @@ package dev.matriarch.actors;
 import static dev.matriarch.postgres.PgFixture.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.operation.RefusedRewinds;
 import dev.matriarch.actors.upkeep.RewindLoginWatch;
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.data.Rewind;
 import dev.matriarch.postgres.data.RewindLogin;
 import dev.matriarch.postgres.os.HostClock;

@@ -3,7 +3,6 @@ package dev.matriarch.actors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.settings.ClusterTrial;
 import dev.matriarch.actors.settings.LeaderComparison;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -11,6 +10,7 @@ import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.ProfileQuery;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.condition.Condition;

@@ -2,11 +2,11 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.server.StatusPublisher;
 import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;

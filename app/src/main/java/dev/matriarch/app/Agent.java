@@ -2,7 +2,6 @@ package dev.matriarch.app;
 
 import com.typesafe.config.ConfigFactory;
 import dev.matriarch.actors.Node;
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.actors.etcd.FailsafeEndpoint;
 import dev.matriarch.actors.etcd.LeadershipSource;
 import dev.matriarch.actors.event.EventRecorder;
@@ -18,6 +17,7 @@ import dev.matriarch.config.takeover.Takeover;
 import dev.matriarch.http.RestServer;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Identity;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;

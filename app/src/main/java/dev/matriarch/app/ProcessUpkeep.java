@@ -1,9 +1,9 @@
 package dev.matriarch.app;
 
-import dev.matriarch.actors.condition.Problems;
-import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.Expiry;
+import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.postgres.guardian.LogRotation;
 import dev.matriarch.postgres.os.HostClock;

@@ -1,7 +1,7 @@
 package dev.matriarch.actors.event;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.condition.ConditionChange;

@@ -1,6 +1,6 @@
 package dev.matriarch.actors.event;
 
-import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.recovery.BackupBootstrap;
-import dev.matriarch.actors.recovery.EmptyClusterCheck;
+import dev.matriarch.backup.recovery.BackupBootstrap;
+import dev.matriarch.backup.recovery.EmptyClusterCheck;
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StartCheck;

@@ -1,7 +1,6 @@
 package dev.matriarch.actors.operation;
 
 import dev.matriarch.actors.operation.RepositoryRestore.Result;
-import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.dynamic.Spool;
 import dev.matriarch.config.settings.ReplicaMethod;
 import dev.matriarch.postgres.PostgresHost;
@@ -28,6 +27,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.replacement.StepFailure;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;

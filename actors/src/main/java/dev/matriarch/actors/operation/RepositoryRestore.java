@@ -1,11 +1,10 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.backup.BackupManifest;
-import dev.matriarch.actors.backup.BackupRestore;
-import dev.matriarch.actors.backup.ListedArchive;
-import dev.matriarch.actors.backup.PgBackRest;
-import dev.matriarch.actors.backup.Tuning;
-import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.backup.repository.BackupManifest;
+import dev.matriarch.backup.repository.BackupRestore;
+import dev.matriarch.backup.repository.ListedArchive;
+import dev.matriarch.backup.repository.PgBackRest;
+import dev.matriarch.backup.repository.Tuning;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Upstream;
 import dev.matriarch.postgres.connection.PgConnection;
@@ -27,6 +26,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.replacement.StepFailure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;

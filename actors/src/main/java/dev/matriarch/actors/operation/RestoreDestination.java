@@ -1,6 +1,5 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.postgres.CloneSpace;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Remains;
@@ -19,6 +18,7 @@ import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.backup.CloneRules;
 import dev.matriarch.protocol.backup.RepositorySpeed;
 import dev.matriarch.protocol.backup.Stanza;
+import dev.matriarch.replacement.StepFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;

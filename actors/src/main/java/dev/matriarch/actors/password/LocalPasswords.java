@@ -1,7 +1,5 @@
 package dev.matriarch.actors.password;
 
-import dev.matriarch.actors.pgbouncer.LocalPoolers;
-import dev.matriarch.actors.pgbouncer.LookupSwitch;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
@@ -15,6 +13,8 @@ import dev.matriarch.protocol.password.Rotation;
 import dev.matriarch.protocol.password.Rotations;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.routing.pgbouncer.LocalPoolers;
+import dev.matriarch.routing.pgbouncer.LookupSwitch;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

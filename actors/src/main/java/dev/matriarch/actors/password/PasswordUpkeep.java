@@ -1,9 +1,9 @@
 package dev.matriarch.actors.password;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.file.PgPass;
 import dev.matriarch.postgres.os.BackgroundTask;

@@ -1,6 +1,5 @@
 package dev.matriarch.actors.password;
 
-import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.postgres.os.HostClock;
@@ -13,6 +12,7 @@ import dev.matriarch.protocol.password.RotationSteps;
 import dev.matriarch.protocol.password.Rotations;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.replacement.StepFailure;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;

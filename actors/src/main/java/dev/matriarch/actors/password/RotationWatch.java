@@ -1,8 +1,8 @@
 package dev.matriarch.actors.password;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.password.Rotations;
 import java.time.Duration;

@@ -1,7 +1,6 @@
 package dev.matriarch.actors.request;
 
 import dev.matriarch.actors.leadership.LeadershipRef;
-import dev.matriarch.actors.pgbouncer.LoginReview;
 import dev.matriarch.actors.settings.ClusterTrial;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.MemberReview;
@@ -30,6 +29,7 @@ import dev.matriarch.protocol.slot.SlotOverview;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.routing.pgbouncer.LoginReview;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

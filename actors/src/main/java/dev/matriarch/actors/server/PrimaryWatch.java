@@ -1,7 +1,7 @@
 package dev.matriarch.actors.server;
 
-import dev.matriarch.actors.condition.Problems;
-import dev.matriarch.actors.condition.RepeatedCheck;
+import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.sql.LoginProbe;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.status.NodeView;

@@ -1,10 +1,10 @@
 package dev.matriarch.actors.server;
 
-import dev.matriarch.actors.condition.ConditionLog;
-import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.actors.journal.ConditionLog;
 import dev.matriarch.actors.leadership.Membership;
 import dev.matriarch.config.dynamic.EffectiveTags;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.condition.Condition;

@@ -1,8 +1,8 @@
 package dev.matriarch.actors.settings;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.ProfileQuery;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgState;

@@ -1,8 +1,6 @@
 package dev.matriarch.actors.settings;
 
-import dev.matriarch.actors.address.AddressTrial;
-import dev.matriarch.actors.backup.RepositoryTrial;
-import dev.matriarch.actors.pgbouncer.DatabasesTrial;
+import dev.matriarch.backup.repository.RepositoryTrial;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.settings.AgentSettings;
@@ -13,6 +11,8 @@ import dev.matriarch.postgres.conf.PoolerAccess;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.ShellProgram;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.routing.address.AddressTrial;
+import dev.matriarch.routing.pgbouncer.DatabasesTrial;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;

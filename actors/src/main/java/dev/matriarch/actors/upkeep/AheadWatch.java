@@ -1,9 +1,9 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.condition.Problems;
-import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Upstream;
+import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.os.ProcessId;

@@ -1,9 +1,9 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.condition.Problems;
-import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.config.dynamic.Spool;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.LastSegment;
 import dev.matriarch.postgres.file.ArchiveQueue;

@@ -1,10 +1,10 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.condition.Problems;
-import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.SettingLookup;

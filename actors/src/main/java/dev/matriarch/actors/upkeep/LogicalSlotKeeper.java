@@ -1,10 +1,10 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.file.SlotFiles;
 import dev.matriarch.postgres.os.BlockingWork;

@@ -1,7 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.file.TimelineFiles;

@@ -1,6 +1,6 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.file.MemberSlotsFile;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.slot.ArchiveRetention;

@@ -1,9 +1,9 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.condition.Problems;
-import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StandbyIdentity;
+import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;

@@ -1,8 +1,8 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.condition.Problems;
-import dev.matriarch.actors.condition.RepeatedCheck;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.backup.ArchiverSuccession;
 import dev.matriarch.protocol.backup.UnarchivedWalRules.Peers;

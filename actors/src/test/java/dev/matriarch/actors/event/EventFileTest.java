@@ -3,8 +3,8 @@ package dev.matriarch.actors.event;
 import static dev.matriarch.postgres.PgFixture.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.postgres.FrozenDisk;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.model.NodeId;

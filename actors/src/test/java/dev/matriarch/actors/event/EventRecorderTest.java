@@ -4,10 +4,10 @@ import static dev.matriarch.actors.event.EventFileTest.event;
 import static dev.matriarch.postgres.PgFixture.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionChange;

@@ -2,7 +2,6 @@ package dev.matriarch.actors.operation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -21,6 +20,7 @@ import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.timeline.RestoreLimit;
+import dev.matriarch.replacement.StepFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;

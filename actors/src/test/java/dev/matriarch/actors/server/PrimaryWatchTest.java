@@ -2,7 +2,7 @@ package dev.matriarch.actors.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
 import java.net.InetAddress;

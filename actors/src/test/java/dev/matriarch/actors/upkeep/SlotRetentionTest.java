@@ -3,7 +3,7 @@ package dev.matriarch.actors.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.TestSystem;
-import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.DrivenNode;
 import dev.matriarch.protocol.lifecycle.Samples;

@@ -1,8 +1,8 @@
 package dev.matriarch.app.callback;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.ScriptSettings;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.callback.CallbackState;

@@ -1,6 +1,6 @@
 package dev.matriarch.app.callback;
 
-import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.PgCommand;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package dev.matriarch.app.doctor;
 
-import dev.matriarch.actors.address.KeeperPipe;
+import dev.matriarch.routing.address.KeeperPipe;
 import java.nio.file.Path;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package dev.matriarch.app.doctor;
 
-import dev.matriarch.actors.backup.BackupKey;
+import dev.matriarch.backup.repository.BackupKey;
 import dev.matriarch.protocol.backup.EncryptionRules;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.settings.BackupSettings;

@@ -2,12 +2,12 @@ package dev.matriarch.app.doctor;
 
 import static dev.matriarch.app.doctor.Check.DIRECTORIES;
 
+import dev.matriarch.backup.dump.DumpFiles;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.data.WalLocation;
-import dev.matriarch.postgres.dump.DumpFiles;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

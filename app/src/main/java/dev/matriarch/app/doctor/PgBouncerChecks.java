@@ -2,13 +2,6 @@ package dev.matriarch.app.doctor;
 
 import static dev.matriarch.app.doctor.Check.PGBOUNCER;
 
-import dev.matriarch.actors.pgbouncer.AuthQuery;
-import dev.matriarch.actors.pgbouncer.Console;
-import dev.matriarch.actors.pgbouncer.DatabasesFile;
-import dev.matriarch.actors.pgbouncer.LoginFiles;
-import dev.matriarch.actors.pgbouncer.OperatorFile;
-import dev.matriarch.actors.pgbouncer.PgBouncerAdvice;
-import dev.matriarch.actors.pgbouncer.StatementIsolation;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.connection.PgConnection;
@@ -16,6 +9,13 @@ import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.routing.pgbouncer.AuthQuery;
+import dev.matriarch.routing.pgbouncer.Console;
+import dev.matriarch.routing.pgbouncer.DatabasesFile;
+import dev.matriarch.routing.pgbouncer.LoginFiles;
+import dev.matriarch.routing.pgbouncer.OperatorFile;
+import dev.matriarch.routing.pgbouncer.PgBouncerAdvice;
+import dev.matriarch.routing.pgbouncer.StatementIsolation;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Files;

@@ -2,16 +2,16 @@ package dev.matriarch.app.doctor;
 
 import static dev.matriarch.app.doctor.Check.SECURITY;
 
-import dev.matriarch.actors.pgbouncer.AuthQuery;
-import dev.matriarch.actors.pgbouncer.Console;
-import dev.matriarch.actors.pgbouncer.LoginFiles;
-import dev.matriarch.actors.pgbouncer.LoginReview;
-import dev.matriarch.actors.pgbouncer.OperatorFile;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.conf.EffectiveHba;
 import dev.matriarch.postgres.conf.PoolerHba;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.routing.pgbouncer.AuthQuery;
+import dev.matriarch.routing.pgbouncer.Console;
+import dev.matriarch.routing.pgbouncer.LoginFiles;
+import dev.matriarch.routing.pgbouncer.LoginReview;
+import dev.matriarch.routing.pgbouncer.OperatorFile;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

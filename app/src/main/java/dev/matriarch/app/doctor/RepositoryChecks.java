@@ -1,6 +1,6 @@
 package dev.matriarch.app.doctor;
 
-import dev.matriarch.actors.backup.SharedRepository;
+import dev.matriarch.backup.job.SharedRepository;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.BackupReport;

@@ -1,6 +1,6 @@
 package dev.matriarch.app.doctor;
 
-import dev.matriarch.actors.backup.PgBackRestFile;
+import dev.matriarch.backup.repository.PgBackRestFile;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.settings.BackupSettings;

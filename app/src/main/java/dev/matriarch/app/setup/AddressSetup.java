@@ -1,6 +1,6 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.address.AddressTrial;
+import dev.matriarch.routing.address.AddressTrial;
 import java.util.List;
 
 /** Runs a keeper for each virtual IP address, and no others. */

@@ -1,9 +1,8 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.recovery.SelectedRepository;
-import dev.matriarch.actors.replacement.DataLayout;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.generate.RunningServer;
+import dev.matriarch.backup.recovery.SelectedRepository;
 import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.config.dynamic.SettingsRisks;
 import dev.matriarch.config.file.FileFailure;
@@ -13,6 +12,7 @@ import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotNames;
+import dev.matriarch.replacement.DataLayout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.backup.repository.BackupKey;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.backup.StoredConfiguration;
-import dev.matriarch.actors.recovery.RecoveryPlan;
+import dev.matriarch.backup.recovery.RecoveryPlan;
+import dev.matriarch.backup.repository.StoredConfiguration;
 import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.protocol.operator.request.RestoreTarget;

@@ -1,7 +1,7 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.backup.BackupKey;
-import dev.matriarch.actors.backup.PgBackRestFile;
+import dev.matriarch.backup.repository.BackupKey;
+import dev.matriarch.backup.repository.PgBackRestFile;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.BootstrapMethod;

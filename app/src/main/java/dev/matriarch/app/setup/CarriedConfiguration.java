@@ -1,6 +1,6 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.backup.StoredConfiguration;
+import dev.matriarch.backup.repository.StoredConfiguration;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.config.yaml.Quantity;

@@ -1,7 +1,7 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.backup.repository.BackupKey;
 import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.postgres.data.WalLocation;

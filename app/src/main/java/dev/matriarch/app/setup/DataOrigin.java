@@ -1,7 +1,7 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.recovery.EmptyClusterCheck;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.backup.recovery.EmptyClusterCheck;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.backup.BackupKey;
-import dev.matriarch.actors.backup.PgBackRest;
-import dev.matriarch.actors.backup.StoredConfiguration;
-import dev.matriarch.actors.recovery.RecoveryPlan;
-import dev.matriarch.actors.recovery.SelectedRepository;
 import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.backup.recovery.RecoveryPlan;
+import dev.matriarch.backup.recovery.SelectedRepository;
+import dev.matriarch.backup.repository.BackupKey;
+import dev.matriarch.backup.repository.PgBackRest;
+import dev.matriarch.backup.repository.StoredConfiguration;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.protocol.backup.RecoveryRequest;
 import dev.matriarch.protocol.backup.RecoveryRules;

@@ -1,8 +1,8 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.backup.repository.BackupKey;
 import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.protocol.status.EtcdSpace;

@@ -4,9 +4,9 @@ import static dev.matriarch.app.setup.MemberFolder.CERTIFICATE;
 import static dev.matriarch.app.setup.MemberFolder.CONFIGURATION;
 import static dev.matriarch.app.setup.MemberFolder.TLS_FILES;
 
-import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.backup.repository.BackupKey;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.file.FileFailure;

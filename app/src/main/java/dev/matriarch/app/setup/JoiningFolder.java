@@ -1,8 +1,8 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.backup.BackupKey;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.tls.Certificates;
+import dev.matriarch.backup.repository.BackupKey;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.ClusterSettings;

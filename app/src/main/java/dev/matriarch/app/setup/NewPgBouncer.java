@@ -1,10 +1,10 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.pgbouncer.LoginFiles;
-import dev.matriarch.actors.pgbouncer.OperatorFile;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.password.LookupLogins;
+import dev.matriarch.routing.pgbouncer.LoginFiles;
+import dev.matriarch.routing.pgbouncer.OperatorFile;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

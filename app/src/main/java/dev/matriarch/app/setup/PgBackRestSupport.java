@@ -1,6 +1,6 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.backup.InstalledPgBackRest;
+import dev.matriarch.backup.repository.InstalledPgBackRest;
 import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.BootstrapMethod;

@@ -1,15 +1,15 @@
 package dev.matriarch.app.setup;
 
-import dev.matriarch.actors.pgbouncer.AuthQuery;
-import dev.matriarch.actors.pgbouncer.DatabasesFile;
-import dev.matriarch.actors.pgbouncer.LoginFiles;
-import dev.matriarch.actors.pgbouncer.OperatorFile;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.dynamic.RoutingKeys;
 import dev.matriarch.config.file.PostgresUser;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.routing.pgbouncer.AuthQuery;
+import dev.matriarch.routing.pgbouncer.DatabasesFile;
+import dev.matriarch.routing.pgbouncer.LoginFiles;
+import dev.matriarch.routing.pgbouncer.OperatorFile;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.matriarch.app.tls;
 
-import dev.matriarch.actors.condition.Problems;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.OsUser;

@@ -2,7 +2,7 @@ package dev.matriarch.app.callback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.condition.Problems;
+import dev.matriarch.postgres.condition.Problems;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.app.doctor.Finding.Status;
 import dev.matriarch.app.tls.Authority;
 import dev.matriarch.config.SettingsLoader;
@@ -17,6 +16,7 @@ import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.response.ClusterReport.Member;
+import dev.matriarch.replacement.ResponseJson;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

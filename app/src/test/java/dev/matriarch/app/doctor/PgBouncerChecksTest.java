@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import dev.matriarch.actors.pgbouncer.AuthQuery;
-import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.app.doctor.Finding.Status;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.protocol.response.ClusterReport.Member;
+import dev.matriarch.replacement.ResponseJson;
+import dev.matriarch.routing.pgbouncer.AuthQuery;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

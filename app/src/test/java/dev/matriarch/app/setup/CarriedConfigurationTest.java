@@ -2,7 +2,7 @@ package dev.matriarch.app.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.backup.StoredConfiguration;
+import dev.matriarch.backup.repository.StoredConfiguration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

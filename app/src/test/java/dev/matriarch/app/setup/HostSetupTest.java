@@ -3,15 +3,15 @@ package dev.matriarch.app.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.matriarch.actors.address.AddressTrial;
-import dev.matriarch.actors.backup.InstalledPgBackRest;
-import dev.matriarch.actors.pgbouncer.AuthQuery;
+import dev.matriarch.backup.repository.InstalledPgBackRest;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.protocol.backup.PgBackRestVersion;
+import dev.matriarch.routing.address.AddressTrial;
+import dev.matriarch.routing.pgbouncer.AuthQuery;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What {@code deploy/verify} selects, in a repository that holds only the scripts. */
 class VerifyScriptTest {
+  private static final String BACKUP = "backup/src/main/java/dev/matriarch/backup/";
   private static final String ACTORS = "actors/src/main/java/dev/matriarch/actors/";
   private static final String COMMIT =
       "git add -A && git -c user.name=test -c user.email=test@example.org commit -qm test";
@@ -91,9 +92,9 @@ class VerifyScriptTest {
 
   @Test
   void committedAndUncommittedChangesSelectTheSuitesOfTheLongestPath() throws Exception {
-    write(ACTORS + "backup/A.java", "");
+    write(BACKUP + "job/A.java", "");
     run(0, COMMIT);
-    write(ACTORS + "upgrade/B.java", "");
+    write("upgrade/src/main/java/dev/matriarch/upgrade/B.java", "");
     assertThat(list("--changed HEAD~"))
         .containsExactly(
             "archive",
@@ -109,8 +110,8 @@ class VerifyScriptTest {
 
   @Test
   void aMovedFileCountsWhereItWas() throws Exception {
-    write(ACTORS + "backup/A.java", "class A {}");
-    run(0, COMMIT + " && mkdir docs && git mv " + ACTORS + "backup/A.java docs");
+    write(BACKUP + "job/A.java", "class A {}");
+    run(0, COMMIT + " && mkdir docs && git mv " + BACKUP + "job/A.java docs");
     assertThat(list("--changed HEAD"))
         .containsExactly("archive", "restore", "interop", "sweep-backup", "adoption");
   }
@@ -152,7 +153,7 @@ class VerifyScriptTest {
   @Test
   void aPassHoldsUntilAnInputOrAnOptionChanges() throws Exception {
     var both = "--suite etcd,restore";
-    write(ACTORS + "backup/A.java", "");
+    write(BACKUP + "job/A.java", "");
     pass("restore");
     write("docs/page.md", "");
     write(ACTORS + "etcd/B.java", "");
@@ -162,7 +163,7 @@ class VerifyScriptTest {
         .contains("restore", "not run again");
     assertThat(list(both + " --again")).contains("restore");
     assertThat(list(both + " --postgresql 13")).contains("restore");
-    write(ACTORS + "backup/A.java", "class A {}");
+    write(BACKUP + "job/A.java", "class A {}");
     assertThat(list(both)).contains("restore");
   }
 

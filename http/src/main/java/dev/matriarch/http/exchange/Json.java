@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.core.util.MinimalPrettyPrinter;
 import com.fasterxml.jackson.databind.ObjectWriter;
-import dev.matriarch.actors.response.ResponseJson;
+import dev.matriarch.replacement.ResponseJson;
 import java.io.IOException;
 
 /**

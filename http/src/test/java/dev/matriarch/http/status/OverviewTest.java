@@ -3,7 +3,6 @@ package dev.matriarch.http.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.condition.ConditionCode;
@@ -12,6 +11,7 @@ import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.Service;
+import dev.matriarch.replacement.ResponseJson;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;

@@ -7,11 +7,11 @@ import static dev.matriarch.protocol.status.PoolerReport.State.UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.replacement.ResponseJson;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

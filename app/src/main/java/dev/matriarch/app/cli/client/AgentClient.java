@@ -4,7 +4,6 @@ import static dev.matriarch.http.exchange.Answer.REFUSAL_HEADER;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.http.client.RequestFailure;
 import dev.matriarch.http.client.RestClient;
@@ -14,6 +13,7 @@ import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ExplainReport;
 import dev.matriarch.protocol.response.SlotRow;
+import dev.matriarch.replacement.ResponseJson;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;

@@ -1,7 +1,6 @@
 package dev.matriarch.app.cli.data;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.client.Consent;
@@ -10,6 +9,7 @@ import dev.matriarch.app.cli.table.ResultOption;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.ReplacedDirectories;
+import dev.matriarch.replacement.ResponseJson;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,7 +1,6 @@
 package dev.matriarch.app.cli.member;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import dev.matriarch.actors.response.ResponseJson;
 import dev.matriarch.app.cli.certificate.CertificateClient;
 import dev.matriarch.app.cli.client.AgentClient;
 import dev.matriarch.app.cli.client.CliFailure;
@@ -9,6 +8,7 @@ import dev.matriarch.app.setup.Member;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
+import dev.matriarch.replacement.ResponseJson;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -1,6 +1,6 @@
 package dev.matriarch.app.cli.table;
 
-import dev.matriarch.actors.response.ResponseJson;
+import dev.matriarch.replacement.ResponseJson;
 import java.io.PrintWriter;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;

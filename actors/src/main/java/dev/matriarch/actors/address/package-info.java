@@ -1,5 +1,0 @@
-/** Gives orders to the keepers of the virtual IP addresses on this host. */
-@NullMarked
-package dev.matriarch.actors.address;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Builds a new cluster from nothing but a pgBackRest repository and its keys. */
-@NullMarked
-package dev.matriarch.actors.recovery;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Restores a backup beside the data directory, and makes it the cluster's data on request. */
-@NullMarked
-package dev.matriarch.actors.restore;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** {@code matriarch upgrade}: the checks, the conversion with pg_upgrade, and the way back. */
-@NullMarked
-package dev.matriarch.actors.upgrade;
-
-import org.jspecify.annotations.NullMarked;

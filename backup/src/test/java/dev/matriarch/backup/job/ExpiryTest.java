@@ -1,0 +1,85 @@
+package dev.matriarch.backup.job;
+
+import static dev.matriarch.backup.job.BackedUpServer.ALONE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.backup.repository.BackupRestore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The agent's backups of a server with a damaged page, which pgBackRest counts as successful. */
+@Tag("archive")
+class ExpiryTest {
+  @TempDir private Path folder;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"2.33", "2.45", "newest"})
+  void damagedBackupsExpireNoGoodOne(String version) throws IOException {
+    BackedUpServer.run(Scenario.class, folder, version);
+  }
+
+  record Scenario(BackedUpServer server) {
+    static void main(String[] arguments) throws Exception {
+      try (var server = BackedUpServer.start(arguments)) {
+        new Scenario(server).run();
+      }
+      System.out.println("passed");
+    }
+
+    private void run() throws Exception {
+      server.configure("repo1-retention-archive=2");
+      var first = server.good("full", ALONE);
+      var file = damageTable();
+
+      var failures = List.of(backUp("full"), backUp("full"), backUp("diff"));
+
+      var labels = server.labels();
+      assertThat(labels).hasSize(3).startsWith(first);
+      assertThat(failures).allSatisfy(it -> assertThat(it).contains("checksum", file, first));
+      var seenByNextLeader = server.watch().check();
+      assertThat(seenByNextLeader.hole()).isEmpty();
+      assertThat(seenByNextLeader.damage().orElseThrow().text()).contains(labels.getLast(), file);
+
+      var copy = server.newDirectory("damaged");
+      new BackupRestore(server.pgBackRest(), 1, labels.getLast(), _ -> {}).into(copy, Map.of());
+      assertThat(copy.resolve(file)).hasSameBinaryContentAs(server.host().dataDir().resolve(file));
+
+      // A good backup depends on the damaged one, which stays and must not count.
+      server.configure("");
+      server.host().execute("DROP TABLE t");
+      server.good("diff", ALONE);
+      assertThat(server.watch().check().damage()).isEmpty();
+      var second = server.good("full", ALONE);
+      assertThat(server.labels()).hasSize(5).startsWith(first).endsWith(second);
+
+      var third = server.good("full", ALONE);
+      assertThat(server.labels()).containsExactly(second, third);
+
+      server.configure("expire-auto=n");
+      var fourth = server.good("full", ALONE);
+      assertThat(server.labels()).containsExactly(second, third, fourth);
+    }
+
+    private String damageTable() throws Exception {
+      var host = server.host();
+      host.execute("CREATE TABLE t WITH (autovacuum_enabled = off) AS SELECT 1");
+      host.execute("CHECKPOINT");
+      var file = host.query("SELECT pg_relation_filepath('t')");
+      var bytes = Files.readAllBytes(host.dataDir().resolve(file));
+      bytes[4000]++;
+      Files.write(host.dataDir().resolve(file), bytes);
+      return file;
+    }
+
+    private String backUp(String type) throws Exception {
+      return server.backUp(type, ALONE).text();
+    }
+  }
+}

@@ -1,5 +1,0 @@
-/** Finds the commits in WAL that dropped or truncated tables, and names the tables. */
-@NullMarked
-package dev.matriarch.postgres.drop;
-
-import org.jspecify.annotations.NullMarked;

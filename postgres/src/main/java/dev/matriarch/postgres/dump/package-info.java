@@ -1,5 +1,0 @@
-/** Dumps tables or a database from a restored copy, so that they load beside the live ones. */
-@NullMarked
-package dev.matriarch.postgres.dump;
-
-import org.jspecify.annotations.NullMarked;

@@ -13,7 +13,7 @@ import dev.matriarch.postgres.prewarm.HotBlocks;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.prewarm.PrewarmRules;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.Warmth;
+import dev.matriarch.protocol.status.failover.Warmth;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.Base64;

@@ -18,7 +18,7 @@ import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.VoterState;
-import dev.matriarch.protocol.status.Failover;
+import dev.matriarch.protocol.status.failover.Failover;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;

@@ -10,7 +10,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.postgres.PgState;
-import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.server.Rebuilding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

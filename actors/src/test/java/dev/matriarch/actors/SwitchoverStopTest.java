@@ -14,7 +14,7 @@ import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
-import dev.matriarch.protocol.status.EarlyFollowers;
+import dev.matriarch.protocol.status.failover.EarlyFollowers;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Optional;

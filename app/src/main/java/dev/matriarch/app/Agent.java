@@ -30,7 +30,7 @@ import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.Progress;
+import dev.matriarch.protocol.status.server.Progress;
 import java.net.BindException;
 import java.net.URI;
 import java.nio.file.Path;

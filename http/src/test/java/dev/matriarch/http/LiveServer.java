@@ -12,7 +12,7 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.Progress;
+import dev.matriarch.protocol.status.server.Progress;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ServerSocket;

@@ -1,6 +1,6 @@
 package dev.matriarch.http;
 
-import static dev.matriarch.protocol.status.PoolerReport.State.OPEN;
+import static dev.matriarch.protocol.status.pooler.PoolerReport.State.OPEN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.postgres.PgRole;

@@ -20,7 +20,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.ServerLog;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.status.Rehearsal;
+import dev.matriarch.protocol.status.failover.Rehearsal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -13,7 +13,7 @@ import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.sync.SyncSettingWriter;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.record.Generation;
-import dev.matriarch.protocol.status.RestoreTestReport;
+import dev.matriarch.protocol.status.backup.RestoreTestReport;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -8,7 +8,7 @@ import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.PlainText;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
-import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.status.text.DisplayText;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;

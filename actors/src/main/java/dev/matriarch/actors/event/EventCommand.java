@@ -11,7 +11,7 @@ import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
-import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.status.text.DisplayText;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;

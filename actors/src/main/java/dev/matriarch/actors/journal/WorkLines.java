@@ -5,7 +5,7 @@ import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.postgres.Outcome;
-import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.status.text.DisplayText;
 import java.util.Optional;
 import org.slf4j.event.Level;
 

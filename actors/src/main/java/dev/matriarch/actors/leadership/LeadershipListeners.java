@@ -3,9 +3,9 @@ package dev.matriarch.actors.leadership;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Silence;
+import dev.matriarch.protocol.status.failover.Failover;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 

@@ -29,7 +29,7 @@ import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.ServerLog;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotNames;
-import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.server.Rebuilding;
 import dev.matriarch.protocol.timeline.Rejoin;
 import java.io.IOException;
 import java.sql.SQLException;

@@ -25,7 +25,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.server.Rebuilding;
 import dev.matriarch.replacement.StepFailure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -12,7 +12,7 @@ import dev.matriarch.protocol.backup.RepositorySpeed;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.Outcome;
-import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.server.Rebuilding;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;

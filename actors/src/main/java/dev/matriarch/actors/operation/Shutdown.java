@@ -10,7 +10,7 @@ import dev.matriarch.postgres.process.DrainingStop;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.sql.MemberSenders;
-import dev.matriarch.protocol.lifecycle.WalSenderWait;
+import dev.matriarch.protocol.lifecycle.request.WalSenderWait;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.AgentStop;

@@ -10,7 +10,7 @@ import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.sql.ReplicationProtocol;
 import dev.matriarch.postgres.sql.SourceServer;
-import dev.matriarch.protocol.lifecycle.AheadRules;
+import dev.matriarch.protocol.lifecycle.standby.AheadRules;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.settings.DynamicSettings;

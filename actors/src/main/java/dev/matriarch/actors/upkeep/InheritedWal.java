@@ -4,7 +4,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.ArchiveQueue;
 import dev.matriarch.postgres.wal.WalOrigin;
 import dev.matriarch.protocol.backup.UnarchivedWalRules;
-import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
 import java.io.IOException;
 import java.util.List;
 import org.slf4j.Logger;

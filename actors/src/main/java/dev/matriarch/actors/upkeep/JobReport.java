@@ -3,7 +3,7 @@ package dev.matriarch.actors.upkeep;
 import dev.matriarch.postgres.guardian.Guardian;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.postgres.Observation;
-import dev.matriarch.protocol.status.Rehearsal;
+import dev.matriarch.protocol.status.failover.Rehearsal;
 import java.util.Optional;
 
 /** A message from a background job to the supervisor, which owns the state of all jobs. */

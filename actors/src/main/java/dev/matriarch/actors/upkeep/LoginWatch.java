@@ -5,7 +5,7 @@ import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.sql.LoginProbe;
-import dev.matriarch.protocol.lifecycle.LoginRules;
+import dev.matriarch.protocol.lifecycle.health.LoginRules;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;

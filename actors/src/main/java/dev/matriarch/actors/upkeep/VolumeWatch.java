@@ -4,7 +4,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.file.ServerLogTail;
-import dev.matriarch.protocol.status.DiskSpace;
+import dev.matriarch.protocol.status.server.DiskSpace;
 import java.io.File;
 import java.time.Duration;
 import java.util.Arrays;

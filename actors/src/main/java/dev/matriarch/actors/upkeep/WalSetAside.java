@@ -9,7 +9,7 @@ import dev.matriarch.postgres.wal.WalOrigin;
 import dev.matriarch.protocol.backup.UnarchivedWalRules;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.status.SegmentRange;
+import dev.matriarch.protocol.status.backup.SegmentRange;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -10,7 +10,7 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
-import dev.matriarch.protocol.status.Rehearsal;
+import dev.matriarch.protocol.status.failover.Rehearsal;
 import java.nio.file.Files;
 import java.util.Map;
 import java.util.Optional;

@@ -10,7 +10,7 @@ import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.sync.SyncScene;
 import dev.matriarch.postgres.sync.SyncSettingRollout;
 import dev.matriarch.protocol.election.state.ElectionEffect;
-import dev.matriarch.protocol.lifecycle.StandbyProvisions;
+import dev.matriarch.protocol.lifecycle.sync.StandbyProvisions;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Incarnation;

@@ -9,7 +9,7 @@ import dev.matriarch.postgres.data.CrashRecovery;
 import dev.matriarch.postgres.file.ArchiveQueue;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.wal.WalOrigin;
-import dev.matriarch.protocol.status.SegmentRange;
+import dev.matriarch.protocol.status.backup.SegmentRange;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -13,7 +13,7 @@ import dev.matriarch.app.cli.table.OutputFormat;
 import dev.matriarch.app.cli.table.Table;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
-import dev.matriarch.protocol.status.RequestText;
+import dev.matriarch.protocol.status.text.RequestText;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;

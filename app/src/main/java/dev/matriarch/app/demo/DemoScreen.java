@@ -7,7 +7,7 @@ import dev.matriarch.app.demo.DemoCluster.DemoNode;
 import dev.matriarch.app.demo.DemoCluster.Route;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
-import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.status.text.DisplayText;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;

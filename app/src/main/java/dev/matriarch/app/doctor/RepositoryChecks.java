@@ -3,9 +3,9 @@ package dev.matriarch.app.doctor;
 import dev.matriarch.backup.job.SharedRepository;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import java.util.Optional;
 
 /** Reads the pgBackRest repository from this host, and compares it with the leader's report. */

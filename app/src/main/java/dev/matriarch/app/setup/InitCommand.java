@@ -5,7 +5,7 @@ import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.backup.repository.BackupKey;
 import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.config.yaml.ListenAddress;
-import dev.matriarch.protocol.status.EtcdSpace;
+import dev.matriarch.protocol.status.etcd.EtcdSpace;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -10,8 +10,8 @@ import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.ShellProgram;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -9,7 +9,7 @@ import dev.matriarch.postgres.sql.Archiver;
 import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.status.BackupReport.ArchiverFailure;
+import dev.matriarch.protocol.status.backup.BackupReport.ArchiverFailure;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;

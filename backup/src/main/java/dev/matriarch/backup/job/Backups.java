@@ -17,7 +17,7 @@ import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.RefusalCode;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.settings.BackupSettings;
-import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.matriarch.backup.job;
 import dev.matriarch.backup.repository.PgBackRest;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.backup.BackupRules;
-import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import java.util.Optional;
 
 /**

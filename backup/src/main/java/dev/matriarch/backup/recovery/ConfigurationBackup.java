@@ -14,7 +14,7 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.record.HistoryEntry;
-import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import dev.matriarch.replacement.StepFailure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -3,7 +3,7 @@ package dev.matriarch.backup.recovery;
 import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.status.text.DisplayText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -7,7 +7,7 @@ import dev.matriarch.backup.repository.StoredConfiguration;
 import dev.matriarch.protocol.backup.RecoveryRequest;
 import dev.matriarch.protocol.backup.RecoveryRules;
 import dev.matriarch.protocol.backup.Stanza;
-import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;

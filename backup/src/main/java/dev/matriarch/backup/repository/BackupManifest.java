@@ -6,7 +6,7 @@ import dev.matriarch.protocol.backup.BackupFormat;
 import dev.matriarch.protocol.backup.RecoveryRules;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.model.Lsn;
-import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

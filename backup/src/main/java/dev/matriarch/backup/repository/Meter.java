@@ -1,8 +1,8 @@
 package dev.matriarch.backup.repository;
 
 import dev.matriarch.postgres.os.HostClock;
-import dev.matriarch.protocol.status.Pace;
-import dev.matriarch.protocol.status.ProgressText;
+import dev.matriarch.protocol.status.text.Pace;
+import dev.matriarch.protocol.status.text.ProgressText;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;

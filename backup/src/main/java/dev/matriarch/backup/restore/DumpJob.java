@@ -11,7 +11,7 @@ import dev.matriarch.protocol.operator.request.DumpRequest;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.response.DumpReport;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.ProgressText;
+import dev.matriarch.protocol.status.text.ProgressText;
 import dev.matriarch.replacement.StepFailure;
 import dev.matriarch.replacement.StepFile;
 import java.io.IOException;

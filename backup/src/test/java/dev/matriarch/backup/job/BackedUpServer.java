@@ -11,7 +11,7 @@ import dev.matriarch.protocol.backup.FormatRules;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.settings.BackupSettings;
-import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import dev.matriarch.replacement.StepFailure;
 import java.io.IOException;
 import java.nio.file.Files;

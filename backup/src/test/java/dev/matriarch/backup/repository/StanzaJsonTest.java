@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.protocol.backup.Stanza;
-import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

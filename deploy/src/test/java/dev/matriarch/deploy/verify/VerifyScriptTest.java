@@ -141,7 +141,9 @@ class VerifyScriptTest {
 
   @Test
   void aRuleSelectsNoPackageSuiteAndTheDurationIsShown() throws Exception {
-    write("protocol/src/main/java/dev/matriarch/protocol/lifecycle/VirtualIpRules.java", "");
+    write(
+        "protocol/src/main/java/dev/matriarch/protocol/lifecycle/leadership/VirtualIpRules.java",
+        "");
     assertThat(run(0, "deploy/verify --list --changed HEAD").getFirst())
         .matches("About \\d+ min after the build: simulation \\d+, clients \\d+, drivers \\d+.");
     write("protocol/src/main/java/dev/matriarch/protocol/lifecycle/NodeMachine.java", "");

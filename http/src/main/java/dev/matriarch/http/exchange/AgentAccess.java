@@ -9,7 +9,7 @@ import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.password.RotationRequest;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.Progress;
+import dev.matriarch.protocol.status.server.Progress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;

@@ -2,8 +2,8 @@ package dev.matriarch.http.status;
 
 import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.response.BackupStatus;
-import dev.matriarch.protocol.status.BackupReport;
-import dev.matriarch.protocol.status.RestoreTestReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
+import dev.matriarch.protocol.status.backup.RestoreTestReport;
 import java.time.Instant;
 import java.util.Locale;
 

@@ -6,7 +6,7 @@ import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.status.RequestText;
+import dev.matriarch.protocol.status.text.RequestText;
 import java.util.LinkedHashMap;
 
 /**

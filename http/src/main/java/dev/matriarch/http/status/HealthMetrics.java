@@ -1,7 +1,7 @@
 package dev.matriarch.http.status;
 
 import dev.matriarch.protocol.condition.Condition;
-import dev.matriarch.protocol.status.DiskSpace;
+import dev.matriarch.protocol.status.server.DiskSpace;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -13,7 +13,7 @@ import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.Progress;
+import dev.matriarch.protocol.status.server.Progress;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
 import java.util.List;

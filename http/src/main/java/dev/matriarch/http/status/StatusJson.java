@@ -11,7 +11,7 @@ import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.Rehearsal;
+import dev.matriarch.protocol.status.failover.Rehearsal;
 import dev.matriarch.protocol.sync.IncarnationName;
 import java.time.Instant;
 import java.util.LinkedHashMap;

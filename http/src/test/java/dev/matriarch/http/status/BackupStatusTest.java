@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Json;
-import dev.matriarch.protocol.status.BackupReport;
-import dev.matriarch.protocol.status.RestoreTestReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
+import dev.matriarch.protocol.status.backup.RestoreTestReport;
 import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -8,7 +8,7 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.InstanceDetail;
-import dev.matriarch.protocol.status.Service;
+import dev.matriarch.protocol.status.server.Service;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

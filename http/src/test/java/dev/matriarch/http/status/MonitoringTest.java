@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.http.Views;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
-import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.pooler.PoolerReport;
 import dev.matriarch.replacement.ResponseJson;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -10,7 +10,7 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.status.InstanceDetail;
-import dev.matriarch.protocol.status.Service;
+import dev.matriarch.protocol.status.server.Service;
 import dev.matriarch.replacement.ResponseJson;
 import java.time.Duration;
 import java.util.HashSet;

@@ -1,16 +1,16 @@
 package dev.matriarch.http.status;
 
-import static dev.matriarch.protocol.status.PoolerReport.State.OPEN;
-import static dev.matriarch.protocol.status.PoolerReport.State.PAUSED;
-import static dev.matriarch.protocol.status.PoolerReport.State.PAUSING;
-import static dev.matriarch.protocol.status.PoolerReport.State.UNAVAILABLE;
+import static dev.matriarch.protocol.status.pooler.PoolerReport.State.OPEN;
+import static dev.matriarch.protocol.status.pooler.PoolerReport.State.PAUSED;
+import static dev.matriarch.protocol.status.pooler.PoolerReport.State.PAUSING;
+import static dev.matriarch.protocol.status.pooler.PoolerReport.State.UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.postgres.PgState;
-import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.pooler.PoolerReport;
 import dev.matriarch.replacement.ResponseJson;
 import java.util.List;
 import java.util.Map;

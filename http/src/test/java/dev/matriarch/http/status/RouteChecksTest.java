@@ -3,7 +3,7 @@ package dev.matriarch.http.status;
 import static dev.matriarch.http.Views.DB1;
 import static dev.matriarch.http.Views.DB2;
 import static dev.matriarch.http.Views.DB3;
-import static dev.matriarch.protocol.status.PoolerReport.State.OPEN;
+import static dev.matriarch.protocol.status.pooler.PoolerReport.State.OPEN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.http.Views;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
-import dev.matriarch.protocol.status.DisplayText;
-import dev.matriarch.protocol.status.Failover;
+import dev.matriarch.protocol.status.failover.Failover;
+import dev.matriarch.protocol.status.text.DisplayText;
 import java.util.Map;
 import java.util.stream.Collectors;
 

@@ -15,7 +15,7 @@ import dev.matriarch.protocol.etcd.key.EtcdWrite;
 import dev.matriarch.protocol.etcd.key.EtcdWrite.Condition;
 import dev.matriarch.protocol.etcd.key.EtcdWrite.Outcome;
 import dev.matriarch.protocol.etcd.key.KeyLease;
-import dev.matriarch.protocol.status.EtcdSpace;
+import dev.matriarch.protocol.status.etcd.EtcdSpace;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

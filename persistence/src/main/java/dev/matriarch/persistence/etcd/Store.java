@@ -3,7 +3,7 @@ package dev.matriarch.persistence.etcd;
 import dev.matriarch.protocol.etcd.key.EtcdKeys;
 import dev.matriarch.protocol.etcd.key.EtcdWrite;
 import dev.matriarch.protocol.etcd.key.KeyLease;
-import dev.matriarch.protocol.status.EtcdSpace;
+import dev.matriarch.protocol.status.etcd.EtcdSpace;
 import java.time.Duration;
 import java.util.Optional;
 

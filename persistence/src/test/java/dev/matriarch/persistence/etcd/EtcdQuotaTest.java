@@ -7,7 +7,7 @@ import dev.matriarch.protocol.etcd.key.EtcdChange;
 import dev.matriarch.protocol.etcd.key.EtcdWrite;
 import dev.matriarch.protocol.etcd.key.StatusKey;
 import dev.matriarch.protocol.model.Lsn;
-import dev.matriarch.protocol.status.EtcdSpace;
+import dev.matriarch.protocol.status.etcd.EtcdSpace;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -1,6 +1,6 @@
 package dev.matriarch.postgres.data;
 
-import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.server.Rebuilding;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Pattern;

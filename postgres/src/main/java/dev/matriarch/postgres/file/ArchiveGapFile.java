@@ -1,6 +1,6 @@
 package dev.matriarch.postgres.file;
 
-import dev.matriarch.protocol.status.SegmentRange;
+import dev.matriarch.protocol.status.backup.SegmentRange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

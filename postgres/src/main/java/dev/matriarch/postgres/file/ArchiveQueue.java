@@ -3,7 +3,7 @@ package dev.matriarch.postgres.file;
 import dev.matriarch.protocol.backup.Inheritance;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.WalName;
-import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -3,7 +3,7 @@ package dev.matriarch.postgres.prewarm;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.HostMemory;
 import dev.matriarch.protocol.prewarm.Evictions;
-import dev.matriarch.protocol.status.Warmth;
+import dev.matriarch.protocol.status.failover.Warmth;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

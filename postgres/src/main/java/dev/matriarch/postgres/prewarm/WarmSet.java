@@ -1,6 +1,6 @@
 package dev.matriarch.postgres.prewarm;
 
-import dev.matriarch.protocol.status.Warmth;
+import dev.matriarch.protocol.status.failover.Warmth;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.BitSet;

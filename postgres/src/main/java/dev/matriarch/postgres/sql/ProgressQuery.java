@@ -3,7 +3,7 @@ package dev.matriarch.postgres.sql;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.BackgroundTask;
-import dev.matriarch.protocol.status.Progress;
+import dev.matriarch.protocol.status.server.Progress;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package dev.matriarch.postgres.wal;
 
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.protocol.model.WalName;
-import dev.matriarch.protocol.status.SegmentRange;
+import dev.matriarch.protocol.status.backup.SegmentRange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -11,7 +11,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.io.RandomAccessFile;

@@ -2,7 +2,7 @@ package dev.matriarch.postgres.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.server.Rebuilding;
 import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,7 @@ package dev.matriarch.postgres.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.protocol.status.SegmentRange;
+import dev.matriarch.protocol.status.backup.SegmentRange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

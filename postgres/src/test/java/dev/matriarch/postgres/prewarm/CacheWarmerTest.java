@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.HostMemory;
-import dev.matriarch.protocol.status.Warmth;
+import dev.matriarch.protocol.status.failover.Warmth;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -14,7 +14,7 @@ import dev.matriarch.protocol.postgres.InstanceStatus.Following;
 import dev.matriarch.protocol.postgres.InstanceStatus.Primary;
 import dev.matriarch.protocol.postgres.InstanceStatus.Standby;
 import dev.matriarch.protocol.postgres.PendingParameter;
-import dev.matriarch.protocol.status.Progress;
+import dev.matriarch.protocol.status.server.Progress;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,8 +1,8 @@
 package dev.matriarch.protocol.backup;
 
 import dev.matriarch.protocol.model.WalName;
-import dev.matriarch.protocol.status.ArchiveBacklog;
-import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

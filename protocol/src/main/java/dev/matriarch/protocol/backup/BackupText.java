@@ -1,9 +1,9 @@
 package dev.matriarch.protocol.backup;
 
 import dev.matriarch.protocol.settings.BackupSettings;
-import dev.matriarch.protocol.status.BackupReport;
-import dev.matriarch.protocol.status.ProgressText;
-import dev.matriarch.protocol.status.RestoreTestReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
+import dev.matriarch.protocol.status.backup.RestoreTestReport;
+import dev.matriarch.protocol.status.text.ProgressText;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.ProgressText;
+import dev.matriarch.protocol.status.text.ProgressText;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.Collection;

@@ -2,7 +2,7 @@ package dev.matriarch.protocol.backup;
 
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.settings.BackupSettings;
-import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import java.util.Optional;
 
 /** Decides whether a member's data is overwritten by a backup, instead of being kept and cloned. */

@@ -2,9 +2,9 @@ package dev.matriarch.protocol.backup;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.settings.BackupSettings;
-import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

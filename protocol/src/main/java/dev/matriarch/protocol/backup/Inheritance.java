@@ -2,7 +2,7 @@ package dev.matriarch.protocol.backup;
 
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.WalName;
-import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.util.Optional;
 

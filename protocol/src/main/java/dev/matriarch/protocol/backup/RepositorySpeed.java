@@ -1,6 +1,6 @@
 package dev.matriarch.protocol.backup;
 
-import dev.matriarch.protocol.status.ProgressText;
+import dev.matriarch.protocol.status.text.ProgressText;
 import java.time.Duration;
 import java.util.Optional;
 

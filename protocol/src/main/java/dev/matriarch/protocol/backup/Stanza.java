@@ -1,7 +1,7 @@
 package dev.matriarch.protocol.backup;
 
 import dev.matriarch.protocol.operator.request.RestoreTarget;
-import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import java.time.Instant;
 import java.util.List;
 

@@ -13,7 +13,6 @@ import dev.matriarch.protocol.etcd.state.EtcdEffect;
 import dev.matriarch.protocol.etcd.state.EtcdRequest;
 import dev.matriarch.protocol.etcd.state.EtcdRole;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.operator.ResumePolicy;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.Version;

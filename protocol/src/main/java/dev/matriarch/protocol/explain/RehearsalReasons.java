@@ -2,7 +2,7 @@ package dev.matriarch.protocol.explain;
 
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.Rehearsal;
+import dev.matriarch.protocol.status.failover.Rehearsal;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

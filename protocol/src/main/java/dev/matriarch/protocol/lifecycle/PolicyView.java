@@ -2,9 +2,15 @@ package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.report.ElectionReport;
+import dev.matriarch.protocol.lifecycle.request.AgentStopRules;
+import dev.matriarch.protocol.lifecycle.standby.FeedRules;
+import dev.matriarch.protocol.lifecycle.standby.StallRules;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.lifecycle.sync.DemotionRules;
+import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.node.GoalRules;

@@ -1,6 +1,9 @@
 package dev.matriarch.protocol.lifecycle;
 
+import dev.matriarch.protocol.lifecycle.health.WriteRules;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.sync.SyncRules;
+import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.postgres.Instance;
 import java.time.Duration;

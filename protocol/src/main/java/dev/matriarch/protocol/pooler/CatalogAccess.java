@@ -4,7 +4,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.settings.Security;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.pooler.PoolerReport;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

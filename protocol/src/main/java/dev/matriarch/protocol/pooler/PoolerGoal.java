@@ -1,7 +1,7 @@
 package dev.matriarch.protocol.pooler;
 
 import dev.matriarch.protocol.model.Endpoint;
-import dev.matriarch.protocol.status.Hold;
+import dev.matriarch.protocol.status.pooler.Hold;
 import java.util.Optional;
 
 /**

@@ -3,7 +3,7 @@ package dev.matriarch.protocol.pooler;
 import dev.matriarch.protocol.pooler.PoolerState.Pause;
 import dev.matriarch.protocol.pooler.PoolerState.Phase;
 import dev.matriarch.protocol.pooler.PoolerState.Routing;
-import dev.matriarch.protocol.status.Hold;
+import dev.matriarch.protocol.status.pooler.Hold;
 import java.time.Duration;
 import java.util.Optional;
 

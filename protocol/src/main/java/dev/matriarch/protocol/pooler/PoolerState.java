@@ -1,7 +1,7 @@
 package dev.matriarch.protocol.pooler;
 
 import dev.matriarch.protocol.model.Endpoint;
-import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.pooler.PoolerReport;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

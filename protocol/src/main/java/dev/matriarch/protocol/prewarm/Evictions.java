@@ -1,6 +1,6 @@
 package dev.matriarch.protocol.prewarm;
 
-import dev.matriarch.protocol.status.Warmth;
+import dev.matriarch.protocol.status.failover.Warmth;
 import java.time.Duration;
 
 /**

@@ -1,6 +1,6 @@
 package dev.matriarch.protocol.response;
 
-import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.server.Rebuilding;
 import java.util.Optional;
 
 /**

@@ -6,10 +6,10 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.settings.BackupSettings;
-import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.RestoreTestReport;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
+import dev.matriarch.protocol.status.backup.RestoreTestReport;
 import java.util.Optional;
 
 /** Decides when a restore test may use a member's host, and how far it must get. */

@@ -4,7 +4,7 @@ import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
-import dev.matriarch.protocol.status.ProgressText;
+import dev.matriarch.protocol.status.text.ProgressText;
 import java.time.Duration;
 import java.util.Optional;
 

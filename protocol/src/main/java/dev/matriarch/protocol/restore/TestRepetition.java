@@ -2,9 +2,9 @@ package dev.matriarch.protocol.restore;
 
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;

@@ -4,9 +4,9 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.postgres.WalSpace;
-import dev.matriarch.protocol.status.ArchiveRepair;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.SegmentRange;
+import dev.matriarch.protocol.status.backup.ArchiveRepair;
+import dev.matriarch.protocol.status.backup.SegmentRange;
 import java.time.Duration;
 import java.util.List;
 

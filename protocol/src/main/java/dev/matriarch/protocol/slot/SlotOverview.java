@@ -10,7 +10,7 @@ import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.slot.SlotSummary.State;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.SlotReport;
+import dev.matriarch.protocol.status.server.SlotReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -7,7 +7,7 @@ import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.SlotReport;
+import dev.matriarch.protocol.status.server.SlotReport;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.status;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.ReplicationRow;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.status.server.Service;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.status;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import dev.matriarch.protocol.status.text.DisplayText;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

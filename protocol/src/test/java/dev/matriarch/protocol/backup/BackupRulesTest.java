@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.settings.BackupSettings;
-import dev.matriarch.protocol.status.ArchiveBacklog;
-import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.time.Duration;
 import java.time.Instant;

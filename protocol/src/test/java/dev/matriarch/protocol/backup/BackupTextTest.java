@@ -3,10 +3,10 @@ package dev.matriarch.protocol.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.settings.BackupSettings;
-import dev.matriarch.protocol.status.BackupReport;
-import dev.matriarch.protocol.status.BackupReport.Job;
-import dev.matriarch.protocol.status.BackupReport.Repository;
-import dev.matriarch.protocol.status.BackupReport.Result;
+import dev.matriarch.protocol.status.backup.BackupReport;
+import dev.matriarch.protocol.status.backup.BackupReport.Job;
+import dev.matriarch.protocol.status.backup.BackupReport.Repository;
+import dev.matriarch.protocol.status.backup.BackupReport.Result;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.matriarch.protocol.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
-import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.backup.BackupReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -10,8 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.explain.Members.One;
-import dev.matriarch.protocol.status.EtcdReport;
-import dev.matriarch.protocol.status.EtcdSpace;
+import dev.matriarch.protocol.status.etcd.EtcdReport;
+import dev.matriarch.protocol.status.etcd.EtcdSpace;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.List;
 import java.util.Map;

@@ -14,7 +14,7 @@ import dev.matriarch.protocol.explain.Explanation.Verdict;
 import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.VoterSet;
-import dev.matriarch.protocol.status.Rehearsal;
+import dev.matriarch.protocol.status.failover.Rehearsal;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.Optional;
 import java.util.TreeMap;

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.lifecycle.request.AgentStopRules;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Tags;

@@ -3,8 +3,8 @@ package dev.matriarch.protocol.pooler;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.model.Endpoint;
-import dev.matriarch.protocol.status.Hold;
-import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.pooler.Hold;
+import dev.matriarch.protocol.status.pooler.PoolerReport;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.IntStream;

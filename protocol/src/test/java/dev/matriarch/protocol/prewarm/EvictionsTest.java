@@ -2,7 +2,7 @@ package dev.matriarch.protocol.prewarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.protocol.status.Warmth;
+import dev.matriarch.protocol.status.failover.Warmth;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -16,7 +16,7 @@ import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.restore.RestoreRules.Timelines;
 import dev.matriarch.protocol.restore.RestoreState.Step;
 import dev.matriarch.protocol.settings.BackupSettings;
-import dev.matriarch.protocol.status.RestoreTestReport;
+import dev.matriarch.protocol.status.backup.RestoreTestReport;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.time.Duration;
 import java.time.Instant;

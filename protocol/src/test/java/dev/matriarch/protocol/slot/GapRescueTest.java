@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.WalSpace;
-import dev.matriarch.protocol.status.ArchiveRepair;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.SegmentRange;
+import dev.matriarch.protocol.status.backup.ArchiveRepair;
+import dev.matriarch.protocol.status.backup.SegmentRange;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

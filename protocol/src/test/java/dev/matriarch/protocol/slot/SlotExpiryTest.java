@@ -17,7 +17,7 @@ import dev.matriarch.protocol.slot.SlotPlan.Step.Advance;
 import dev.matriarch.protocol.slot.SlotPlan.Step.Create;
 import dev.matriarch.protocol.slot.SlotPlan.Step.Drop;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.server.Rebuilding;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

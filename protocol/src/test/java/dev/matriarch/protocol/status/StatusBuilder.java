@@ -6,6 +6,11 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.failover.EarlyFollowers;
+import dev.matriarch.protocol.status.failover.Warmth;
+import dev.matriarch.protocol.status.pooler.PoolerReport;
+import dev.matriarch.protocol.status.server.Rebuilding;
+import dev.matriarch.protocol.status.server.SlotReport;
 import java.util.List;
 import java.util.Optional;
 

@@ -9,7 +9,7 @@ import dev.matriarch.protocol.pooler.PoolerAction;
 import dev.matriarch.protocol.pooler.PoolerResult;
 import dev.matriarch.protocol.pooler.PoolerRules;
 import dev.matriarch.protocol.pooler.PoolerState;
-import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.pooler.PoolerReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -10,7 +10,7 @@ import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.pooler.CatalogAccess;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.pooler.PoolerReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;

@@ -5,7 +5,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.server.Rebuilding;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.world.Postgres;
 import java.util.Optional;

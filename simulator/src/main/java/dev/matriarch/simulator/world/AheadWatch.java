@@ -1,6 +1,6 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.protocol.lifecycle.AheadRules;
+import dev.matriarch.protocol.lifecycle.standby.AheadRules;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.timeline.ReplayedWal;
 import dev.matriarch.simulator.basis.Violation;

@@ -2,7 +2,7 @@ package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Lsn;
-import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;

@@ -2,7 +2,7 @@ package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.backup.Inheritance;
 import dev.matriarch.protocol.backup.Lineage;
-import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import java.util.HashMap;

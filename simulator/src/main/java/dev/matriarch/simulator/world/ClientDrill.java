@@ -3,7 +3,7 @@ package dev.matriarch.simulator.world;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.pooler.PoolerReport;
 import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.ClientMark;

@@ -1,7 +1,7 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
-import dev.matriarch.protocol.lifecycle.ReachRules;
+import dev.matriarch.protocol.lifecycle.health.ReachRules;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;

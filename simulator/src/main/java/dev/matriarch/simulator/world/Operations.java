@@ -1,13 +1,13 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.PromotionRules;
-import dev.matriarch.protocol.lifecycle.StandbyProvisions;
+import dev.matriarch.protocol.lifecycle.server.PromotionRules;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.StopMode;
+import dev.matriarch.protocol.lifecycle.sync.StandbyProvisions;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;

@@ -1,14 +1,14 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.protocol.lifecycle.PoolerView;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.stop.PoolerView;
 import dev.matriarch.protocol.pooler.PoolerAction;
 import dev.matriarch.protocol.pooler.PoolerGoal;
 import dev.matriarch.protocol.pooler.PoolerResult;
 import dev.matriarch.protocol.pooler.PoolerRules;
 import dev.matriarch.protocol.pooler.PoolerState;
-import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.pooler.PoolerReport;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.mark.ClientMark;
 import dev.matriarch.simulator.mutation.Mutation;

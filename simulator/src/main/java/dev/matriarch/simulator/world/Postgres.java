@@ -5,7 +5,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.LoginFault;
 import dev.matriarch.protocol.record.Generation;
-import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
 import dev.matriarch.simulator.basis.Wal;

@@ -1,15 +1,15 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.formation.FormationView;
-import dev.matriarch.protocol.lifecycle.MemberReport;
+import dev.matriarch.protocol.lifecycle.report.MemberReport;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.status.ArchiveBacklog;
-import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.Rebuilding;
-import dev.matriarch.protocol.status.WritePathStatus;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
+import dev.matriarch.protocol.status.failover.FailoverLog;
+import dev.matriarch.protocol.status.server.Rebuilding;
+import dev.matriarch.protocol.status.server.WritePathStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

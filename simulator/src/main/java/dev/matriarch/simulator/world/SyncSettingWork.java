@@ -1,10 +1,10 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.sync.StandbyProvisions;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.Incarnation;

@@ -1,6 +1,6 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.protocol.lifecycle.LoginRules;
+import dev.matriarch.protocol.lifecycle.health.LoginRules;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.NodeId;

@@ -11,7 +11,6 @@ import dev.matriarch.protocol.etcd.key.EtcdChange;
 import dev.matriarch.protocol.etcd.key.EtcdWrite;
 import dev.matriarch.protocol.etcd.state.EtcdInput;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.operator.ResumePolicy;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.StatusBuilder;

@@ -3,13 +3,13 @@ package dev.matriarch.simulator.election;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.condition.Condition;
-import dev.matriarch.protocol.lifecycle.LoginRules;
+import dev.matriarch.protocol.lifecycle.health.LoginRules;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.LoginFault;
-import dev.matriarch.protocol.status.Service;
+import dev.matriarch.protocol.status.server.Service;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -10,7 +10,7 @@ import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.response.BackupStatus;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.StartedJob;
-import dev.matriarch.protocol.status.ProgressText;
+import dev.matriarch.protocol.status.text.ProgressText;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;

@@ -8,7 +8,7 @@ import dev.matriarch.protocol.operator.request.DumpRequest;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.DumpReport;
-import dev.matriarch.protocol.status.ProgressText;
+import dev.matriarch.protocol.status.text.ProgressText;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -2,9 +2,9 @@ package dev.matriarch.app.cli.table;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import dev.matriarch.protocol.status.DisplayText;
-import dev.matriarch.protocol.status.Failover;
-import dev.matriarch.protocol.status.FailoverPhase;
+import dev.matriarch.protocol.status.failover.Failover;
+import dev.matriarch.protocol.status.failover.FailoverPhase;
+import dev.matriarch.protocol.status.text.DisplayText;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

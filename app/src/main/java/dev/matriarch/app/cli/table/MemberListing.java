@@ -9,7 +9,7 @@ import dev.matriarch.protocol.response.BackupStatus;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.ConditionReport;
-import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.status.text.DisplayText;
 import dev.matriarch.replacement.ResponseJson;
 import java.io.PrintWriter;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import dev.matriarch.protocol.model.PlainText;
 import dev.matriarch.protocol.response.BackupStatus;
 import dev.matriarch.protocol.response.CloneProgress;
 import dev.matriarch.protocol.response.ClusterReport;
-import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.status.text.DisplayText;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;

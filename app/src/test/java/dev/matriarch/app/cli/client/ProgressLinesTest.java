@@ -2,7 +2,7 @@ package dev.matriarch.app.cli.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.protocol.status.ProgressText;
+import dev.matriarch.protocol.status.text.ProgressText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -14,7 +14,7 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.server.Rebuilding;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.matriarch.protocol.lifecycle.state;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
-import dev.matriarch.protocol.status.EarlyFollowers;
+import dev.matriarch.protocol.status.failover.EarlyFollowers;
 import java.util.Optional;
 
 /**

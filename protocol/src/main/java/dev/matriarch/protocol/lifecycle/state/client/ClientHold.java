@@ -1,7 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state.client;
 
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.status.Hold;
+import dev.matriarch.protocol.status.pooler.Hold;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.matriarch.protocol.lifecycle.state.client;
 
-import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.pooler.PoolerReport;
 import java.util.List;
 import java.util.Optional;
 

@@ -2,7 +2,7 @@ package dev.matriarch.protocol.lifecycle.state.request;
 
 import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.status.EarlyFollowers;
+import dev.matriarch.protocol.status.failover.EarlyFollowers;
 import java.util.Optional;
 
 /**

@@ -3,7 +3,7 @@ package dev.matriarch.protocol.lifecycle.state.server;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.node.state.Operation;
-import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.status.text.DisplayText;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

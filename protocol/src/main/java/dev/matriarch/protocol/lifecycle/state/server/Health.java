@@ -1,6 +1,6 @@
 package dev.matriarch.protocol.lifecycle.state.server;
 
-import dev.matriarch.protocol.status.Service;
+import dev.matriarch.protocol.status.server.Service;
 
 /**
  * The local server as its clients see it.

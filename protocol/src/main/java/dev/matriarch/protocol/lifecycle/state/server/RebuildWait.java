@@ -2,7 +2,7 @@ package dev.matriarch.protocol.lifecycle.state.server;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
-import dev.matriarch.protocol.status.Progress;
+import dev.matriarch.protocol.status.server.Progress;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

@@ -2,7 +2,7 @@ package dev.matriarch.protocol.lifecycle.state.server;
 
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
-import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.server.Rebuilding;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,0 +1,130 @@
+package dev.matriarch.protocol.lifecycle.operation;
+
+import dev.matriarch.protocol.lifecycle.report.ElectionReport;
+import dev.matriarch.protocol.lifecycle.standby.StallRules;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
+import dev.matriarch.protocol.lifecycle.state.server.StopMode;
+import dev.matriarch.protocol.lifecycle.state.server.WalFence;
+import dev.matriarch.protocol.lifecycle.stop.PlannedStopRules;
+import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
+import dev.matriarch.protocol.node.SourceRules;
+import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.NodeTask;
+import dev.matriarch.protocol.node.state.WritePathVerdict;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.status.server.Rebuilding;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Begins and cancels operations on PostgreSQL. */
+public final class OperationRules {
+  private OperationRules() {}
+
+  public static void begin(NodeTurn turn, Decision decision) {
+    if (decision instanceof Decision.Stop(var immediate, _) && !turn.work.isIdle()) {
+      // The operation may be starting PostgreSQL, so the stop does not wait for its end.
+      if (cancel(turn)) {
+        turn.emit(new NodeEffect.StopNow(immediate));
+      }
+      return;
+    }
+    decision
+        .operation()
+        .ifPresent(operation -> {
+          NodeEffect effect = new NodeEffect.Begin(decision);
+          if (decision instanceof Decision.Stop stop) {
+            effect = new NodeEffect.BeginStop(stopMode(turn, stop));
+            PlannedStopRules.shutdownBegins(turn);
+          }
+          turn.walFence = turn.walFence.begun(decision);
+          if (!turn.walFence.isClosed()) {
+            turn.postgres = turn.postgres.with(turn.postgres.data().unfenced());
+          }
+          turn.work =
+              turn.work.begun(decision, rebuilding(turn.node(), decision, turn.now), turn.now);
+          turn.tasks = turn.tasks.begun(operation, turn.dynamic);
+          if (decision instanceof Decision.Follow(var upstream, _, _)) {
+            turn.retries = turn.retries.following(upstream);
+          }
+          ElectionReport.send(
+              turn); // the election relies on hearing of an operation before it begins
+          turn.emit(effect);
+        });
+  }
+
+  private static StopMode stopMode(NodeTurn turn, Decision.Stop stop) {
+    if (stop.immediate()) {
+      return StopMode.IMMEDIATE;
+    }
+    return turn.handover
+        .flatMap(SwitchoverOrder::stop)
+        .orElseGet(() ->
+            switch (turn.writes.verdict()) {
+              case WritePathVerdict.StepDown _ -> StopMode.FAILING;
+              case WritePathVerdict.Restart _ -> StopMode.DRAINING;
+              case WritePathVerdict.Fine _,
+                  WritePathVerdict.AwaitDiskCheck _,
+                  WritePathVerdict.RemainLeader _ ->
+                  isPlannedOnPrimary(turn) ? StopMode.DRAINING : StopMode.FAST;
+            });
+  }
+
+  /** Not the stop for an upgrade or a demotion, after which standbys need all WAL. */
+  private static boolean isPlannedOnPrimary(NodeTurn turn) {
+    return turn.node().holdsLease()
+        && turn.instance() instanceof Instance.Primary
+        && (turn.stop.asked() || turn.tasks.asked().equals(Optional.of(NodeTask.RESTART)));
+  }
+
+  private static Optional<Rebuilding> rebuilding(NodeState node, Decision decision, Duration now) {
+    var why =
+        node.rejoining()
+            .obstacle()
+            .or(() -> StallRules.damage(node, now))
+            .orElse(decision.because());
+    return switch (decision) {
+      case Decision.Clone(var leader, var ofLeader, _, _) -> {
+        var source =
+            SourceRules.cloneSource(
+                    node.self(),
+                    node.readings().tags().site(),
+                    node.timeline(),
+                    node.members().all().values())
+                .filter(it -> !ofLeader && node.members().addressOf(it).isPresent())
+                .orElse(leader);
+        yield Optional.of(new Rebuilding(false, source, why, Rebuilding.Amount.UNKNOWN));
+      }
+      case Decision.Rewind(var leader, _) ->
+          Optional.of(new Rebuilding(true, leader, why, Rebuilding.Amount.UNKNOWN));
+      default -> Optional.empty();
+    };
+  }
+
+  /** Only once, because a second interrupt would hit the operation's cleanup. */
+  public static boolean cancel(NodeTurn turn) {
+    if (turn.work.isIdle() || turn.work.canceled()) {
+      return false;
+    }
+    turn.work = turn.work.cancel();
+    turn.emit(new NodeEffect.Cancel());
+    return true;
+  }
+
+  public static void asked(NodeTurn turn, NodeTask task) {
+    turn.tasks = turn.tasks.ask(task);
+    if (task.rebuilds()) {
+      turn.retries = turn.retries.allowCopy();
+      cancel(turn);
+    }
+  }
+
+  public static void aboutToFollow(NodeTurn turn) {
+    var allowed = turn.walFence.gate() != WalFence.Gate.CLOSED;
+    if (allowed) {
+      turn.walFence = turn.walFence.with(WalFence.Gate.PASSED);
+    }
+    turn.emit(new NodeEffect.MayFollow(allowed));
+  }
+}

@@ -1,0 +1,193 @@
+package dev.matriarch.protocol.lifecycle.report;
+
+import dev.matriarch.protocol.candidate.Candidate;
+import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.lifecycle.standby.FeedRules;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.PinnedData;
+import dev.matriarch.protocol.lifecycle.state.server.KnownData;
+import dev.matriarch.protocol.lifecycle.turn.NodeInvariants;
+import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.node.WalFenceRules;
+import dev.matriarch.protocol.node.state.HaView;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.sync.SyncView;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Optional;
+
+/**
+ * What the election is told about the local PostgreSQL.
+ *
+ * <p>The timeline is reported whenever PostgreSQL is, or may be about to become, a primary. A
+ * position is reported only for data that was observed and has not been replaced since.
+ */
+public record ElectionReport(
+    NodeState node, Instance instance, LocalPostgres before, Duration now) {
+  /** Tells the election what has changed. */
+  public static void send(NodeTurn turn) {
+    var local = of(turn.node(), turn.now);
+    if (!turn.reported.local().equals(Optional.of(local))) {
+      NodeInvariants.checkReport(turn.node(), local, turn.now);
+      turn.reported = turn.reported.with(local);
+      turn.emit(new NodeEffect.Report(local));
+    }
+  }
+
+  static LocalPostgres of(NodeState node, Duration now) {
+    return new ElectionReport(
+            node, node.instance(now), node.reported().local().orElse(LocalPostgres.UNKNOWN), now)
+        .local();
+  }
+
+  /** Why this node must not lead, whatever its data. */
+  public static Optional<String> obstacle(NodeState node, Duration now) {
+    return node.readings()
+        .guardian()
+        .obstacle()
+        .or(() -> node.eligibility().refusal(now))
+        .or(new PinnedData(node)::obstacle)
+        .or(node.postgres()::ahead);
+  }
+
+  private LocalPostgres local() {
+    var tags = node.effectiveTags();
+    var rebuilding = node.work().rebuildsData();
+    var position = rebuilding || isUnfenced() ? Optional.<Position>empty() : position();
+    // Data with an unknown end may be ahead of the other members or behind them.
+    var able =
+        (instance instanceof Instance.Empty || (position.isPresent() && !instance.isDown()))
+            && Candidate.isEligibleOnceMeasured(tags, MemberReport.ability(node, now))
+            && node.yielding().to().isEmpty();
+    var primaryOn = primaryOn();
+    return new LocalPostgres(
+        able,
+        node.data().exists(),
+        primaryOn,
+        position,
+        rebuilding ? Optional.empty() : node.data().systemIdentifier(),
+        tags.failoverPriority(),
+        // What a standby leader lacks, it gets from the source.
+        node.followsSource() ? Long.MAX_VALUE : node.dynamic().maximumLagOnFailoverBytes(),
+        replication(),
+        node.orders().guardFor().filter(_ -> primaryOn.isEmpty() || endsWithLease()),
+        node.isOnLeadersSite(),
+        node.postgres().generation(),
+        node.data() instanceof KnownData.Disowned,
+        node.readings().archivedTimeline(),
+        node.requests().releases());
+  }
+
+  /**
+   * A passive standby has promised without a fence, which a removed tag does not change at once.
+   */
+  private boolean isUnfenced() {
+    return FeedRules.skipsFence(node, instance)
+        || (node.orders().fenceFor().isPresent()
+            && node.fenceState() == HaView.FenceState.OPEN
+            && primaryOn().isEmpty()
+            && node.data() instanceof KnownData.Sampled
+            && before.position().isEmpty());
+  }
+
+  /**
+   * Only a leader has given the deadline itself. A restarted agent assumes one, also in a pause.
+   */
+  private boolean endsWithLease() {
+    return node.holdsLease()
+        && node.readings().guardian().deadline() instanceof HaView.GuardianDeadline.In(var left)
+        && left.isPositive();
+  }
+
+  private LocalPostgres.Replication replication() {
+    var work = node.work();
+    var waitsFor = node.sync().waitsFor().filter(_ -> instance instanceof Instance.Primary);
+    var settings = new HashSet<Optional<SyncSet>>();
+    waitsFor
+        .filter(it -> !it.inUse().isEmpty())
+        .ifPresent(it -> {
+          it.inUse().forEach(setting -> settings.add(setting.asSet(node.syncSet())));
+          settings.add(it.requested().asSet(node.syncSet()));
+        });
+    return new LocalPostgres.Replication(
+        work.rebuildsData() ? Optional.empty() : node.postgres().incarnation(),
+        node.orders()
+            .fenceFor()
+            .filter(_ ->
+                node.isForeign(instance)
+                    || FeedRules.skipsFence(node, instance)
+                    || WalFenceRules.isFenced(instance, node.fenceState(), work.busy())),
+        work.isIdle() && instance instanceof Instance.Standby standby
+            ? standby.source()
+            : Optional.empty(),
+        work.isIdle() && receives(),
+        settings,
+        waitsFor.flatMap(SyncView.Postgres::proven),
+        node.data() instanceof KnownData.Measured it ? it.covers() : Optional.empty(),
+        node.data() instanceof KnownData.Sampled sampled && !sampled.coversDisk(),
+        work.is(Operation.FETCH));
+  }
+
+  /** Messages from the leader's PostgreSQL distinguish a dead agent from a dead host. */
+  private boolean receives() {
+    var recently = Duration.ofNanos(node.dynamic().detection().suspicion().toNanos() / 4);
+    return node.postgres()
+        .standby()
+        .flatMap(InstanceStatus.Standby::walReceiver)
+        .flatMap(InstanceStatus.WalReceiver::silence)
+        .filter(it -> it.compareTo(recently) < 0)
+        .isPresent();
+  }
+
+  private Optional<Integer> primaryOn() {
+    return node.work()
+        .becomingPrimaryOn()
+        .or(() ->
+            switch (instance) {
+              case Instance.Absent _,
+                  Instance.Empty _,
+                  Instance.Unusable _,
+                  Instance.Stopped _,
+                  Instance.Killed _,
+                  Instance.Standby _ ->
+                  Optional.empty();
+              case Instance.Primary(_, var position) -> Optional.of(position.timeline());
+              case Instance.Promoting(var timeline) -> Optional.of(timeline);
+              case Instance.Starting _, Instance.Unresponsive _ ->
+                  lastTimeline().filter(_ -> instance.runsAsPrimary());
+              case Instance.Unobserved _ ->
+                  lastTimeline().filter(_ -> node.postgres().wasPrimary());
+            });
+  }
+
+  private Optional<Integer> lastTimeline() {
+    return before.primaryOn().or(() -> Optional.of(node.timeline()).filter(it -> it > 0));
+  }
+
+  private Optional<Position> position() {
+    // A member that has missed the record with the synchronous set is fenced too.
+    var synchronous = node.isSynchronous() || node.orders().fenceFor().isPresent();
+    var fence = node.walFence();
+    // Without a position, no standby follows before the promotion has ended.
+    if (instance instanceof Instance.Promoting && synchronous && !fence.atRecordBoundary()) {
+      return Optional.empty();
+    }
+    return switch (node.data()) {
+      case KnownData.Uninspected _, KnownData.Empty _, KnownData.Disowned _, KnownData.Unknown _ ->
+          Optional.empty();
+      case KnownData.Measured(_, var end, _) -> Optional.of(end);
+      case KnownData.ShutDown(_, var end) -> Optional.of(end).filter(_ -> synchronous);
+      case KnownData.Sampled(_, var position, _) when instance instanceof Instance.Primary ->
+          Optional.of(position);
+      // Behind a fence only the measured position counts: a lower one would hide WAL.
+      case KnownData.Sampled(_, var position, var coversDisk) ->
+          Optional.of(fence.position(position))
+              .filter(_ -> !synchronous || (coversDisk && !fence.isClosed()));
+    };
+  }
+}

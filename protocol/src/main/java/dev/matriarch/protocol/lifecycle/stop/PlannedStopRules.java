@@ -1,0 +1,166 @@
+package dev.matriarch.protocol.lifecycle.stop;
+
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
+import dev.matriarch.protocol.lifecycle.state.request.PlannedStop.Cause;
+import dev.matriarch.protocol.lifecycle.state.request.PlannedStop.Checkpoint;
+import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
+import dev.matriarch.protocol.node.state.WritePathVerdict;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Prepares a stop of the leader's primary that an operator has requested: a checkpoint while
+ * clients still write, a look at old transactions, and a {@link HoldRules pause of PgBouncer}.
+ *
+ * <p>Only the request waits for this. The policy still decides in every step, so a fence, a lost
+ * lease or failing commits stop the primary without delay.
+ */
+public final class PlannedStopRules {
+  /** The checkpoint is given up this much earlier, which leaves time to list the transactions. */
+  private static final Duration LISTING = Duration.ofSeconds(1);
+
+  /** Whether the request may take its next step. */
+  public sealed interface Verdict {
+    record Wait() implements Verdict {}
+
+    record Proceed() implements Verdict {}
+
+    record Refuse(String why) implements Verdict {}
+  }
+
+  private PlannedStopRules() {}
+
+  /**
+   * Begins or continues the whole preparation.
+   *
+   * @param isUrgent never refuse
+   */
+  public static Verdict await(NodeTurn turn, Cause cause, boolean isUrgent) {
+    if (!awaitCheckpoint(turn, cause)) {
+      return new Verdict.Wait();
+    }
+    return needsHold(turn.node(), cause) ? HoldRules.await(turn, isUrgent) : new Verdict.Proceed();
+  }
+
+  /** Begins or continues the checkpoint, and returns whether the wait for it is over. */
+  public static boolean awaitCheckpoint(NodeTurn turn, Cause cause) {
+    if (!isPlanned(turn.node(), cause)) {
+      return true;
+    }
+    var until = turn.after(cause.checkpointLimit());
+    if (turn.plannedStop.isEmpty()) {
+      turn.plannedStop = Optional.of(new PlannedStop(cause, Checkpoint.RUNNING, until, List.of()));
+      turn.info("running a checkpoint before the shutdown");
+      turn.emit(new NodeEffect.RunCheckpoint(turn.scaled(cause.checkpointLimit().minus(LISTING))));
+    }
+    var stop = turn.plannedStop.orElseThrow();
+    if (stop.cause() != cause) {
+      if (cause != Cause.AGENT_STOP) {
+        return false;
+      }
+      stop = stop.takenOver(cause, until);
+    }
+    if (stop.checkpoint() == Checkpoint.RUNNING && turn.hasCome(stop.checkpointUntil())) {
+      turn.warn("the checkpoint before the shutdown has not completed in time");
+      stop = stop.with(Checkpoint.INCOMPLETE);
+    }
+    turn.plannedStop = Optional.of(stop);
+    return stop.checkpoint() != Checkpoint.RUNNING;
+  }
+
+  public static boolean lacksCheckpoint(NodeTurn turn) {
+    return turn.plannedStop.filter(it -> it.checkpoint() == Checkpoint.INCOMPLETE).isPresent();
+  }
+
+  /** Lets the members prepare their pause, while a switchover does something else. */
+  public static void announce(NodeTurn turn, Cause cause) {
+    if (needsHold(turn.node(), cause)) {
+      HoldRules.announce(turn);
+    }
+  }
+
+  private static boolean isPlanned(NodeState node, Cause cause) {
+    if (!node.holdsLease()
+        || node.reported().role() != PgRole.PRIMARY
+        || node.reported().state() != PgState.RUNNING) {
+      return false;
+    }
+    return switch (cause) {
+      // If the checkpoint fails, so would the shutdown, and the primary is better left running.
+      case SWITCHOVER -> true;
+      case RESTART, UPGRADE -> commits(node);
+      // When all agents stop at once, the lease may end before a checkpoint does.
+      case AGENT_STOP -> commits(node) && !PoolerView.isClusterStopping(node);
+    };
+  }
+
+  /** A primary that does not commit would never let the transactions end. */
+  private static boolean needsHold(NodeState node, Cause cause) {
+    return node.plannedStop().filter(it -> it.cause() == cause).isPresent()
+        && isPlanned(node, cause)
+        && commits(node)
+        && (cause != Cause.AGENT_STOP || PoolerView.hasOtherCandidate(node))
+        && HoldRules.hasPooler(node);
+  }
+
+  private static boolean commits(NodeState node) {
+    var writes = node.writes().verdict();
+    return writes instanceof WritePathVerdict.Fine
+        || writes instanceof WritePathVerdict.AwaitDiskCheck;
+  }
+
+  public static void checkpointEnded(NodeTurn turn, boolean done) {
+    turn.plannedStop =
+        turn.plannedStop.map(it ->
+            it.checkpoint() == Checkpoint.RUNNING
+                ? it.with(done ? Checkpoint.COMPLETED : Checkpoint.INCOMPLETE)
+                : it);
+  }
+
+  public static void listed(NodeTurn turn, List<String> transactions) {
+    turn.plannedStop = turn.plannedStop.map(it -> it.with(transactions));
+  }
+
+  public static void shutdownBegins(NodeTurn turn) {
+    aborted(turn).ifPresent(turn::warn);
+  }
+
+  /** Adds what clients have noticed to the answer of a request that has succeeded. */
+  public static OperatorAnswer withNotes(NodeTurn turn, Cause cause, OperatorAnswer answer) {
+    if (answer.result() != OperatorAnswer.Result.DONE
+        || turn.plannedStop.filter(it -> it.cause() == cause).isEmpty()) {
+      return answer;
+    }
+    return answer.withNote(HoldRules.skipped(turn)).withNote(aborted(turn));
+  }
+
+  private static Optional<String> aborted(NodeTurn turn) {
+    return turn.plannedStop
+        .map(PlannedStop::transactions)
+        .filter(it -> !it.isEmpty())
+        .map(it ->
+            "transactions that were open just before the shutdown, which aborts them: "
+                + String.join("; ", it));
+  }
+
+  /** Ends the preparation, and the pause, of a request that has been answered. */
+  public static void finish(NodeTurn turn) {
+    turn.plannedStop =
+        turn.plannedStop.filter(it ->
+            switch (it.cause()) {
+              case SWITCHOVER -> turn.switchover.isPresent();
+              case RESTART -> turn.restart.isPresent();
+              case UPGRADE -> turn.upgrade.outage().isPresent();
+              case AGENT_STOP -> true;
+            });
+    if (turn.plannedStop.isEmpty()) {
+      turn.clients = turn.clients.with(Optional.empty());
+    }
+  }
+}

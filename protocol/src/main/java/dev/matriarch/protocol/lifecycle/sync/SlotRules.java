@@ -1,0 +1,107 @@
+package dev.matriarch.protocol.lifecycle.sync;
+
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
+import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.settings.SlotSettings;
+import dev.matriarch.protocol.slot.ArchiveRetention;
+import dev.matriarch.protocol.slot.SlotCopies;
+import dev.matriarch.protocol.slot.SlotOverview;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.server.SlotReport;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** What logical replication slots change about a node's settings and its status. */
+public final class SlotRules {
+  private SlotRules() {}
+
+  /** Before each decision. */
+  public static void advance(NodeTurn turn) {
+    var node = turn.node();
+    var watch = turn.slots;
+    var copies = SlotCopies.NONE;
+    var copying = SlotSettings.Copying.NONE;
+    if (!turn.member.witness() && (!watch.copying().equals(copying) || hasLogicalSlots(node))) {
+      var view = StandbyProvisions.slotView(node);
+      var observed = node.postgres().status().isPresent();
+      copies = observed ? watch.copies().next(view) : watch.copies();
+      copying = SlotCopies.copying(view, observed, watch.copying());
+    }
+    turn.slots = new SlotWatch(copies, copying);
+    if (!turn.dynamic.slots().copying().equals(copying)) {
+      turn.dynamic = turn.dynamic.with(turn.dynamic.slots().with(copying));
+    }
+  }
+
+  private static boolean hasLogicalSlots(NodeState node) {
+    return hasLogical(node.postgres().status().map(InstanceStatus::slots))
+        || hasLogical(node.leaderStatus().flatMap(MemberStatus::slots).map(SlotReport::slots));
+  }
+
+  private static boolean hasLogical(Optional<List<ReplicationSlot>> slots) {
+    return slots.filter(all -> all.stream().anyMatch(it -> !it.isPhysical())).isPresent();
+  }
+
+  /** The logical slots of a primary that standbys should have a copy of. */
+  public static Set<String> keptLogical(NodeState node) {
+    return node.postgres().status().map(InstanceStatus::slots).orElse(List.of()).stream()
+        .filter(it -> node.postgres().primary().isPresent() && !it.isPhysical() && it.isUsable())
+        .filter(it -> SlotOverview.whyNotKept(it, node.dynamic(), Set.of()).isEmpty())
+        .map(ReplicationSlot::name)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  public static Optional<SlotReport> report(NodeState node) {
+    return node.postgres()
+        .status()
+        .map(it ->
+            new SlotReport(
+                limited(node, ArchiveRetention.otherSlots(it.slots())),
+                ready(node, node.slots().copies())));
+  }
+
+  /** For operators: the slot, the agent's or a user's, whose WAL is filling the local disk. */
+  public static Optional<String> problem(NodeState node) {
+    var end = StandbyProvisions.walEnd(node).orElse(Lsn.ZERO);
+    var space = node.writes().disk().space();
+    var slots = node.postgres().status().map(InstanceStatus::slots).orElse(List.of());
+    return ArchiveRetention.otherSlots(slots).stream()
+        .max(Comparator.comparingLong(it -> it.retainedBytes(end)))
+        .filter(slot -> space.filter(it -> it.isThreatenedBy(slot.retainedBytes(end))).isPresent())
+        .map(it ->
+            "is running out of disk space, because the replication slot %s retains WAL. Let its consumer catch up, add space, or drop the slot on the primary"
+                .formatted(it.name()));
+  }
+
+  /** Slots that other members depend on come first. */
+  private static List<ReplicationSlot> limited(NodeState node, List<ReplicationSlot> slots) {
+    if (slots.size() <= SlotReport.SLOTS_MAX) {
+      return slots;
+    }
+    var configured = node.dynamic().slots().logical();
+    return slots.stream()
+        .sorted(
+            Comparator.comparing(
+                it -> !(it.isPhysical() || it.hasFailover() || configured.containsKey(it.name()))))
+        .limit(SlotReport.SLOTS_MAX)
+        .toList();
+  }
+
+  private static Set<String> ready(NodeState node, SlotCopies copies) {
+    var slots = node.postgres().status().map(InstanceStatus::slots);
+    return node.postgres()
+        .standby()
+        .filter(_ -> hasLogical(slots))
+        .flatMap(InstanceStatus.Standby::replayed)
+        .<Set<String>>map(it -> copies.ready(slots.orElseThrow(), it))
+        .orElse(Set.of());
+  }
+}

@@ -1,0 +1,78 @@
+package dev.matriarch.protocol.status.pooler;
+
+import java.util.Optional;
+
+/**
+ * What an agent reports about one PgBouncer process on its host.
+ *
+ * @param hold the number of the last {@link Hold} that the agent has acted on, or 0
+ * @param logins empty until its configuration is known, and from an older agent
+ * @param program empty until its console has answered, and from an agent up to 0.5
+ * @param clients only while the member is in maintenance mode, so that a changing number does not
+ *     make every member decide anew all day; empty if the console does not answer
+ */
+public record PoolerReport(
+    State state,
+    long hold,
+    Optional<Logins> logins,
+    Optional<Program> program,
+    Optional<Integer> clients) {
+  /**
+   * What the process offers to drivers.
+   *
+   * @param version such as {@code 1.24.1}
+   * @param preparedStatements whether named prepared statements outlast a transaction
+   */
+  public record Program(String version, boolean preparedStatements) {}
+
+  /**
+   * How the process authenticates clients.
+   *
+   * @param managed its configuration includes the agent's login settings
+   * @param readsCatalog the lookup role runs a query other than the agent's function
+   */
+  public record Logins(boolean managed, boolean readsCatalog) {}
+
+  public PoolerReport(State state, long hold) {
+    this(state, hold, Optional.empty(), Optional.empty(), Optional.empty());
+  }
+
+  public PoolerReport with(Optional<Logins> known) {
+    return new PoolerReport(state, hold, known, program, clients);
+  }
+
+  public PoolerReport withProgram(Optional<Program> known) {
+    return new PoolerReport(state, hold, logins, known, clients);
+  }
+
+  public PoolerReport withClients(Optional<Integer> counted) {
+    return new PoolerReport(state, hold, logins, program, counted);
+  }
+
+  /**
+   * For a process whose clients do not get to the primary. The leader must still learn of its
+   * pause.
+   */
+  public PoolerReport lockedOut() {
+    return holds() ? this : new PoolerReport(State.UNAVAILABLE, hold, logins, program, clients);
+  }
+
+  public enum State {
+    /**
+     * Its console does not answer, or it does not route or cannot log in to the last known primary.
+     */
+    UNAVAILABLE,
+    OPEN,
+    /** A pause is prepared or requested, but transactions may still be running. */
+    PAUSING,
+    PAUSED
+  }
+
+  public boolean routes() {
+    return state != State.UNAVAILABLE;
+  }
+
+  public boolean holds() {
+    return state == State.PAUSING || state == State.PAUSED;
+  }
+}

@@ -1,0 +1,5 @@
+/** What a member reports about its PostgreSQL. */
+@NullMarked
+package dev.matriarch.protocol.status.server;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,40 @@
+package dev.matriarch.protocol.lifecycle.leadership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.protocol.lifecycle.DrivenNode;
+import dev.matriarch.protocol.lifecycle.Samples;
+import dev.matriarch.protocol.lifecycle.state.client.AddressUse;
+import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
+import dev.matriarch.protocol.record.RecordChange;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** The simulator covers addresses that a member has from its start. */
+class VirtualIpRulesTest {
+  @Test
+  void theClustersAddressIsUsedForAsLongAsItIsConfigured() {
+    var node = new DrivenNode();
+    var without = Samples.record(5, DrivenNode.A, 3);
+    var with =
+        new RecordChange.Configure(Map.of("virtual_ip", "192.0.2.9"), 5000, Optional.empty())
+            .apply(without);
+    node.leadsAsPrimary(without);
+    assertThat(node.state.clients().address()).isEqualTo(new AddressUse.Unused());
+
+    node.leads(with);
+    node.decide();
+    assertThat(node.state.clients().address()).isEqualTo(new AddressUse.Taken());
+    assertThat(mayRelease(node)).isFalse();
+
+    node.leads(without);
+    node.decide();
+    assertThat(node.state.clients().address()).isEqualTo(new AddressUse.Unused());
+    assertThat(mayRelease(node)).isTrue();
+  }
+
+  private static boolean mayRelease(DrivenNode node) {
+    return VirtualIpRules.areGone(new NodeTurn(DrivenNode::settings, 1, node.state, node.now));
+  }
+}

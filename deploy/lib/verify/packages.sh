@@ -4,7 +4,7 @@ readonly package_directory=target/packages
 
 # The upgrade tests need a second version, which differs only in its number.
 renumber_distribution() {
-  local copy=$package_directory/distribution resource=dev/matriarch/app/cli/version.txt
+  local copy=$package_directory/distribution resource=dev/matriarch/app/version/version.txt
   cp -r deploy/target/matriarch "$copy" &&
     mv "$copy"/lib/matriarch-deploy-{"$1","$2"}.jar &&
     install -D <(echo "$2") "$package_directory/$resource" &&

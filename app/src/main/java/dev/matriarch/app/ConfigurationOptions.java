@@ -1,6 +1,7 @@
 package dev.matriarch.app;
 
-import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.app.client.Prompt;
+import dev.matriarch.app.configuration.ConfigurationCheck;
 import dev.matriarch.app.generate.GeneratedFile;
 import dev.matriarch.app.generate.SampleConfiguration;
 import dev.matriarch.app.generate.ServerConfiguration;

@@ -1,6 +1,6 @@
 package dev.matriarch.app;
 
-import dev.matriarch.app.cli.client.SafeOutput;
+import dev.matriarch.app.client.SafeOutput;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;

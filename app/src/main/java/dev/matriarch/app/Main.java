@@ -1,5 +1,6 @@
 package dev.matriarch.app;
 
+import dev.matriarch.app.agent.Agent;
 import java.nio.file.Path;
 import java.util.Optional;
 

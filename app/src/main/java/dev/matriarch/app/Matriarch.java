@@ -1,13 +1,14 @@
 package dev.matriarch.app;
 
 import dev.matriarch.app.cli.ListCommand;
+import dev.matriarch.app.cli.RemoveClusterCommand;
 import dev.matriarch.app.cli.RemoveCommand;
-import dev.matriarch.app.cli.Version;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Connection;
-import dev.matriarch.app.cli.client.Dialect;
-import dev.matriarch.app.cli.client.SafeOutput;
 import dev.matriarch.app.cli.restart.ChosenMembers;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Connection;
+import dev.matriarch.app.client.Dialect;
+import dev.matriarch.app.client.SafeOutput;
+import dev.matriarch.app.version.Version;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.matriarch.app;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 

@@ -1,9 +1,9 @@
 package dev.matriarch.app.cli;
 
-import dev.matriarch.app.cli.client.AgentClient.Reply;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Dialect;
 import dev.matriarch.app.cli.restart.ChosenMembers;
+import dev.matriarch.app.client.AgentClient.Reply;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Dialect;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.ArrayList;
 import java.util.List;

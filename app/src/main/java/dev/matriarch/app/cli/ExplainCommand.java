@@ -2,10 +2,10 @@ package dev.matriarch.app.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterCommand;
-import dev.matriarch.app.cli.table.FormatOption;
-import dev.matriarch.app.cli.table.Table;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.ClusterCommand;
+import dev.matriarch.app.table.FormatOption;
+import dev.matriarch.app.table.Table;
 import dev.matriarch.protocol.response.ExplainReport;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,14 +1,14 @@
 package dev.matriarch.app.cli;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterCommand;
-import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.client.Dialect;
-import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.cli.restart.RoleOption;
-import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.ClusterCommand;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.client.Dialect;
+import dev.matriarch.app.client.TargetCluster;
+import dev.matriarch.app.table.MemberListing;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.ArrayList;
 import java.util.List;

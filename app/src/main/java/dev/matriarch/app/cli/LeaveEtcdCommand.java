@@ -1,10 +1,10 @@
 package dev.matriarch.app.cli;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.table.MemberListing;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.io.PrintWriter;

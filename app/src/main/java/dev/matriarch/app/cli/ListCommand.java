@@ -1,13 +1,13 @@
 package dev.matriarch.app.cli;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterCommand;
-import dev.matriarch.app.cli.client.TargetCluster;
-import dev.matriarch.app.cli.table.ConditionLines;
-import dev.matriarch.app.cli.table.FormatOption;
-import dev.matriarch.app.cli.table.MemberListing;
-import dev.matriarch.app.cli.table.OutputFormat;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.ClusterCommand;
+import dev.matriarch.app.client.TargetCluster;
+import dev.matriarch.app.table.ConditionLines;
+import dev.matriarch.app.table.FormatOption;
+import dev.matriarch.app.table.MemberListing;
+import dev.matriarch.app.table.OutputFormat;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.util.ArrayList;
 import java.util.List;

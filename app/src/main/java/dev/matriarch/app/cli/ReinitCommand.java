@@ -1,16 +1,16 @@
 package dev.matriarch.app.cli;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.AgentClient.Reply;
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.client.Dialect;
-import dev.matriarch.app.cli.client.Prompt;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.cli.restart.ServerStart;
 import dev.matriarch.app.cli.restart.Waiting;
-import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.AgentClient.Reply;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.client.Dialect;
+import dev.matriarch.app.client.Prompt;
+import dev.matriarch.app.table.MemberListing;
 import dev.matriarch.protocol.operator.RefusalCode;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;

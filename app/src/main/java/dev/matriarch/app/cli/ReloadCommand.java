@@ -1,12 +1,12 @@
 package dev.matriarch.app.cli;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.cli.restart.MemberNames;
 import dev.matriarch.app.cli.restart.RoleOption;
-import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.table.MemberListing;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.util.Map;
 import picocli.CommandLine.Command;

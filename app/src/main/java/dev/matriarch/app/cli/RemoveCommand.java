@@ -1,9 +1,9 @@
 package dev.matriarch.app.cli;
 
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.table.MemberListing;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;

@@ -1,10 +1,10 @@
 package dev.matriarch.app.cli;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.ClusterCommand;
-import dev.matriarch.app.cli.client.TargetCluster;
-import dev.matriarch.app.cli.table.MemberListing;
-import dev.matriarch.app.cli.table.OutputFormat;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.ClusterCommand;
+import dev.matriarch.app.client.TargetCluster;
+import dev.matriarch.app.table.MemberListing;
+import dev.matriarch.app.table.OutputFormat;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;

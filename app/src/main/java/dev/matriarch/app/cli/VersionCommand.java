@@ -1,10 +1,11 @@
 package dev.matriarch.app.cli;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.ClusterCommand;
-import dev.matriarch.app.cli.client.Connection;
-import dev.matriarch.app.cli.client.TargetCluster;
-import dev.matriarch.app.cli.table.ResultOption;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.ClusterCommand;
+import dev.matriarch.app.client.Connection;
+import dev.matriarch.app.client.TargetCluster;
+import dev.matriarch.app.table.ResultOption;
+import dev.matriarch.app.version.Version;
 import dev.matriarch.protocol.postgres.ServerVersion;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;

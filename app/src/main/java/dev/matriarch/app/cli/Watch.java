@@ -1,7 +1,7 @@
 package dev.matriarch.app.cli;
 
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.SafeOutput;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.SafeOutput;
 import java.io.Console;
 import java.io.PrintWriter;
 import java.time.LocalDateTime;

@@ -1,9 +1,9 @@
 package dev.matriarch.app.demo;
 
-import dev.matriarch.app.cli.table.TextTable;
-import dev.matriarch.app.cli.table.TextTable.Align;
-import dev.matriarch.app.cli.table.TextTable.Column;
 import dev.matriarch.app.demo.FailoverRound.Phases;
+import dev.matriarch.app.table.TextTable;
+import dev.matriarch.app.table.TextTable.Align;
+import dev.matriarch.app.table.TextTable.Column;
 import dev.matriarch.testkit.LostRows;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.matriarch.app.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.app.demo.DemoCluster.DemoNode;
 import dev.matriarch.testkit.ClusterView;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package dev.matriarch.app.demo;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.testkit.Target;
 import java.io.IOException;
 import java.net.URI;

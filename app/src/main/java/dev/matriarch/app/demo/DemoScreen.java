@@ -1,10 +1,10 @@
 package dev.matriarch.app.demo;
 
-import dev.matriarch.app.cli.table.TextTable;
-import dev.matriarch.app.cli.table.TextTable.Align;
-import dev.matriarch.app.cli.table.TextTable.Column;
 import dev.matriarch.app.demo.DemoCluster.DemoNode;
 import dev.matriarch.app.demo.DemoCluster.Route;
+import dev.matriarch.app.table.TextTable;
+import dev.matriarch.app.table.TextTable.Align;
+import dev.matriarch.app.table.TextTable.Column;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.status.text.DisplayText;

@@ -1,8 +1,8 @@
 package dev.matriarch.app.demo;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.SafeOutput;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.SafeOutput;
 import dev.matriarch.app.demo.DemoCluster.DemoNode;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.io.Console;

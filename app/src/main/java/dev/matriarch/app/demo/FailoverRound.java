@@ -1,6 +1,6 @@
 package dev.matriarch.app.demo;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.demo.DemoCluster.DemoNode;
 import dev.matriarch.testkit.AcknowledgedRow;
 import dev.matriarch.testkit.ClusterView;

@@ -4,7 +4,7 @@ import static dev.matriarch.app.doctor.Check.TAKEOVER;
 import static dev.matriarch.app.doctor.Check.VERSIONS;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.doctor.Finding.Status;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.ExplainReport;

@@ -2,9 +2,9 @@ package dev.matriarch.app.doctor;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import dev.matriarch.app.cli.table.OutputFormat;
-import dev.matriarch.app.cli.table.Table;
 import dev.matriarch.app.doctor.Finding.Status;
+import dev.matriarch.app.table.OutputFormat;
+import dev.matriarch.app.table.Table;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;

@@ -1,7 +1,7 @@
 package dev.matriarch.app.doctor;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.Connection;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.Connection;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.net.URI;
@@ -31,7 +31,7 @@ public record MemberAgents(AgentClient client, ClusterReport cluster, List<Agent
   /**
    * Asks every address that is known.
    *
-   * @throws dev.matriarch.app.cli.client.CliFailure if no agent answers
+   * @throws dev.matriarch.app.client.CliFailure if no agent answers
    */
   public static MemberAgents find(AgentClient client) {
     var cluster = client.cluster();

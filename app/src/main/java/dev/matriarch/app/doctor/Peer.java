@@ -1,6 +1,6 @@
 package dev.matriarch.app.doctor;
 
-import dev.matriarch.app.cli.client.Connection;
+import dev.matriarch.app.client.Connection;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.response.ClusterReport.Member;

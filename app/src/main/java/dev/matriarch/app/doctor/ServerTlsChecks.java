@@ -1,6 +1,6 @@
 package dev.matriarch.app.doctor;
 
-import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.LibpqLogin;

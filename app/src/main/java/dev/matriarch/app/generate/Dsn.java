@@ -1,6 +1,6 @@
 package dev.matriarch.app.generate;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URLDecoder;

@@ -1,6 +1,6 @@
 package dev.matriarch.app.generate;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.file.RootAccess;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.matriarch.app.generate;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.postgres.connection.Sql;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.matriarch.app.generate;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.config.dynamic.ManagedParameters;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.connection.UnixSocketFactory;

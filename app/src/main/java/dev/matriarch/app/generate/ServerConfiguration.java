@@ -1,6 +1,6 @@
 package dev.matriarch.app.generate;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.protocol.model.Endpoint;
 import java.util.ArrayList;

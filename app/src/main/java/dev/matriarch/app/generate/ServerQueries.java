@@ -1,7 +1,7 @@
 package dev.matriarch.app.generate;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.postgres.connection.Sql;
 import java.io.IOException;
 import java.util.List;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Dialect;
-import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.settings.Editor;
 import dev.matriarch.app.cli.settings.SettingsDialog;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Dialect;
+import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.protocol.golden.Golden;
 import java.io.ByteArrayInputStream;

@@ -1,7 +1,7 @@
 package dev.matriarch.app.cli;
 
 import dev.matriarch.app.Matriarch;
-import dev.matriarch.app.cli.client.Dialect;
+import dev.matriarch.app.client.Dialect;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 

@@ -2,7 +2,7 @@ package dev.matriarch.app.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.app.cli.client.Dialect;
+import dev.matriarch.app.client.Dialect;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,7 +2,7 @@ package dev.matriarch.app.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.app.cli.table.OutputFormat;
+import dev.matriarch.app.table.OutputFormat;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package dev.matriarch.app.generate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult.Loaded;
 import dev.matriarch.config.settings.AgentSettings;

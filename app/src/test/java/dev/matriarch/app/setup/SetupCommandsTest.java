@@ -6,9 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.matriarch.app.Matriarch;
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.generate.SampleConfiguration;
 import dev.matriarch.app.generate.ThisHost;
+import dev.matriarch.app.setup.folder.Member;
+import dev.matriarch.app.setup.folder.MemberFolder;
+import dev.matriarch.app.setup.folder.Openssl;
+import dev.matriarch.app.setup.folder.PrivateFiles;
+import dev.matriarch.app.setup.host.HostAddresses;
+import dev.matriarch.app.setup.host.HostLayout;
+import dev.matriarch.app.setup.member.JoiningFolder;
 import dev.matriarch.backup.repository.BackupKey;
 import dev.matriarch.backup.repository.InstalledPgBackRest;
 import dev.matriarch.config.SettingsLoader;

@@ -1,12 +1,12 @@
 package dev.matriarch.app.cli.data;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.cli.restart.Waiting;
-import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.table.MemberListing;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;
 import dev.matriarch.protocol.operator.RoleChangeRules;

@@ -2,10 +2,10 @@ package dev.matriarch.app.cli.data;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.table.OutputFormat;
-import dev.matriarch.app.cli.table.Table;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.table.OutputFormat;
+import dev.matriarch.app.table.Table;
 import dev.matriarch.protocol.response.BackupCatalog;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;

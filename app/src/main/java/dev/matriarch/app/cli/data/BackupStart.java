@@ -1,8 +1,8 @@
 package dev.matriarch.app.cli.data;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.AgentClient.Reply;
 import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.AgentClient.Reply;
 import dev.matriarch.protocol.operator.RefusalCode;
 import java.io.PrintWriter;
 import java.net.URI;

@@ -1,7 +1,7 @@
 package dev.matriarch.app.cli.data;
 
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.table.ResultOption;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.table.ResultOption;
 import dev.matriarch.protocol.model.PlainText;
 import dev.matriarch.protocol.model.ShellWords;
 import dev.matriarch.protocol.operator.request.DumpRequest;

@@ -1,7 +1,7 @@
 package dev.matriarch.app.cli.data;
 
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Consent;
 import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.response.ClusterReport;

@@ -1,9 +1,9 @@
 package dev.matriarch.app.cli.data;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ProgressLines;
-import dev.matriarch.app.cli.table.ResultOption;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.ProgressLines;
+import dev.matriarch.app.table.ResultOption;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.BackupStatus;
 import dev.matriarch.protocol.response.ClusterReport;

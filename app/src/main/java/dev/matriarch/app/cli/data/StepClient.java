@@ -1,11 +1,11 @@
 package dev.matriarch.app.cli.data;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.restart.Waiting;
-import dev.matriarch.app.cli.table.ResultOption;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.table.ResultOption;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.ReplacedDirectories;

@@ -1,8 +1,8 @@
 package dev.matriarch.app.cli.data;
 
-import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.restart.Waiting;
-import dev.matriarch.app.cli.table.ResultOption;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.table.ResultOption;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.UpgradeReport;

@@ -1,11 +1,11 @@
 package dev.matriarch.app.cli.data;
 
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterName;
-import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.client.TargetCluster;
-import dev.matriarch.app.cli.table.ResultOption;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.ClusterName;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.client.TargetCluster;
+import dev.matriarch.app.table.ResultOption;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.response.UpgradeReport;
 import java.util.HashMap;

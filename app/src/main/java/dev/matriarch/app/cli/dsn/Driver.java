@@ -1,6 +1,6 @@
 package dev.matriarch.app.cli.dsn;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import java.util.Locale;
 import java.util.Optional;
 

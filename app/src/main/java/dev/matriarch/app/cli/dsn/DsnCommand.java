@@ -1,16 +1,16 @@
 package dev.matriarch.app.cli.dsn;
 
 import com.fasterxml.jackson.databind.node.MissingNode;
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterCommand;
-import dev.matriarch.app.cli.client.ClusterName;
-import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.dsn.Destination.Choice;
 import dev.matriarch.app.cli.dsn.Destination.Kind;
 import dev.matriarch.app.cli.restart.ChosenMembers.Role;
 import dev.matriarch.app.cli.sql.ClusterCa;
 import dev.matriarch.app.cli.sql.OneServer;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.ClusterCommand;
+import dev.matriarch.app.client.ClusterName;
+import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.matriarch.app.cli.dsn;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.dsn.Destination.Choice;
 import dev.matriarch.app.cli.dsn.Destination.Kind;
 import dev.matriarch.app.cli.dsn.Destination.Pooling;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;

@@ -1,7 +1,7 @@
 package dev.matriarch.app.cli.dsn;
 
 import com.fasterxml.jackson.databind.node.TextNode;
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.protocol.model.Endpoint;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

@@ -1,9 +1,9 @@
 package dev.matriarch.app.cli.member;
 
 import com.fasterxml.jackson.databind.node.MissingNode;
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.setup.Member;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.setup.folder.Member;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
 import picocli.CommandLine.Command;

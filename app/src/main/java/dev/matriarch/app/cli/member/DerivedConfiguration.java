@@ -1,9 +1,9 @@
 package dev.matriarch.app.cli.member;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.setup.HostLayout;
-import dev.matriarch.app.setup.Member;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.setup.folder.Member;
+import dev.matriarch.app.setup.host.HostLayout;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.settings.AgentSettings;

@@ -1,9 +1,9 @@
 package dev.matriarch.app.cli.member;
 
-import dev.matriarch.app.cli.certificate.CertificateClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.app.client.CertificateClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.client.Prompt;
 import java.io.Console;
 import java.security.cert.X509Certificate;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.matriarch.app.cli.member;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.config.dynamic.SettingsChange;

@@ -1,13 +1,13 @@
 package dev.matriarch.app.cli.member;
 
-import dev.matriarch.app.cli.certificate.CertificateClient;
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.client.TargetCluster;
-import dev.matriarch.app.setup.JoiningFolder;
-import dev.matriarch.app.setup.Member;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CertificateClient;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.client.TargetCluster;
+import dev.matriarch.app.setup.folder.Member;
+import dev.matriarch.app.setup.member.JoiningFolder;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;

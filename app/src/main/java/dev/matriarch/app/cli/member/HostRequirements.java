@@ -1,11 +1,11 @@
 package dev.matriarch.app.cli.member;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.TargetCluster;
-import dev.matriarch.app.setup.HostLayout;
-import dev.matriarch.app.setup.Member;
-import dev.matriarch.app.setup.ProgramRun;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.TargetCluster;
+import dev.matriarch.app.setup.folder.Member;
+import dev.matriarch.app.setup.folder.ProgramRun;
+import dev.matriarch.app.setup.host.HostLayout;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.dynamic.EffectiveRouting;

@@ -1,12 +1,12 @@
 package dev.matriarch.app.cli.member;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.TargetCluster;
-import dev.matriarch.app.setup.ClientUpdate;
-import dev.matriarch.app.setup.JoiningFolder;
-import dev.matriarch.app.setup.Member;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.TargetCluster;
+import dev.matriarch.app.setup.folder.Member;
+import dev.matriarch.app.setup.member.ClientUpdate;
+import dev.matriarch.app.setup.member.JoiningFolder;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.settings.AgentSettings;

@@ -1,7 +1,7 @@
 package dev.matriarch.app.cli.member;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.sync.FailureTolerance;

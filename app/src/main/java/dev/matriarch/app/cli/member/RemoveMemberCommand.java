@@ -1,12 +1,12 @@
 package dev.matriarch.app.cli.member;
 
-import dev.matriarch.app.cli.certificate.CertificateClient;
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Consent;
 import dev.matriarch.app.cli.pause.MaintenanceList;
-import dev.matriarch.app.setup.ClientUpdate;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CertificateClient;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.setup.member.ClientUpdate;
 import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
 import java.nio.file.Files;

@@ -1,10 +1,10 @@
 package dev.matriarch.app.cli.member;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import dev.matriarch.app.cli.certificate.CertificateClient;
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.setup.Member;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CertificateClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.setup.folder.Member;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;

@@ -1,8 +1,8 @@
 package dev.matriarch.app.cli.member;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.setup.ClientUpdate;
-import dev.matriarch.app.setup.Member;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.setup.folder.Member;
+import dev.matriarch.app.setup.member.ClientUpdate;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
 import java.util.Optional;

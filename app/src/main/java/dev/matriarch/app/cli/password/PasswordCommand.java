@@ -1,6 +1,6 @@
 package dev.matriarch.app.cli.password;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.protocol.password.Account;
 import picocli.CommandLine.Command;
 

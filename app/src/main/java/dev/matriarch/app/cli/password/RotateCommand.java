@@ -1,8 +1,8 @@
 package dev.matriarch.app.cli.password;
 
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Consent;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.protocol.password.RotationRequest;
 import java.io.IOException;

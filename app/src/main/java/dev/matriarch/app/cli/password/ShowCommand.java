@@ -1,8 +1,8 @@
 package dev.matriarch.app.cli.password;
 
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterCommand;
-import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.ClusterCommand;
+import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.password.RotatedSettings;

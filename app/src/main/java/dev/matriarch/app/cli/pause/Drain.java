@@ -1,6 +1,6 @@
 package dev.matriarch.app.cli.pause;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.time.Duration;
 import java.util.Optional;

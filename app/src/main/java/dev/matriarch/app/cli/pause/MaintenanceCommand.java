@@ -1,9 +1,9 @@
 package dev.matriarch.app.cli.pause;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.time.Duration;
 import java.util.Optional;

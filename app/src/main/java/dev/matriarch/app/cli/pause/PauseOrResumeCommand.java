@@ -1,7 +1,7 @@
 package dev.matriarch.app.cli.pause;
 
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.ClusterName;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.ClusterName;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 

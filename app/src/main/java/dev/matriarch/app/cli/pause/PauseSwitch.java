@@ -1,10 +1,10 @@
 package dev.matriarch.app.cli.pause;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Dialect;
-import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Dialect;
+import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.io.PrintWriter;

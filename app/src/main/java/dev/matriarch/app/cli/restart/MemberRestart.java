@@ -1,8 +1,8 @@
 package dev.matriarch.app.cli.restart;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.AgentClient.Reply;
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.AgentClient.Reply;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package dev.matriarch.app.cli.restart;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.protocol.operator.RollingRestartRules;
 import dev.matriarch.protocol.operator.RollingRestartRules.Step;
 import dev.matriarch.protocol.response.AgentReport;

@@ -1,6 +1,6 @@
 package dev.matriarch.app.cli.restart;
 
-import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package dev.matriarch.app.cli.restart;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ProgressLines;
-import dev.matriarch.app.cli.table.ConditionLines;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.ProgressLines;
+import dev.matriarch.app.table.ConditionLines;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;

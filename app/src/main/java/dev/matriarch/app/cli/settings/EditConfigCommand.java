@@ -1,10 +1,10 @@
 package dev.matriarch.app.cli.settings;
 
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterName;
-import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.ClusterName;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.BareSlots;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.file.RootAccess;

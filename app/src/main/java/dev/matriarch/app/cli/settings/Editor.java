@@ -1,6 +1,6 @@
 package dev.matriarch.app.cli.settings;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

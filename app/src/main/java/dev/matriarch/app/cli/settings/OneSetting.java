@@ -1,6 +1,6 @@
 package dev.matriarch.app.cli.settings;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.YamlDocument;
 import dev.matriarch.config.yaml.YamlValue;

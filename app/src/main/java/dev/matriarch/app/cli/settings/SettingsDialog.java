@@ -1,9 +1,9 @@
 package dev.matriarch.app.cli.settings;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Dialect;
-import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Dialect;
+import dev.matriarch.app.client.Prompt;
 import dev.matriarch.app.doctor.ServerTlsChecks;
 import dev.matriarch.config.dynamic.BareSlots;
 import dev.matriarch.config.dynamic.MemberReview;

@@ -3,7 +3,7 @@ package dev.matriarch.app.cli.settings;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.Problem;

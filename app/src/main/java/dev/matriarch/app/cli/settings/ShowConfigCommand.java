@@ -1,9 +1,9 @@
 package dev.matriarch.app.cli.settings;
 
-import dev.matriarch.app.cli.client.ClusterCommand;
-import dev.matriarch.app.cli.client.ClusterName;
-import dev.matriarch.app.cli.client.TargetCluster;
-import dev.matriarch.app.cli.table.ResultOption;
+import dev.matriarch.app.client.ClusterCommand;
+import dev.matriarch.app.client.ClusterName;
+import dev.matriarch.app.client.TargetCluster;
+import dev.matriarch.app.table.ResultOption;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 

@@ -1,8 +1,8 @@
 package dev.matriarch.app.cli.sql;
 
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Connection;
-import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Connection;
+import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.Section;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package dev.matriarch.app.cli.sql;
 
-import dev.matriarch.app.cli.client.CliFailure;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.cli.restart.ChosenMembers.Role;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.List;

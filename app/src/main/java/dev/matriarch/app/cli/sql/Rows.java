@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import dev.matriarch.app.cli.table.Table;
+import dev.matriarch.app.table.Table;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Types;

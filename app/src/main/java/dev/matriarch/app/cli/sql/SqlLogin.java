@@ -1,7 +1,7 @@
 package dev.matriarch.app.cli.sql;
 
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.table.Table;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.table.Table;
 import dev.matriarch.postgres.connection.TcpLogin;
 import dev.matriarch.postgres.connection.TlsOptions;
 import dev.matriarch.protocol.model.Endpoint;

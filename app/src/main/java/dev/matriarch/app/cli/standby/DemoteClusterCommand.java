@@ -1,9 +1,9 @@
 package dev.matriarch.app.cli.standby;
 
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.ClusterName;
-import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.ClusterName;
+import dev.matriarch.app.client.Consent;
 import dev.matriarch.protocol.model.StandbyCluster;
 import java.util.LinkedHashMap;
 import java.util.Map;

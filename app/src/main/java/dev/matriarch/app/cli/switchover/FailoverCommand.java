@@ -1,8 +1,8 @@
 package dev.matriarch.app.cli.switchover;
 
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.ClusterName;
-import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.ClusterName;
+import dev.matriarch.app.client.Consent;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -1,7 +1,7 @@
 package dev.matriarch.app.cli.switchover;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.protocol.prewarm.PrewarmRules;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.io.PrintWriter;

@@ -1,9 +1,9 @@
 package dev.matriarch.app.cli.switchover;
 
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.ClusterName;
-import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.client.ScheduleOption;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.ClusterName;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.client.ScheduleOption;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.util.Optional;
 import java.util.function.Function;

@@ -1,13 +1,13 @@
 package dev.matriarch.app.cli.switchover;
 
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Connection;
-import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.client.Dialect;
-import dev.matriarch.app.cli.client.Prompt;
-import dev.matriarch.app.cli.client.TargetCluster;
-import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Connection;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.client.Dialect;
+import dev.matriarch.app.client.Prompt;
+import dev.matriarch.app.client.TargetCluster;
+import dev.matriarch.app.table.MemberListing;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.operator.SwitchoverPolicy;
 import dev.matriarch.protocol.response.ClusterReport;

@@ -1,6 +1,6 @@
 package dev.matriarch.app.cli.top;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import java.io.Console;
 import java.io.IOException;
 import java.io.PrintWriter;

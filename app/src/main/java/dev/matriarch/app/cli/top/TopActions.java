@@ -1,11 +1,11 @@
 package dev.matriarch.app.cli.top;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.app.cli.client.AgentClient;
-import dev.matriarch.app.cli.client.AgentClient.Reply;
-import dev.matriarch.app.cli.client.CliFailure;
-import dev.matriarch.app.cli.client.Connection;
-import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.client.AgentClient;
+import dev.matriarch.app.client.AgentClient.Reply;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.Connection;
+import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.http.status.Overview;
 import dev.matriarch.protocol.response.ClusterReport;

@@ -2,8 +2,8 @@ package dev.matriarch.app.cli.top;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.SafeOutput;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.SafeOutput;
 import dev.matriarch.http.status.Overview;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.util.List;

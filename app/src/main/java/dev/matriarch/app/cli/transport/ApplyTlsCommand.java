@@ -1,8 +1,8 @@
 package dev.matriarch.app.cli.transport;
 
-import dev.matriarch.app.cli.client.ChangeCommand;
-import dev.matriarch.app.cli.client.Consent;
-import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.Consent;
+import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.app.doctor.MemberAgents;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.matriarch.app.cli.transport;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.doctor.CertificateChecks;
 import dev.matriarch.app.doctor.Finding;
 import dev.matriarch.app.doctor.MemberAgents;

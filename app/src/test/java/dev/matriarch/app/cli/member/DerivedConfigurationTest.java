@@ -3,7 +3,7 @@ package dev.matriarch.app.cli.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import dev.matriarch.app.setup.Member;
+import dev.matriarch.app.setup.folder.Member;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.settings.AgentSettings;

@@ -3,7 +3,7 @@ package dev.matriarch.app.cli.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.client.CliFailure;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

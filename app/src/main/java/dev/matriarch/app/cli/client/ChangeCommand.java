@@ -1,8 +1,0 @@
-package dev.matriarch.app.cli.client;
-
-/** A command that changes the cluster, and therefore takes {@code --reason}. */
-public abstract class ChangeCommand extends ClusterCommand {
-  protected ChangeCommand() {
-    super(new ChangeConnection());
-  }
-}

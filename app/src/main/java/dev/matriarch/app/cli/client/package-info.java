@@ -1,5 +1,0 @@
-/** The REST client, options and prompts that the commands share. */
-@NullMarked
-package dev.matriarch.app.cli.client;
-
-import org.jspecify.annotations.NullMarked;

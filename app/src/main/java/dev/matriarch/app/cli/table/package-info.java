@@ -1,5 +1,0 @@
-/** Formats the agents' responses as tables, TSV, JSON or YAML. */
-@NullMarked
-package dev.matriarch.app.cli.table;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,187 @@
+package dev.matriarch.app.setup.handback;
+
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.setup.folder.PrivateFiles;
+import dev.matriarch.app.setup.host.HostLayout;
+import dev.matriarch.app.setup.host.HostPlan;
+import dev.matriarch.postgres.conf.ConfLocation;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The service of the distribution's PostgreSQL package that takes over a member's data. */
+sealed interface DistributionService {
+
+  /** The unit that runs the server. */
+  String unit();
+
+  /** The unit that must be enabled for that. */
+  String atBoot();
+
+  /** Where the service expects {@code postgresql.conf}, and the two files of access rules. */
+  Path directory();
+
+  /** What it needs in {@code postgresql.conf}. */
+  Map<String, String> parameters();
+
+  /** Adds the steps that make this the only server on its port at boot. They can be repeated. */
+  void register(HostPlan plan);
+
+  /**
+   * The service for data of this major version.
+   *
+   * @throws CliFailure if the host has none
+   */
+  static DistributionService of(
+      HostPlan plan, ConfLocation place, int major, String scope, int port) {
+    var layout = HostLayout.ofThisHost();
+    var missing =
+        new CliFailure(
+            "the data needs PostgreSQL %d, for which this host has no service. Install the package %s."
+                .formatted(major, layout.serverPackage(major)));
+    return switch (layout) {
+      case DEBIAN -> {
+        var listing =
+            HostPlan.ask(HostPlan.asPostgres("pg_lsclusters", "--no-header"))
+                .filter(_ -> Files.exists(Path.of("/usr/lib/postgresql/" + major, "bin/postgres")))
+                .orElseThrow(() -> missing);
+        yield Debian.of(plan.etc("postgresql"), listing, place.dataDir(), major, scope, port);
+      }
+      case RED_HAT -> {
+        // PostgreSQL's own RPMs have a unit for each version, and Red Hat's have one version.
+        var own = "postgresql-%d.service".formatted(major);
+        if (HostPlan.ask("systemctl", "cat", own).isPresent()) {
+          yield new RedHat(own, place.dataDir(), place.directory());
+        }
+        yield HostPlan.ask("/usr/bin/postgres", "--version")
+            .filter(it -> it.contains("(PostgreSQL) %d.".formatted(major)))
+            .map(_ -> new RedHat("postgresql.service", place.dataDir(), place.directory()))
+            .orElseThrow(() -> missing);
+      }
+    };
+  }
+
+  /**
+   * A cluster of postgresql-common.
+   *
+   * @param rivals its other clusters on the same port
+   * @param freePort the first of the ports that no cluster has
+   */
+  record Debian(Path etc, int major, String name, Path dataDir, List<Listed> rivals, int freePort)
+      implements DistributionService {
+    private static final Pattern ROW =
+        Pattern.compile("(?m)^([\\d.]+) +(\\S+) +(\\d+) +\\S+ +\\S+ +(.*)$");
+
+    /**
+     * A row of {@code pg_lsclusters}.
+     *
+     * @param paths the data directory and the log file
+     */
+    record Listed(String version, String name, int port, String paths) {
+      boolean has(Path dataDir) {
+        return paths.startsWith(dataDir + " ");
+      }
+    }
+
+    static Debian of(Path etc, String listing, Path dataDir, int major, String scope, int port) {
+      var all =
+          ROW.matcher(listing)
+              .results()
+              .map(it ->
+                  new Listed(it.group(1), it.group(2), Integer.parseInt(it.group(3)), it.group(4)))
+              .toList();
+      var ofVersion = all.stream().filter(it -> it.version().equals("" + major)).toList();
+      // systemd would read a hyphen in the name as a slash.
+      var unused =
+          Stream.of(scope, "matriarch")
+              .filter(it -> it.matches("\\w+"))
+              .filter(name -> ofVersion.stream().noneMatch(it -> it.name().equals(name)));
+      var name =
+          Stream.concat(ofVersion.stream().filter(it -> it.has(dataDir)).map(Listed::name), unused)
+              .findFirst()
+              .orElseThrow(() ->
+                  new CliFailure(
+                      "Debian's cluster %d/matriarch has other data. Rename it with pg_renamecluster."
+                          .formatted(major)));
+      var rivals =
+          all.stream()
+              .filter(it -> it.port() == port)
+              .filter(it -> !(ofVersion.contains(it) && it.name().equals(name)))
+              .toList();
+      var freePort = all.stream().mapToInt(Listed::port).reduce(port, Math::max) + 1;
+      return new Debian(etc, major, name, dataDir, rivals, freePort);
+    }
+
+    @Override
+    public String unit() {
+      return "postgresql@%d-%s.service".formatted(major, name);
+    }
+
+    @Override
+    public String atBoot() {
+      return "postgresql.service";
+    }
+
+    @Override
+    public Path directory() {
+      return etc.resolve("" + major, name);
+    }
+
+    @Override
+    public Map<String, String> parameters() {
+      return Map.of(
+          "data_directory", dataDir.toString(),
+          "hba_file", directory().resolve("pg_hba.conf").toString(),
+          "ident_file", directory().resolve("pg_ident.conf").toString(),
+          "external_pid_file", "/var/run/postgresql/%d-%s.pid".formatted(major, name));
+    }
+
+    @Override
+    public void register(HostPlan plan) {
+      var port = freePort;
+      for (var rival : rivals) {
+        plan.announce(
+            "Debian's unused cluster %s/%s is moved to port %d, and does not start at boot."
+                .formatted(rival.version(), rival.name(), port));
+        start(plan, etc.resolve(rival.version(), rival.name()), "manual");
+        plan.run(
+            HostPlan.asPostgres(
+                "pg_conftool", rival.version(), rival.name(), "set", "port", "" + port++));
+      }
+      start(plan, directory(), "auto");
+    }
+
+    private static void start(HostPlan plan, Path cluster, String mode) {
+      var script = "umask 022; echo \"$2\" >\"$1\"";
+      plan.run(HostPlan.asPostgres("sh", "-c", script, "sh", cluster + "/start.conf", mode));
+    }
+  }
+
+  /** A unit that takes its data directory from {@code PGDATA}. */
+  record RedHat(String unit, Path dataDir, Path directory) implements DistributionService {
+    @Override
+    public String atBoot() {
+      return unit;
+    }
+
+    @Override
+    public Map<String, String> parameters() {
+      return Map.of();
+    }
+
+    @Override
+    public void register(HostPlan plan) {
+      // Drop-ins apply in the order of their names, and the operator's is override.conf.
+      var dropIn = plan.etc("systemd/system/%s.d/pgdata.conf".formatted(unit));
+      var quoted = dataDir.toString().replaceAll("[\"\\\\]", "\\\\$0").replace("%", "%%");
+      plan.announce("%s sets the data directory of that service.".formatted(dropIn));
+      plan.add(() ->
+          new PrivateFiles()
+              .putPublic(dropIn, "[Service]\nEnvironment=\"PGDATA=%s\"\n".formatted(quoted))
+              .write());
+    }
+  }
+}

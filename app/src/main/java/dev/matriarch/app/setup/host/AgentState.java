@@ -1,0 +1,98 @@
+package dev.matriarch.app.setup.host;
+
+import dev.matriarch.actors.certificate.CertificateStore;
+import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.config.file.FileFailure;
+import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.config.section.VoterFile;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.persistence.file.FileDisk;
+import dev.matriarch.persistence.file.FileInUseException;
+import dev.matriarch.postgres.file.AgentDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * What an agent has left on this host.
+ *
+ * @param directory {@code cluster.data_dir}
+ * @param dataDir PostgreSQL's; empty on a witness
+ */
+public record AgentState(Path directory, Optional<Path> dataDir) {
+  public static AgentState of(AgentSettings settings) {
+    return new AgentState(
+        settings.cluster().dataDir(), settings.postgresql().map(PostgresSettings::dataDir));
+  }
+
+  public Path voterFile() {
+    return directory.resolve(VoterFile.NAME);
+  }
+
+  /**
+   * Whether the agent has been part of a cluster; true in doubt. With etcd, only its data shows
+   * that.
+   */
+  public boolean hasJoined() {
+    return Files.notExists(voterFile())
+        ? Files.exists(AgentDirectory.control(directory))
+            && dataDir.filter(it -> Files.exists(it.resolve("PG_VERSION"))).isPresent()
+        : VoterFile.in(directory).filter(it -> it.voters().isEmpty()).isEmpty();
+  }
+
+  /**
+   * Renames the voter state file, and returns its new path.
+   *
+   * @throws CliFailure if the agent is running
+   */
+  public Path moveVoterFileAside() {
+    try (var _ = new FileDisk().lock(voterFile())) {
+      return moveAside(voterFile());
+    } catch (FileInUseException _) {
+      throw new CliFailure(
+          "the agent is running. Stop it first with `systemctl stop matriarch`, or stop its"
+              + " container.");
+    } catch (IOException e) {
+      throw new CliFailure("could not lock %s: %s".formatted(voterFile(), FileFailure.reason(e)));
+    }
+  }
+
+  /**
+   * Renames the files that name the member. Another one could not vote, and would make the cluster
+   * wait for this one in each revocation.
+   *
+   * @throws CliFailure as {@link #moveVoterFileAside}
+   */
+  public void moveIdentityAside() {
+    if (Files.exists(voterFile())) {
+      moveVoterFileAside();
+    }
+    var ledger = directory.resolve(CertificateStore.FILE);
+    if (Files.exists(ledger)) {
+      moveAside(ledger);
+    }
+  }
+
+  private Path moveAside(Path file) {
+    var kept = keptAs(file);
+    try (var open = RootAccess.directory(directory)) {
+      open.move(file.getFileName(), open, kept.getFileName());
+      return kept;
+    } catch (IOException e) {
+      throw new CliFailure("could not rename %s: %s".formatted(file, FileFailure.reason(e)));
+    }
+  }
+
+  /** An unused name for a file that is replaced: its own, with the time. */
+  public static Path keptAs(Path file) {
+    for (var time = Instant.now().getEpochSecond(); ; time++) {
+      var kept = file.resolveSibling(file.getFileName() + "." + time);
+      if (!Files.exists(kept)) {
+        return kept;
+      }
+    }
+  }
+}

@@ -1,0 +1,49 @@
+package dev.matriarch.app.setup.handback;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.app.setup.host.HostPlan;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DistributionServiceTest {
+  private static final String CLUSTERS =
+      """
+      15 main 5432 down postgres /var/lib/postgresql/15/main /var/log/postgresql/postgresql-15-main.log
+      17 main 5433 down postgres /var/lib/postgresql/17/main /var/log/postgresql/postgresql-17-main.log
+      """;
+
+  @ParameterizedTest
+  @CsvSource({
+    "/var/lib/postgresql/matriarch, 15, main,    15-matriarch, 1",
+    "/var/lib/postgresql/matriarch, 17, shop,    17-shop,      1",
+    "/var/lib/postgresql/matriarch, 18, main,    18-main,      1",
+    "/var/lib/postgresql/matriarch, 18, my-shop, 18-matriarch, 1",
+    "/var/lib/postgresql/15/main,   15, shop,    15-main,      0"
+  })
+  void debianGetsAClusterOfTheDatasVersionAndKeepsItsOwn(
+      Path dataDir, int major, String scope, String instance, int rivals) {
+    var service =
+        DistributionService.Debian.of(
+            Path.of("/etc/postgresql"), CLUSTERS, dataDir, major, scope, 5432);
+
+    assertThat(service.unit()).isEqualTo("postgresql@%s.service".formatted(instance));
+    assertThat(service.rivals()).hasSize(rivals);
+    assertThat(service.freePort()).isEqualTo(5434);
+  }
+
+  @Test
+  void redHatsUnitGetsTheDataDirectoryAsText(@TempDir Path root) {
+    var plan = new HostPlan(root);
+    var data = Path.of("/srv/100% \"full\"");
+
+    new DistributionService.RedHat("postgresql-17.service", data, data).register(plan);
+    plan.changeFiles();
+
+    assertThat(root.resolve("etc/systemd/system/postgresql-17.service.d/pgdata.conf"))
+        .hasContent("[Service]\nEnvironment=\"PGDATA=/srv/100%% \\\"full\\\"\"\n");
+  }
+}

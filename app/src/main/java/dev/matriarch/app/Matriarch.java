@@ -8,7 +8,7 @@ import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.client.Connection;
 import dev.matriarch.app.client.Dialect;
 import dev.matriarch.app.client.SafeOutput;
-import dev.matriarch.app.version.Version;
+import dev.matriarch.app.version.BuildVersion;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
     optionListHeading = "%nOptions:%n",
     footer = "%nRun `${COMMAND-NAME} help COMMAND` for the details of a command.",
     mixinStandardHelpOptions = true,
-    versionProvider = Version.class)
+    versionProvider = BuildVersion.class)
 public final class Matriarch implements Callable<Integer> {
 
   @Mixin private final ConfigurationOptions configuration = new ConfigurationOptions();

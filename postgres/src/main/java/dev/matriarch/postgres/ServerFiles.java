@@ -5,7 +5,7 @@ import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.yaml.Quantity;
-import dev.matriarch.postgres.conf.AgentAccess;
+import dev.matriarch.postgres.conf.AgentHbaLines;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.CrashSyncMethod;
 import dev.matriarch.postgres.conf.HbaDefaults;
@@ -14,7 +14,7 @@ import dev.matriarch.postgres.conf.MemberAddresses;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.PoolerAccess;
 import dev.matriarch.postgres.conf.RepositoryFeed;
-import dev.matriarch.postgres.conf.RestoreCommand;
+import dev.matriarch.postgres.conf.RestoreCommandSetting;
 import dev.matriarch.postgres.conf.RuntimeDirectories;
 import dev.matriarch.postgres.conf.SettingLookup;
 import dev.matriarch.postgres.conf.StandbyLimits;
@@ -286,7 +286,7 @@ public record ServerFiles(
         PgConf.RESTORE_COMMAND,
         (_, it) -> {
           try {
-            return RestoreCommand.within(
+            return RestoreCommandSetting.within(
                 it,
                 limit,
                 control.newest().timeline(),
@@ -368,31 +368,31 @@ public record ServerFiles(
     var needs = needs(tools, conf, dynamic);
     return Stream.of(dynamic.pgHba(), settings.pgHba())
         .filter(it -> !it.isEmpty())
-        .flatMap(it -> AgentAccess.of(it, needs).problems().stream())
+        .flatMap(it -> AgentHbaLines.of(it, needs).problems().stream())
         .distinct()
         .map("postgresql.pg_hba: "::concat)
         .toList();
   }
 
-  private AgentAccess.Needs needs(Tools tools, PgConf conf, DynamicSettings dynamic) {
+  private AgentHbaLines.Needs needs(Tools tools, PgConf conf, DynamicSettings dynamic) {
     var parameters = EffectiveParameters.of(dynamic, settings, agent.scope());
     var roles = EffectiveLogins.of(agent, dynamic);
-    var logins = new ArrayList<>(List.of(AgentAccess.Login.replication(roles.replication())));
+    var logins = new ArrayList<>(List.of(AgentHbaLines.Login.replication(roles.replication())));
     var rewinds = settings.rewind().orElse(settings.superuser());
     if ((settings.rewinds(dynamic) || dynamic.slots().copying().byFile())
         && (rewinds.password().isPresent() || !rewinds.tls().isEmpty())) {
-      logins.add(AgentAccess.Login.sql(roles.rewind()));
+      logins.add(AgentHbaLines.Login.sql(roles.rewind()));
     }
     if (conf.version().traits().copiesSlots()
         && Quantity.truth(parameters.getOrDefault("sync_replication_slots", "")).orElse(false)) {
-      logins.add(AgentAccess.Login.sql(roles.replication()));
+      logins.add(AgentHbaLines.Login.sql(roles.replication()));
     }
     logins.addAll(
         new PoolerAccess(String.join("\n", configuredHba(dynamic)), settings).reservedLogins());
     var sockets =
         new SettingLookup(tools.binaries(), tools.user(), conf, "unix_socket_directories");
     var tls = new SettingLookup(tools.binaries(), tools.user(), conf, "ssl");
-    return new AgentAccess.Needs(
+    return new AgentHbaLines.Needs(
         settings.superuser(),
         System.getProperty("user.name"),
         PgConnection.local(settings).clientAddresses(),

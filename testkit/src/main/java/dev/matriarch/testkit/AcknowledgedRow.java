@@ -15,7 +15,7 @@ public record AcknowledgedRow(
     long lsn,
     long begun,
     long acknowledged)
-    implements Attempt {
+    implements ClientAttempt {
   @Override
   public long invoked() {
     return begun;

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  *
  * @param all is sorted by the time of acknowledgment
  */
-public record Acknowledgements<W extends Attempt>(List<W> all) {
+public record Acknowledgements<W extends ClientAttempt>(List<W> all) {
   private record Owner(String node, int timeline) {}
 
   /**
@@ -26,7 +26,7 @@ public record Acknowledgements<W extends Attempt>(List<W> all) {
   public record Overlap(int writes, Duration longest) {}
 
   public Acknowledgements {
-    all = all.stream().sorted(Comparator.comparingLong(Attempt::completed)).toList();
+    all = all.stream().sorted(Comparator.comparingLong(ClientAttempt::completed)).toList();
   }
 
   public Acknowledgements<W> where(Predicate<W> wanted) {

@@ -131,7 +131,7 @@ record ClusterCheck(
       throws IOException, SQLException, InterruptedException {
     activity.accept("rehearsing the upgrade on a copy of the schema");
     try {
-      var estimate = new Rehearsal(host, plan, notes::add).run();
+      var estimate = new UpgradeTrial(host, plan, notes::add).run();
       var seconds =
           seconds(estimate.total().plus(drain).plus(sending(standbys, estimate.parcelBytes())));
       var objects =
@@ -159,13 +159,13 @@ record ClusterCheck(
       var times = new ArrayList<Duration>();
       for (var i = 0L; i < SAMPLE_PARTS; i++) {
         var part = new PeerCall.Receive(plan.suffix(), i * Conversion.PART_BYTES, content);
-        times.add(Rehearsal.time(() -> links.call(standby, part, MEMBER_CHECK)));
+        times.add(UpgradeTrial.time(() -> links.call(standby, part, MEMBER_CHECK)));
       }
       var _ = links.call(standby, new PeerCall.CleanUp(), MEMBER_CHECK);
       Collections.sort(times);
       medians.add(times.get(SAMPLE_PARTS / 2));
     }
-    return Rehearsal.scaled(Collections.max(medians), bytes, Conversion.PART_BYTES);
+    return UpgradeTrial.scaled(Collections.max(medians), bytes, Conversion.PART_BYTES);
   }
 
   private static long seconds(Duration time) {

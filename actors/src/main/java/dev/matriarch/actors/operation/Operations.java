@@ -83,7 +83,7 @@ public final class Operations {
   private final Function<NodeId, WalBytes> walOf;
   private final RefusedRewinds refusedRewinds = new RefusedRewinds();
   private final FirstWalFile firstWalFile;
-  private final RestoreWatch restores;
+  private final ArchiveWaitWatch restores;
   private final RepositoryCatchUp catchUp;
   private final RepositoryRebuild repository;
   private Duration fencePreparedAt = Duration.ZERO;
@@ -113,7 +113,7 @@ public final class Operations {
     this.mayFollow = mayFollow;
     fence = new FenceWork(host, watching);
     firstWalFile = new FirstWalFile(host);
-    restores = new RestoreWatch(host);
+    restores = new ArchiveWaitWatch(host);
     catchUp = new RepositoryCatchUp(host, inbox);
     repository = new RepositoryRebuild(rebuild(), leader::get, mayFollow, watching);
   }

@@ -13,7 +13,7 @@ import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.CertificateRequests;
 import dev.matriarch.app.tls.Expiry;
 import dev.matriarch.app.tls.OwnCertificate;
-import dev.matriarch.app.version.Version;
+import dev.matriarch.app.version.BuildVersion;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.takeover.Takeover;
@@ -204,7 +204,7 @@ public final class Agent {
     var settings = file.get();
     LOG.info(
         "starting matriarch {} as member {} of cluster {}",
-        Version.current(),
+        BuildVersion.current(),
         settings.name(),
         settings.scope());
     try {
@@ -242,7 +242,7 @@ public final class Agent {
             file.rotations(),
             tls.map(AgentTls::store),
             guardian(),
-            Version.current(),
+            BuildVersion.current(),
             view,
             ending,
             store,
@@ -321,7 +321,8 @@ public final class Agent {
   private AgentAccess sources() {
     var settings = file.get();
     return new AgentAccess(
-        new Identity(Version.current(), settings.scope(), settings.name(), Optional.of(started)),
+        new Identity(
+            BuildVersion.current(), settings.scope(), settings.name(), Optional.of(started)),
         view::get,
         HostClock::now,
         progress,

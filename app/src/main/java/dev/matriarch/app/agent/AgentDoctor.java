@@ -9,7 +9,7 @@ import dev.matriarch.app.doctor.ClusterChecks;
 import dev.matriarch.app.doctor.ConfigurationFindings;
 import dev.matriarch.app.doctor.Finding;
 import dev.matriarch.app.doctor.HostChecks;
-import dev.matriarch.app.doctor.MemberReport;
+import dev.matriarch.app.doctor.HostReport;
 import dev.matriarch.app.doctor.RepositoryChecks;
 import dev.matriarch.app.doctor.RestApiChecks;
 import dev.matriarch.app.doctor.RevocationChecks;
@@ -18,7 +18,7 @@ import dev.matriarch.app.doctor.SizingChecks;
 import dev.matriarch.app.doctor.TimedChecks;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.Expiry;
-import dev.matriarch.app.version.Version;
+import dev.matriarch.app.version.BuildVersion;
 import dev.matriarch.config.settings.ReloadedSettings;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Identity;
@@ -92,12 +92,12 @@ final class AgentDoctor {
         TimedChecks.unfinished(Check.AGENT, "the host", LIMIT).about(file.get().name().value());
     return run.copy()
         .completeOnTimeout(
-            Answer.json(200, MemberReport.of(List.of(unfinished)).json()),
+            Answer.json(200, HostReport.of(List.of(unfinished)).json()),
             LIMIT.toSeconds(),
             TimeUnit.SECONDS);
   }
 
-  private MemberReport report() {
+  private HostReport report() {
     var overview = view.get().map(this::overview);
     var withServer = view.get().filter(_ -> file.get().postgresql().isPresent());
     var restart = checks.start(Check.RESTART, "a restart", () -> restart().stream().toList());
@@ -112,7 +112,7 @@ final class AgentDoctor {
             "the encryption",
             () -> withServer.map(this::encryption).orElse(List.of()));
     var own = new ArrayList<>(ConfigurationFindings.of(file.source()));
-    var report = MemberReport.of(List.of());
+    var report = HostReport.of(List.of());
     var ledger =
         tls.flatMap(it -> view.get().map(known -> new RevocationChecks(file.get(), it, known)));
     if (AgentFile.read(file.source()) instanceof AgentFile.Usable next) {
@@ -158,7 +158,7 @@ final class AgentDoctor {
   }
 
   private JsonNode overview(NodeView known) {
-    var identity = new Identity(Version.current(), file.get().scope(), file.get().name());
+    var identity = new Identity(BuildVersion.current(), file.get().scope(), file.get().name());
     var now = HostClock.now();
     try {
       return new ObjectMapper().readTree(Json.write(Overview.of(identity, known, now)));

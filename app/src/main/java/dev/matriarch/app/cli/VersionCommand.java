@@ -5,7 +5,7 @@ import dev.matriarch.app.client.ClusterCommand;
 import dev.matriarch.app.client.Connection;
 import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.app.table.ResultOption;
-import dev.matriarch.app.version.Version;
+import dev.matriarch.app.version.BuildVersion;
 import dev.matriarch.protocol.postgres.ServerVersion;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
@@ -50,7 +50,7 @@ public final class VersionCommand extends ClusterCommand {
   @Override
   public Integer call() {
     var isPatroni = dialect().isPatroni();
-    print((isPatroni ? "patronictl version " : "matriarch ") + Version.current());
+    print((isPatroni ? "patronictl version " : "matriarch ") + BuildVersion.current());
     var isNamed = TargetCluster.global(spec).isGiven() || connection.isGiven();
     var found = new ArrayList<MemberVersions>();
     if (!scopes.isEmpty() || (isNamed && !isPatroni)) {
@@ -66,7 +66,7 @@ public final class VersionCommand extends ClusterCommand {
         }
       }
     }
-    result.print(new Versions(Version.current(), found));
+    result.print(new Versions(BuildVersion.current(), found));
     return 0;
   }
 

@@ -3,7 +3,7 @@ package dev.matriarch.app.client;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.app.tls.Certificates;
-import dev.matriarch.app.tls.ClusterCertificates;
+import dev.matriarch.app.tls.CertificatesResponse;
 import dev.matriarch.protocol.certificate.CertificateFacts;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -43,7 +43,7 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
     return agents.post(leader(), PATH, LIST).status() != 501;
   }
 
-  public ClusterCertificates list() {
+  public CertificatesResponse list() {
     return send(leader(), LIST);
   }
 
@@ -182,7 +182,7 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
     return agents.cluster().leader().map(AgentClient::addressOf);
   }
 
-  private ClusterCertificates send(Optional<URI> agent, Map<String, ?> body) {
+  private CertificatesResponse send(Optional<URI> agent, Map<String, ?> body) {
     var deadline = System.nanoTime() + SETTLED.toNanos();
     var reply = agents.post(agent, PATH, body);
     while (reply.status() == 409 && System.nanoTime() < deadline) {
@@ -192,10 +192,10 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
     return read(reply);
   }
 
-  private static ClusterCertificates read(AgentClient.Reply reply) {
+  private static CertificatesResponse read(AgentClient.Reply reply) {
     try {
       return switch (reply.status()) {
-        case 200 -> CertificateStore.mapper().readValue(reply.text(), ClusterCertificates.class);
+        case 200 -> CertificateStore.mapper().readValue(reply.text(), CertificatesResponse.class);
         case 401 ->
             throw new CliFailure(
                 "the agent rejected the login. Run the command as root on a member, or specify an"

@@ -60,7 +60,7 @@ public final class AcknowledgeCommand extends ChangeCommand {
     }
     var members =
         found.stream().map(Finding::member).filter(it -> !it.isEmpty()).distinct().toList();
-    var entry = new Acknowledgements.Entry(found.getFirst().text(), members, reason);
+    var entry = new AcknowledgedWarnings.Entry(found.getFirst().text(), members, reason);
     store(client, TargetCluster.settings(client, List.of()), Optional.of(entry));
     out()
         .printf(
@@ -70,7 +70,7 @@ public final class AcknowledgeCommand extends ChangeCommand {
 
   private void withdraw(AgentClient agents) {
     var current = TargetCluster.settings(agents, List.of());
-    if (!Acknowledgements.in(current).byId().containsKey(id)) {
+    if (!AcknowledgedWarnings.in(current).byId().containsKey(id)) {
       throw new CliFailure(
           "\"%s\" is not acknowledged. `matriarch doctor` lists the acknowledgements."
               .formatted(id));
@@ -80,9 +80,10 @@ public final class AcknowledgeCommand extends ChangeCommand {
   }
 
   private void store(
-      AgentClient agents, Map<String, Object> current, Optional<Acknowledgements.Entry> entry) {
+      AgentClient agents, Map<String, Object> current, Optional<AcknowledgedWarnings.Entry> entry) {
     var reply =
-        agents.configure(Acknowledgements.put(current, id, entry), SettingsChange.version(current));
+        agents.configure(
+            AcknowledgedWarnings.put(current, id, entry), SettingsChange.version(current));
     if (reply.status() != 200) {
       throw new CliFailure("%s (status %d)".formatted(reply.text(), reply.status()));
     }

@@ -10,8 +10,8 @@ import java.util.List;
  *
  * @param directory contains the keepers' pipes
  */
-record AddressChecks(Path directory, Account account) {
-  static List<Finding> of(List<String> addresses, Account account) {
+record AddressChecks(Path directory, AgentUser account) {
+  static List<Finding> of(List<String> addresses, AgentUser account) {
     return addresses.stream().map(new AddressChecks(KeeperPipe.directory(), account)::run).toList();
   }
 

@@ -21,7 +21,7 @@ import java.util.Optional;
  * Whether WAL archiving works on a primary, and could work on a standby after its promotion. The
  * archive commands are never run.
  */
-record ArchiveChecks(Account account) {
+record ArchiveChecks(AgentUser account) {
   private static final String PARAMETERS =
       """
       SELECT name, setting FROM pg_settings

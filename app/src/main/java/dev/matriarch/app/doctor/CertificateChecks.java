@@ -96,7 +96,7 @@ public final class CertificateChecks {
   }
 
   /** Whether the agents would accept each other with the files that they have, by member. */
-  public static List<Finding> betweenAgents(Map<String, MemberReport.Tls> members) {
+  public static List<Finding> betweenAgents(Map<String, HostReport.Tls> members) {
     var findings = new ArrayList<Finding>();
     var with = members.keySet().stream().filter(it -> has(members, it)).toList();
     if (!with.isEmpty() && with.size() < members.size()) {
@@ -124,7 +124,7 @@ public final class CertificateChecks {
     return findings;
   }
 
-  private static boolean has(Map<String, MemberReport.Tls> members, String name) {
-    return Optional.ofNullable(members.get(name)).flatMap(MemberReport.Tls::files).isPresent();
+  private static boolean has(Map<String, HostReport.Tls> members, String name) {
+    return Optional.ofNullable(members.get(name)).flatMap(HostReport.Tls::files).isPresent();
   }
 }

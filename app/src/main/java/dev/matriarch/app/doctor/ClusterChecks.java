@@ -29,7 +29,7 @@ public final class ClusterChecks {
    * @param checkedLocally the member that the command has checked in place of its agent
    */
   public static List<Finding> all(
-      Map<String, MemberReport> reports,
+      Map<String, HostReport> reports,
       Optional<MemberAgents> agents,
       Optional<String> checkedLocally) {
     var findings = new ArrayList<Finding>();
@@ -40,9 +40,9 @@ public final class ClusterChecks {
   }
 
   /** The versions and certificates of these members against each other. */
-  public static List<Finding> compare(Map<String, MemberReport> reports) {
+  public static List<Finding> compare(Map<String, HostReport> reports) {
     var postgres = new TreeMap<String, String>();
-    var tls = new TreeMap<String, MemberReport.Tls>();
+    var tls = new TreeMap<String, HostReport.Tls>();
     reports.forEach((name, report) -> {
       report.postgres().ifPresent(it -> postgres.put(name, it));
       report.tls().ifPresent(it -> tls.put(name, it));
@@ -68,7 +68,7 @@ public final class ClusterChecks {
    * other members is replaced by one finding about itself.
    */
   private static List<Finding> reportedBy(
-      String name, MemberReport report, Optional<MemberAgents> agents) {
+      String name, HostReport report, Optional<MemberAgents> agents) {
     var isCutOff =
         agents.stream()
             .flatMap(it -> it.answering().stream())

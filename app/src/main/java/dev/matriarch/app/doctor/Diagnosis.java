@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  *
  * @param acknowledged empty without a running cluster, which stores them
  */
-public record Diagnosis(List<Finding> findings, Optional<Acknowledgements> acknowledged) {
+public record Diagnosis(List<Finding> findings, Optional<AcknowledgedWarnings> acknowledged) {
   private static final List<String> COLUMNS =
       List.of("Member", "Check", "Status", "Finding", "Hint", "ID", "Acknowledged");
 
@@ -56,7 +56,7 @@ public record Diagnosis(List<Finding> findings, Optional<Acknowledgements> ackno
 
   /** Why the finding is acknowledged. */
   private Optional<String> reason(Finding finding) {
-    return acknowledged.flatMap(it -> it.of(finding)).map(Acknowledgements.Entry::reason);
+    return acknowledged.flatMap(it -> it.of(finding)).map(AcknowledgedWarnings.Entry::reason);
   }
 
   /**
@@ -137,7 +137,7 @@ public record Diagnosis(List<Finding> findings, Optional<Acknowledgements> ackno
   }
 
   /** Also lists those that no longer apply, so that they can be withdrawn. */
-  private List<String> text(Acknowledgements all) {
+  private List<String> text(AcknowledgedWarnings all) {
     var lines = new ArrayList<>(List.of("Acknowledged"));
     all.byId()
         .forEach((id, entry) -> {

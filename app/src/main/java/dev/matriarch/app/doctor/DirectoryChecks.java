@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Whether the agent's user can read its files and write to its directories. */
-record DirectoryChecks(AgentSettings settings, Account account) {
+record DirectoryChecks(AgentSettings settings, AgentUser account) {
   /** StateDirectory and LogsDirectory of the systemd unit. */
   private static final List<Path> MADE_BY_SYSTEMD =
       List.of(Path.of("/var/lib/matriarch"), Path.of("/var/log/matriarch"));

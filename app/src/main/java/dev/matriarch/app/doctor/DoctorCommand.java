@@ -76,7 +76,7 @@ public final class DoctorCommand extends ClusterCommand {
     var findings = new ArrayList<Finding>();
     Optional<AgentClient> client = Optional.empty();
     Optional<MemberAgents> agents = Optional.empty();
-    Optional<Acknowledgements> acknowledged;
+    Optional<AcknowledgedWarnings> acknowledged;
     try {
       try {
         client = Optional.of(agents());
@@ -96,7 +96,7 @@ public final class DoctorCommand extends ClusterCommand {
           agents
               .map(MemberAgents::client)
               .filter(it -> it.config().isPresent())
-              .map(it -> Acknowledgements.in(TargetCluster.settings(it, List.of())));
+              .map(it -> AcknowledgedWarnings.in(TargetCluster.settings(it, List.of())));
     } finally {
       client.ifPresent(AgentClient::close);
     }
@@ -115,7 +115,7 @@ public final class DoctorCommand extends ClusterCommand {
 
   private List<Finding> examine(
       Optional<ConfigurationSource> source, Optional<MemberAgents> agents) {
-    var reports = new TreeMap<String, MemberReport>();
+    var reports = new TreeMap<String, HostReport>();
     agents.ifPresent(it -> reports.putAll(it.reports()));
     // A file without a member name may be meant only for the command line client.
     var local =
@@ -133,10 +133,10 @@ public final class DoctorCommand extends ClusterCommand {
     return source.read(ignored).flatMap(it -> new Section("", it, ignored).textAt("name"));
   }
 
-  private MemberReport thisHost(
+  private HostReport thisHost(
       ConfigurationSource source, String name, Optional<MemberAgents> agents) {
     var findings = new ArrayList<>(ConfigurationFindings.of(source));
-    var report = MemberReport.of(List.of());
+    var report = HostReport.of(List.of());
     if (AgentFile.read(source) instanceof AgentFile.Usable file) {
       var settings = file.settings();
       var own = agents.filter(it -> it.cluster().scope().equals(settings.scope()));
@@ -175,11 +175,11 @@ public final class DoctorCommand extends ClusterCommand {
     return report.and(findings.stream().map(it -> it.about(name)).toList());
   }
 
-  private Account account() {
+  private AgentUser account() {
     var name =
         user.or(() -> Optional.of("postgres").filter(_ -> PosixCalls.effectiveUser() == 0))
             .filter(it -> !it.equals(System.getProperty("user.name")));
-    var account = new Account(name);
+    var account = new AgentUser(name);
     if (!account.isUsable()) {
       throw new CliFailure(
           "could not run the checks as user %s. Run the command as root, and name an existing user with --user."

@@ -45,7 +45,7 @@ public record HostChecks(
    *
    * @param usesTls whether the agent was started with {@code cluster.tls}
    */
-  public MemberReport inAgent(TimedChecks checks, boolean usesTls) {
+  public HostReport inAgent(TimedChecks checks, boolean usesTls) {
     var peers = Peer.of(settings, members);
     var findings = new ArrayList<>(PortChecks.outgoing(peers));
     findings.add(priority());
@@ -56,7 +56,7 @@ public record HostChecks(
                   + " guardian",
               "Use cpuset or cpu_shares instead of cpus."));
     }
-    return report(checks, findings, peers, Account.OWN, usesTls);
+    return report(checks, findings, peers, AgentUser.OWN, usesTls);
   }
 
   /**
@@ -64,7 +64,7 @@ public record HostChecks(
    *
    * @param listen see {@link PortChecks#beforeStart}
    */
-  public MemberReport beforeStart(Account account, Duration listen) {
+  public HostReport beforeStart(AgentUser account, Duration listen) {
     var peers = Peer.of(settings, members);
     var findings = new ArrayList<>(PortChecks.beforeStart(settings, peers, listen));
     findings.add(
@@ -73,11 +73,11 @@ public record HostChecks(
     return report(new TimedChecks(TimedChecks.LIMIT), findings, peers, account, false);
   }
 
-  private MemberReport report(
+  private HostReport report(
       TimedChecks checks,
       List<Finding> findings,
       List<Peer> peers,
-      Account account,
+      AgentUser account,
       boolean usesTls) {
     var running = new ArrayList<Supplier<List<Finding>>>();
     running.add(
@@ -105,21 +105,21 @@ public record HostChecks(
                   () -> new PgBouncerChecks(settings, dynamic, members).run(it)));
         });
     running.forEach(it -> findings.addAll(it.get()));
-    return new MemberReport(
+    return new HostReport(
         findings.stream().map(it -> it.about(settings.name().value())).toList(),
         version,
-        Optional.of(new MemberReport.Tls(usesTls, tls.map(Credentials::withoutKey))),
+        Optional.of(new HostReport.Tls(usesTls, tls.map(Credentials::withoutKey))),
         SharedSettings.of(settings, dynamic));
   }
 
-  private List<Finding> directories(Account account) {
+  private List<Finding> directories(AgentUser account) {
     var findings = new ArrayList<>(new DirectoryChecks(settings, account).run(file));
     findings.addAll(new RootChecks(Path.of("/"), settings, dynamic).run(account));
     findings.addAll(AddressChecks.of(settings.virtualIps(), account));
     return findings;
   }
 
-  private List<Finding> server(PostgresSettings local, Account account) {
+  private List<Finding> server(PostgresSettings local, AgentUser account) {
     var findings = new ArrayList<>(new ServiceChecks(Path.of("/etc")).run(local));
     findings.add(watchdog(account));
     CertificateChecks.served(local).ifPresent(findings::add);
@@ -158,7 +158,7 @@ public record HostChecks(
   }
 
   /** The device is not opened: that would arm it. */
-  private Finding watchdog(Account account) {
+  private Finding watchdog(AgentUser account) {
     var watchdog = settings.watchdog();
     if (watchdog.mode() == WatchdogSettings.Mode.OFF) {
       return Check.WATCHDOG.ok("watchdog.mode is off");

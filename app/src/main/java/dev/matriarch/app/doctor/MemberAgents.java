@@ -75,10 +75,10 @@ public record MemberAgents(AgentClient client, ClusterReport cluster, List<Agent
   }
 
   /** Has each agent check its own host. */
-  public SortedMap<String, MemberReport> reports() {
+  public SortedMap<String, HostReport> reports() {
     var reports =
-        Concurrently.map(answering, it -> MemberReport.ask(client, it.name(), it.address()));
-    var byName = new TreeMap<String, MemberReport>();
+        Concurrently.map(answering, it -> HostReport.ask(client, it.name(), it.address()));
+    var byName = new TreeMap<String, HostReport>();
     for (var i = 0; i < reports.size(); i++) {
       byName.put(answering.get(i).name(), reports.get(i));
     }

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param root the directory that contains {@code /etc} and {@code /proc}
  */
 record RootChecks(Path root, AgentSettings settings, DynamicSettings dynamic) {
-  List<Finding> run(Account account) {
+  List<Finding> run(AgentUser account) {
     var findings = new ArrayList<Finding>();
     var etc = root.resolve("etc/matriarch");
     var file = etc.resolve("matriarch.yml");

@@ -67,7 +67,7 @@ final class SharedSettings {
   }
 
   /** Compares each key among the members that report it. */
-  static List<Finding> compare(Map<String, MemberReport> reports) {
+  static List<Finding> compare(Map<String, HostReport> reports) {
     var byKey = new TreeMap<String, Map<String, Set<String>>>();
     reports.forEach((member, report) ->
         report

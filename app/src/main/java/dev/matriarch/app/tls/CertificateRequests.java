@@ -59,7 +59,7 @@ public record CertificateRequests(
         BackgroundTask.executor("certificates"));
   }
 
-  private ClusterCertificates carryOut(JsonNode body) throws Refusal {
+  private CertificatesResponse carryOut(JsonNode body) throws Refusal {
     var known = known();
     var given = certificates(body.path("certificates"));
     var warnings = new ArrayList<String>();
@@ -88,7 +88,7 @@ public record CertificateRequests(
         settings.get().virtualIps().isEmpty()
             ? known.view().settings().routing().virtualIps()
             : settings.get().virtualIps();
-    return new ClusterCertificates(
+    return new CertificatesResponse(
         known().current(),
         known.store().get().revocations(),
         virtualIps,

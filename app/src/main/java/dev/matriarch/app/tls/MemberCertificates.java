@@ -28,7 +28,7 @@ public record MemberCertificates(CertificateStore store, NodeView view) {
         .toList();
   }
 
-  /** See {@link ClusterCertificates#current}. */
+  /** See {@link CertificatesResponse#current}. */
   List<HeldCertificate> current() {
     return members().stream()
         .flatMap(it -> reported(it).or(() -> store.get().heldBy(it).stream().findFirst()).stream())

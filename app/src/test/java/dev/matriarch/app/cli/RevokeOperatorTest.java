@@ -3,7 +3,7 @@ package dev.matriarch.app.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.certificate.CertificateStore;
-import dev.matriarch.app.tls.ClusterCertificates;
+import dev.matriarch.app.tls.CertificatesResponse;
 import dev.matriarch.protocol.certificate.CertificateFacts;
 import java.io.IOException;
 import java.util.List;
@@ -29,7 +29,7 @@ class RevokeOperatorTest {
   private static Invoked certificate(String... words) throws IOException {
     var alice = new CertificateFacts(true, "alice", "key", 1, 4_000_000_000L);
     var known =
-        new ClusterCertificates(
+        new CertificatesResponse(
             List.of(), Set.of(), List.of(), List.of(), List.of(), List.of(alice));
     try (var b =
             RecordedAgent.start(

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AddressChecksTest {
   @Test
   void aPipeCountsOnlyWhileAKeeperHasItOpen(@TempDir Path folder) throws IOException {
-    var checks = new AddressChecks(folder, Account.OWN);
+    var checks = new AddressChecks(folder, AgentUser.OWN);
     var pipe = folder.resolve("10.0.0.9");
     new ProcessBuilder("mkfifo", pipe.toString()).start().onExit().join();
     try (var _ = new RandomAccessFile(pipe.toFile(), "rw")) {

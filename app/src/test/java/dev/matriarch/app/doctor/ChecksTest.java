@@ -118,7 +118,7 @@ final class ChecksTest {
 
   @Test
   void archiveCommandsNeedTheirProgramAndAreNotRun() {
-    var checks = new ArchiveChecks(Account.OWN);
+    var checks = new ArchiveChecks(AgentUser.OWN);
     var mark = folder.resolve("ran");
 
     assertThat(checks.configured(Map.of("archive_mode", "on", "archive_command", "touch " + mark)))
@@ -178,10 +178,10 @@ final class ChecksTest {
         .map(Finding::status)
         .containsExactly(Status.OK);
     var plain =
-        new MemberReport(
+        new HostReport(
             List.of(),
             Optional.of("16.1"),
-            Optional.of(new MemberReport.Tls(false, Optional.empty())),
+            Optional.of(new HostReport.Tls(false, Optional.empty())),
             Map.of());
     assertThat(texts(ClusterChecks.compare(Map.of("a", plain, "b", b)), Status.ERROR))
         .containsExactly(
@@ -189,14 +189,14 @@ final class ChecksTest {
             "the major versions of PostgreSQL differ: a 16.1, b 15.4");
   }
 
-  private static MemberReport report(String version, ClusterSettings.Tls own, Path caFile) {
+  private static HostReport report(String version, ClusterSettings.Tls own, Path caFile) {
     var files = new ClusterSettings.Tls(own.certFile(), own.keyFile(), caFile, List.of());
     var read = ((Credentials.Usable) Credentials.read(files)).credentials().withoutKey();
     var sent = PublicCredentials.parse(new ObjectMapper().valueToTree(read.json()));
-    return new MemberReport(
+    return new HostReport(
         List.of(),
         Optional.of(version),
-        Optional.of(new MemberReport.Tls(true, Optional.of(sent))),
+        Optional.of(new HostReport.Tls(true, Optional.of(sent))),
         Map.of());
   }
 
@@ -205,7 +205,7 @@ final class ChecksTest {
     assertThat(Check.LOGINS.error("a\n\tb\033[2J", "").text()).isEqualTo("a b [2J");
   }
 
-  private static MemberReport configured(String more, String hba) {
+  private static HostReport configured(String more, String hba) {
     var yaml =
         """
         {scope: main, name: a, restapi: {listen: 127.0.0.1}, cluster: {members: {a: 127.0.0.1}}, %s
@@ -214,7 +214,7 @@ final class ChecksTest {
         """
             .formatted(more, hba);
     var settings = ((SettingsResult.Loaded) SettingsLoader.parse(yaml)).settings();
-    return new MemberReport(
+    return new HostReport(
         List.of(),
         Optional.empty(),
         Optional.empty(),
@@ -225,11 +225,11 @@ final class ChecksTest {
   void aReplacedHostThatLacksLaterSettingsIsReported() {
     var pooler = "pgbouncer: {socket: /run/.s.PGSQL.6432},";
     var hba = "host all all all md5";
-    var reports = new TreeMap<String, MemberReport>();
+    var reports = new TreeMap<String, HostReport>();
     reports.put("a", configured("virtual_ip: 10.0.0.9, " + pooler, hba));
     reports.put("far", configured("site: far, " + pooler, hba));
     reports.put("reader", configured("tags: {nofailover: true},", ""));
-    reports.put("older", MemberReport.of(List.of()));
+    reports.put("older", HostReport.of(List.of()));
     assertThat(ClusterChecks.compare(reports)).map(Finding::status).containsExactly(Status.OK);
 
     reports.put("b", configured("", hba + ", local all all peer"));

@@ -30,13 +30,13 @@ final class RootChecksTest {
     var checks =
         new RootChecks(
             root, settings, DynamicSettingsReader.read(settings.bootstrap().dcs()).settings());
-    var postgres = new Account(Optional.of("postgres"));
+    var postgres = new AgentUser(Optional.of("postgres"));
     Files.setAttribute(root, "unix:mode", 0755);
     var file =
         Files.createFile(
             Files.createDirectories(root.resolve("etc/matriarch")).resolve("matriarch.yml"));
     assertThat(checks.run(postgres)).isEmpty();
-    assertThat(checks.run(Account.OWN).toString()).contains("runs as root");
+    assertThat(checks.run(AgentUser.OWN).toString()).contains("runs as root");
 
     Files.setAttribute(file, "unix:mode", 0666);
     var link = Files.createDirectory(root.resolve("etc/pgbackrest")).resolve("pgbackrest.conf");

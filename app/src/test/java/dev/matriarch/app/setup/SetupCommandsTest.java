@@ -28,7 +28,7 @@ import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.persistence.file.FileDisk;
 import dev.matriarch.persistence.file.StateFile;
-import dev.matriarch.postgres.conf.AgentAccess;
+import dev.matriarch.postgres.conf.AgentHbaLines;
 import dev.matriarch.postgres.conf.PoolerAccess;
 import dev.matriarch.protocol.backup.PgBackRestVersion;
 import dev.matriarch.protocol.model.NodeId;
@@ -601,7 +601,7 @@ class SetupCommandsTest {
     var postgres = settings.postgresql().orElseThrow();
     var access = new PoolerAccess(String.join("\n", hba), postgres);
     var needs =
-        new AgentAccess.Needs(
+        new AgentHbaLines.Needs(
             postgres.superuser(),
             "postgres",
             List.of(InetAddress.getLoopbackAddress()),
@@ -610,7 +610,7 @@ class SetupCommandsTest {
             () -> true,
             () -> true);
     assertThat(access.refusedRole("10.1.0.7")).isEmpty();
-    assertThat(AgentAccess.of(hba, needs).lines())
+    assertThat(AgentHbaLines.of(hba, needs).lines())
         .containsExactly(
             "hostssl all \"pgbouncer_lookup\" 10.1.0.7/32 scram-sha-256",
             "hostssl all \"pgbouncer_lookup_spare\" 10.1.0.7/32 scram-sha-256");

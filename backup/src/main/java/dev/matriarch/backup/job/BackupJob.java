@@ -171,7 +171,7 @@ final class BackupJob {
   /** Returns why it has failed. */
   private Optional<String> expire(ExpiryRules rules) throws IOException {
     try {
-      new Expiry(pgBackRest, rules.taken().database().repository()).run(rules);
+      new BackupExpiry(pgBackRest, rules.taken().database().repository()).run(rules);
       return Optional.empty();
     } catch (PgBackRest.Failure e) {
       return Optional.of(RepositoryWatch.reason(e));

@@ -3,7 +3,7 @@ package dev.matriarch.backup.replay;
 import dev.matriarch.backup.repository.Meter;
 import dev.matriarch.backup.repository.PgBackRest;
 import dev.matriarch.postgres.conf.PgConf;
-import dev.matriarch.postgres.conf.RestoreCommand;
+import dev.matriarch.postgres.conf.RestoreCommandSetting;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.protocol.backup.ExpectedWal;
@@ -105,7 +105,7 @@ public record Replay(
       // For a missing segment, PostgreSQL would take that of an earlier timeline, beyond its fork.
       server.write(
           CopyServer.FORKS,
-          RestoreCommand.limitScript(wal.get().forks(), wal.get().segmentBytes()));
+          RestoreCommandSetting.limitScript(wal.get().forks(), wal.get().segmentBytes()));
       all.merge(
           PgConf.RESTORE_COMMAND,
           "sh %s %%f || exit 1; ".formatted(CopyServer.FORKS),

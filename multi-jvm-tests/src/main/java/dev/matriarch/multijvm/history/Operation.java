@@ -1,7 +1,7 @@
 package dev.matriarch.multijvm.history;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
-import dev.matriarch.testkit.Attempt;
+import dev.matriarch.testkit.ClientAttempt;
 import java.util.Optional;
 
 /**
@@ -13,7 +13,7 @@ import java.util.Optional;
  */
 public record Operation(
     String client, Kind kind, String node, long invoked, long completed, Outcome outcome)
-    implements Attempt {
+    implements ClientAttempt {
   /** The result, if the operation succeeded. */
   public Optional<Value> value() {
     return outcome instanceof Outcome.Ok(var value) ? Optional.of(value) : Optional.empty();

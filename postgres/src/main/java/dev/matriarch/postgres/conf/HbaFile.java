@@ -23,7 +23,7 @@ record HbaFile(ConfLocation place, String header, Optional<PgConnection> server)
   private static final Logger LOG = LoggerFactory.getLogger(HbaFile.class);
   private static final String KEY = "postgresql.pg_hba";
 
-  Result write(List<String> lines, AgentAccess.Needs needs) {
+  Result write(List<String> lines, AgentHbaLines.Needs needs) {
     var file = place.file(ConfLocation.HBA);
     var rejected = new RejectedHba(place);
     try {
@@ -31,7 +31,7 @@ record HbaFile(ConfLocation place, String header, Optional<PgConnection> server)
         rejected.delete();
         return amend(file, needs);
       }
-      var access = AgentAccess.of(lines, needs);
+      var access = AgentHbaLines.of(lines, needs);
       var text = header + access.text();
       var old = Files.exists(file) ? Files.readString(file, ISO_8859_1) : text;
       if (old.equals(text)) {
@@ -69,14 +69,14 @@ record HbaFile(ConfLocation place, String header, Optional<PgConnection> server)
   }
 
   /** The operator's file may be read-only, which must not keep the server from starting. */
-  private Result amend(Path file, AgentAccess.Needs needs) {
+  private Result amend(Path file, AgentHbaLines.Needs needs) {
     if (Files.notExists(file)) {
       return new Result.Written(false);
     }
     try {
       var text = Files.readString(file, ISO_8859_1);
       var top = text.startsWith(header) ? header : "";
-      var access = new AgentAccess(text.substring(top.length()), needs);
+      var access = new AgentHbaLines(text.substring(top.length()), needs);
       return replace(file.toRealPath(), top + access.text(), access);
     } catch (IOException e) {
       LOG.warn("could not add the lines that the agents need to {}: {}", file, e.toString());
@@ -84,7 +84,7 @@ record HbaFile(ConfLocation place, String header, Optional<PgConnection> server)
     }
   }
 
-  private Result replace(Path file, String text, AgentAccess access) throws IOException {
+  private Result replace(Path file, String text, AgentHbaLines access) throws IOException {
     access.problems().forEach(it -> LOG.warn("{}: {}", file, it));
     var changed = OwnedFile.replace(file, text.getBytes(ISO_8859_1), place.dataDir());
     if (changed && !access.lines().isEmpty()) {

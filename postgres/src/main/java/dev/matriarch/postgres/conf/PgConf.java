@@ -433,7 +433,7 @@ public record PgConf(ConfLocation place, PgVersion version) {
    * @param server checks the new file; empty: it does not run
    */
   public Result writeHba(
-      List<String> lines, AgentAccess.Needs needs, Optional<PgConnection> server) {
+      List<String> lines, AgentHbaLines.Needs needs, Optional<PgConnection> server) {
     return new HbaFile(place, HEADER, server).write(lines, needs);
   }
 

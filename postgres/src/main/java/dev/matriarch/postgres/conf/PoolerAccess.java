@@ -54,13 +54,13 @@ public final class PoolerAccess {
    * The lookups that the agent admits from every member, including later ones. There are none
    * unless a line rejects the role by name, as {@code init} writes it.
    */
-  public List<AgentAccess.Login> reservedLogins() {
+  public List<AgentHbaLines.Login> reservedLogins() {
     return settings.lookup().stream()
         .flatMap(role ->
             Stream.of(role.username(), LookupLogins.spareOf(role.username()))
                 .filter(this::isReserved)
                 .map(it -> new Credentials(it, role.password())))
-        .map(it -> new AgentAccess.Login(Optional.of("all"), it))
+        .map(it -> new AgentHbaLines.Login(Optional.of("all"), it))
         .toList();
   }
 

@@ -12,7 +12,7 @@ public record RepositoryFeed(String stanza, ArchivedRange range, long segmentByt
   public String command() {
     return "case %%f in%s *) exit 1;; esac; pgbackrest --stanza=%s --pg1-path=\"$PWD\" %s %s archive-get %%f %%p || exit 1"
         .formatted(
-            RestoreCommand.cases(range.ends(), segmentBytes),
+            RestoreCommandSetting.cases(range.ends(), segmentBytes),
             stanza,
             Spool.GET.options(),
             Spool.GET_TIMEOUT);

@@ -1,6 +1,6 @@
 package dev.matriarch.postgres.data;
 
-import dev.matriarch.postgres.conf.RestoreCommand;
+import dev.matriarch.postgres.conf.RestoreCommandSetting;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.os.OsUser;
@@ -64,7 +64,7 @@ public record ArchiveReader(Path dataDir, String restoreCommand) {
       }
       var file = directory.resolve(WalName.isHistory(name) ? "RECOVERYHISTORY" : "RECOVERYXLOG");
       var script =
-          "cd \"$1\" || exit; shift; " + RestoreCommand.forFile(restoreCommand, name, file);
+          "cd \"$1\" || exit; shift; " + RestoreCommandSetting.forFile(restoreCommand, name, file);
       var argv = List.of("/bin/sh", "-c", script, "sh", dataDir.toString());
       var outcome = new PgCommand(user.switchTo(), argv, user.environment()).runToSuccess(TIMEOUT);
       return outcome instanceof Outcome.Done && Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)

@@ -56,7 +56,7 @@ public final class SourceWatch implements PgCommand.Listener {
   private final AtomicBoolean asking = new AtomicBoolean();
   private volatile long heardAt = System.nanoTime();
   private volatile long outputAt = heardAt;
-  private volatile CloneProgress progress = CloneProgress.NONE;
+  private volatile ProgressOutput progress = ProgressOutput.NONE;
   private volatile Optional<String> ended = Optional.empty();
   private Optional<Pace> pace = Optional.empty();
 
@@ -78,13 +78,13 @@ public final class SourceWatch implements PgCommand.Listener {
     return ended;
   }
 
-  CloneProgress progress() {
+  ProgressOutput progress() {
     return progress;
   }
 
   @Override
   public boolean consumeProgress(String line) {
-    var amount = CloneProgress.amount(line);
+    var amount = ProgressOutput.amount(line);
     outputAt = System.nanoTime();
     heardAt = outputAt;
     amount.ifPresentOrElse(this::report, () -> progress = progress.after(line));

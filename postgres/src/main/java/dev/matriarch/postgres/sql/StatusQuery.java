@@ -251,8 +251,8 @@ public final class StatusQuery implements AutoCloseable {
           Instant.ofEpochMilli(row.getLong(4)),
           role(row),
           pendingRestart(connection, row.getString(5)),
-          StatusJson.walSenders(text(row, 23)),
-          StatusJson.slots(text(row, 24)));
+          StatusLists.walSenders(text(row, 23)),
+          StatusLists.slots(text(row, 24)));
     }
   }
 

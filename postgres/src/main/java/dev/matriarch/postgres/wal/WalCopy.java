@@ -25,7 +25,7 @@ public record WalCopy(Path dataDir, WalBytes source) {
   public void run(Position own, Position until, BooleanSupplier allowed) throws IOException {
     var size = new WalFiles(dataDir).control().walSegmentBytes();
     copyHistories(own, until.timeline(), size);
-    var lineage = Lineage.of(dataDir, size, until.timeline());
+    var lineage = RecoverySegments.of(dataDir, size, until.timeline());
     var at = own.lsn().bytes();
     if (!lineage.fileOf(at).equals(lineage.fileOf(own.timeline(), at))) {
       at &= -size; // a timeline's first segment repeats its parent's
@@ -63,7 +63,7 @@ public record WalCopy(Path dataDir, WalBytes source) {
       var content = readAll(name);
       if (timeline == target) {
         var history = TimelineHistory.parse(new String(content, StandardCharsets.UTF_8));
-        if (!new Lineage(dataDir, segmentBytes, target, history).descendsFrom(own)) {
+        if (!new RecoverySegments(dataDir, segmentBytes, target, history).descendsFrom(own)) {
           throw new IOException("the local WAL has diverged from timeline " + target);
         }
       }

@@ -20,7 +20,7 @@ public record WalFiles(Path dataDir) {
   private static final int READS_MAX = 5;
 
   /** The end of the WAL, and the files through which it was reached. */
-  record Scan(WalEnd end, Lineage lineage, WalFormat format) {}
+  record Scan(WalEnd end, RecoverySegments lineage, WalFormat format) {}
 
   /**
    * Reads the WAL to its end.
@@ -136,7 +136,7 @@ public record WalFiles(Path dataDir) {
     var best = Optional.<Scan>empty();
     var newest = reached.timeline() + timelinesAfter(reached.timeline()).size();
     for (var target = newest; target >= reached.timeline(); target--) {
-      var lineage = Lineage.of(dataDir, control.walSegmentBytes(), target);
+      var lineage = RecoverySegments.of(dataDir, control.walSegmentBytes(), target);
       if (target > reached.timeline()
           && !(lineage.descendsFrom(reached) && Files.exists(lineage.fileOf(lineage.fork())))) {
         continue;
@@ -156,7 +156,8 @@ public record WalFiles(Path dataDir) {
   }
 
   /** Empty if these files lack the checkpoint record. */
-  private Optional<Scan> read(Lineage lineage, ControlData control, Optional<Lsn> from, int oldest)
+  private Optional<Scan> read(
+      RecoverySegments lineage, ControlData control, Optional<Lsn> from, int oldest)
       throws IOException {
     var checkpoint = control.checkpoint().lsn().bytes();
     var found = WalFormat.of(lineage.fileOf(checkpoint), control);
@@ -191,7 +192,7 @@ public record WalFiles(Path dataDir) {
   }
 
   /** Returns {@code start} if no valid record is there. */
-  private static long endOfRecord(Lineage lineage, WalFormat format, long start)
+  private static long endOfRecord(RecoverySegments lineage, WalFormat format, long start)
       throws IOException {
     try (var reader = new RecordReader(lineage::fileOf, format, start)) {
       return reader.next() ? reader.end() : start;

@@ -82,7 +82,7 @@ final class CandidateCheck {
         && local.replication().receives()
         && local.replication().fencedFor().isEmpty()
         && !memory.released()
-        && !PauseRules.isPaused(memory.keys())
+        && !EtcdPauseRules.isPaused(memory.keys())
         && memory.keys().failover().value().flatMap(FailoverKey::member).isEmpty()
         && now.compareTo(memory.leaseExpiry(timing.ttl()).plus(timing.raceBackoff())) < 0;
   }
@@ -92,7 +92,7 @@ final class CandidateCheck {
     if (obstacle.isPresent()) {
       return new RaceVerdict.Defer(obstacle.get());
     }
-    var unbound = PauseRules.unbound(keys).filter(it -> !it.equals(view.self()));
+    var unbound = EtcdPauseRules.unbound(keys).filter(it -> !it.equals(view.self()));
     if (unbound.isPresent() && !isForced()) {
       return new RaceVerdict.Defer(
           ("%s was the last leader, and its PostgreSQL may still be running as primary after a"
@@ -104,7 +104,7 @@ final class CandidateCheck {
         hadLeader() || !view.local().hasNoData()
             ? view.memory().leaseExpiry(view.timing().ttl())
             : view.memory().leaderSeenAt().plus(view.timing().loopWait());
-    var isOwn = runsAsPrimary() && PauseRules.unbound(keys).equals(Optional.of(view.self()));
+    var isOwn = runsAsPrimary() && EtcdPauseRules.unbound(keys).equals(Optional.of(view.self()));
     if (mustWait() && !isOwn && view.now().compareTo(free) < 0) {
       return new RaceVerdict.Wait(
           free,
@@ -164,7 +164,7 @@ final class CandidateCheck {
     if (view.memory().full()) {
       return Optional.of("etcd's database is full");
     }
-    if (PauseRules.isPaused(keys) && !isRequested(view.self()) && !runsAsPrimary()) {
+    if (EtcdPauseRules.isPaused(keys) && !isRequested(view.self()) && !runsAsPrimary()) {
       return Optional.of("the cluster is paused");
     }
     return RaceView.failsafeAllows(view.memory(), view.self())

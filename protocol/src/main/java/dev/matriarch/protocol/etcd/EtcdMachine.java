@@ -34,7 +34,7 @@ import java.util.Set;
  * on three rules. The leader counts its lease from when it sent a renewal that etcd later confirmed
  * ({@link LeaseRules}). Unless the key was released, no member acquires it until a full lease after
  * it last saw a leader active ({@link CandidateCheck}, {@link LeaderRaceRules}). A former leader's
- * delayed writes have no effect ({@link ChangeRules}).
+ * delayed writes have no effect ({@link EtcdChangeRules}).
  *
  * @param bootstrap the initial configuration of a new cluster
  */
@@ -74,7 +74,7 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
       case EtcdInput.FailsafeAgreed(_, var sentAt, var members) ->
           FailsafeRules.agreed(turn, sentAt, members);
       case EtcdInput.AgentChecked(_, var member, var responded) ->
-          ChangeRules.agentChecked(turn, member, responded);
+          EtcdChangeRules.agentChecked(turn, member, responded);
       case EtcdInput.FailsafeAccepted _ -> FailsafeRules.heard(turn);
       case EtcdInput.FailoverRequestEnded(_, var modified) -> turn.endedRequest = modified;
       case EtcdInput.Announce(_, var status) -> turn.ownStatus = Optional.of(status);
@@ -86,10 +86,10 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
       case EtcdInput.Resign _ -> LeaderKeyRules.resign(turn);
       case EtcdInput.Force(_, var fetches) -> LeaderRaceRules.force(turn, fetches);
     }
-    CatchUpRules.advance(turn, state);
+    ContinuityRules.advance(turn, state);
     FetchRules.advance(turn);
     startDueCalls(turn);
-    PauseRules.count(turn, state);
+    EtcdPauseRules.count(turn, state);
     return turn.end();
   }
 
@@ -102,7 +102,7 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
       case LEASE -> LeaseRules.confirmed(turn, outcome);
       case ANNOUNCE -> AnnouncementRules.written(turn, outcome);
       case LEAD -> LeaderKeyRules.written(turn, outcome);
-      case CHANGE -> ChangeRules.written(turn, outcome);
+      case CHANGE -> EtcdChangeRules.written(turn, outcome);
       case CLEAR_REQUEST -> FailoverKeyRules.written(turn);
       case FAILSAFE_KEY -> FailsafeRules.written(turn, outcome);
       case READ, ASK, FAILSAFE -> throw new IllegalArgumentException("no write: " + call);
@@ -118,11 +118,11 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
         && !leading.until().isZero()) {
       turn.follow(turn.now, "the leader lease has expired");
     }
-    PauseRules.startDueCalls(turn);
+    EtcdPauseRules.startDueCalls(turn);
     LeaseRules.startDueCalls(turn);
     LeaderKeyRules.startDueCalls(turn);
     AnnouncementRules.startDueCalls(turn);
-    ChangeRules.startDueCalls(turn);
+    EtcdChangeRules.startDueCalls(turn);
     FailoverKeyRules.startDueCalls(turn);
     FailsafeRules.startDueCalls(turn);
     if (turn.isDue(EtcdCall.READ)) {
@@ -151,7 +151,7 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
                 .map(it -> it.afterRead(keys, turn.now))
                 .orElseGet(() -> EtcdMemory.first(keys, turn.now)));
     LeaderKeyRules.read(turn);
-    ChangeRules.read(turn);
+    EtcdChangeRules.read(turn);
   }
 
   /** What the node machine needs to know of {@code state}. */
@@ -161,7 +161,7 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
     var vacant = state.memory().filter(_ -> lease instanceof LeaseView.Vacant);
     return new ElectionView(
         lease,
-        PauseRules.guarding(OrderRules.orders(this, state, lease, now), self, state),
+        EtcdPauseRules.guarding(OrderRules.orders(this, state, lease, now), self, state),
         state.local().replication().incarnation(),
         lease instanceof LeaseView.Mine ? members : Set.of(),
         vacant.isPresent(),
@@ -242,7 +242,7 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
 
   /** Whether candidates may rely on this member's WAL position. */
   public Continuity continuity(EtcdMachineState state) {
-    return CatchUpRules.continuity(state.local(), state.catchUp());
+    return ContinuityRules.continuity(state.local(), state.catchUp());
   }
 
   /** The response to another member's failsafe request. */
@@ -256,7 +256,7 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
     return new EtcdFacts(
         couldLead(state, now),
         isRival(state),
-        PauseRules.mayRunUnbound(self, state.memory(), state.pause()),
+        EtcdPauseRules.mayRunUnbound(self, state.memory(), state.pause()),
         keys.filter(FailsafeRules::isOn).isPresent(),
         FailsafeRules.isActive(state, timing, now),
         keys.flatMap(it -> it.failsafe().value()),

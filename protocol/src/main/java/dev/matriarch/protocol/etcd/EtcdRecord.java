@@ -131,7 +131,7 @@ record EtcdRecord(EtcdMachine machine, EtcdMemory memory) {
         before.retained(),
         Optional.of(remainingLease(turn)),
         Optional.of(tenure.timeline()),
-        PauseRules.next(turn, tenure),
+        EtcdPauseRules.next(turn, tenure),
         Optional.empty());
   }
 

@@ -140,7 +140,8 @@ final class FailsafeRules {
       // shortest.
       var lease =
           Stream.concat(
-                  Stream.of(turn.failsafe.lease(), turn.timing().ttl()), ChangeRules.leases(turn))
+                  Stream.of(turn.failsafe.lease(), turn.timing().ttl()),
+                  EtcdChangeRules.leases(turn))
               .min(Comparator.naturalOrder())
               .orElseThrow();
       var end = sentAt.plus(turn.timing().lease(lease));

@@ -91,7 +91,7 @@ final class FetchRules {
             .anyMatch(it ->
                 it.position().isEmpty() && it.systemIdentifier().equals(keys.initialize().value()));
     // In a pause, no agent starts its PostgreSQL.
-    if (isUnmeasured && !PauseRules.isPaused(keys) && view.now().compareTo(until) < 0) {
+    if (isUnmeasured && !EtcdPauseRules.isPaused(keys) && view.now().compareTo(until) < 0) {
       return new WalFetch.AwaitingPositions(until);
     }
     return fromBest(answers)

@@ -34,8 +34,8 @@ final class LeaderKeyRules {
         if (turn.ownKey().isPresent()) {
           resume(turn, turn.ownKey().get());
         } else if (turn.keys().flatMap(EtcdKeys::leader).isEmpty()) {
-          if (PauseRules.hasEnded(turn)) {
-            PauseRules.clearUnbound(turn);
+          if (EtcdPauseRules.hasEnded(turn)) {
+            EtcdPauseRules.clearUnbound(turn);
             return;
           }
           LeaderRaceRules.compete(turn, Optional.empty());

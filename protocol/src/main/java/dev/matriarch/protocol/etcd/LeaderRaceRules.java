@@ -58,7 +58,7 @@ final class LeaderRaceRules {
         turn.self(),
         turn.memory.orElseThrow(),
         turn.local,
-        CatchUpRules.continuity(turn.local, turn.catchUp),
+        ContinuityRules.continuity(turn.local, turn.catchUp),
         turn.timing(),
         turn.now,
         answers);

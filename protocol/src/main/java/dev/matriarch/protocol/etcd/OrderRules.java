@@ -46,7 +46,7 @@ final class OrderRules {
    */
   private static Optional<Long> incarnation(EtcdMachineState state) {
     var hasCaughtUp =
-        CatchUpRules.continuity(state.local(), state.catchUp()) == Continuity.CAUGHT_UP;
+        ContinuityRules.continuity(state.local(), state.catchUp()) == Continuity.CAUGHT_UP;
     return state
         .local()
         .replication()

@@ -10,9 +10,9 @@ import dev.matriarch.protocol.lifecycle.leadership.VirtualIpRules;
 import dev.matriarch.protocol.lifecycle.leadership.YieldRules;
 import dev.matriarch.protocol.lifecycle.operation.OperationResultRules;
 import dev.matriarch.protocol.lifecycle.operation.OperationRules;
-import dev.matriarch.protocol.lifecycle.procedure.AdoptionRules;
 import dev.matriarch.protocol.lifecycle.procedure.OutageRules;
 import dev.matriarch.protocol.lifecycle.procedure.ProcedureRules;
+import dev.matriarch.protocol.lifecycle.procedure.UpgradedDataRules;
 import dev.matriarch.protocol.lifecycle.report.ElectionReport;
 import dev.matriarch.protocol.lifecycle.report.MemberReport;
 import dev.matriarch.protocol.lifecycle.request.AgentStopRules;
@@ -143,9 +143,9 @@ public record NodeMachine(
       case NodeInput.SwitchoverAsked asked -> SwitchoverRules.asked(turn, asked);
       case NodeInput.OutageAsked asked -> OutageRules.asked(turn, asked);
       case NodeInput.OutageCanceled(_, var why) -> OutageRules.abort(turn, why);
-      case NodeInput.UpgradePrepared(_, var data) -> AdoptionRules.prepared(turn, data);
-      case NodeInput.UpgradeDecided(_, var verdict) -> AdoptionRules.decided(turn, verdict);
-      case NodeInput.UpgradeSettled _ -> AdoptionRules.settled(turn);
+      case NodeInput.UpgradePrepared(_, var data) -> UpgradedDataRules.prepared(turn, data);
+      case NodeInput.UpgradeDecided(_, var verdict) -> UpgradedDataRules.decided(turn, verdict);
+      case NodeInput.UpgradeSettled _ -> UpgradedDataRules.settled(turn);
       case NodeInput.OfProcedure it -> ProcedureRules.take(turn, it);
     }
     return true;
@@ -168,7 +168,7 @@ public record NodeMachine(
     // decision. An upgrade's data is adopted only after its outage has ended, and a procedure does
     // not swap the data directory during an adoption.
     OutageRules.advance(turn);
-    AdoptionRules.advance(turn);
+    UpgradedDataRules.advance(turn);
     ProcedureRules.advance(turn);
     AgentStopRules.advance(turn);
     SwitchoverRules.advance(turn);
@@ -201,7 +201,7 @@ public record NodeMachine(
     var wanted =
         ClusterStopRules.restrict(turn.node(), view, PromotionRules.restrict(turn, view, policy));
     var intended = ProcedureRules.restrict(turn, wanted);
-    var allowed = AdoptionRules.restrict(turn, OutageRules.restrict(turn, intended));
+    var allowed = UpgradedDataRules.restrict(turn, OutageRules.restrict(turn, intended));
     var decision = RebuildRules.restrict(turn, view.instance(), allowed);
 
     // The election must know which standbys commits wait for before it is asked, below, to change

@@ -299,8 +299,8 @@ final class ConsoleWork implements AutoCloseable {
     return resume();
   }
 
-  private Evictions evictions() throws IOException {
-    return new Evictions(console(), undo);
+  private ClientEvictions evictions() throws IOException {
+    return new ClientEvictions(console(), undo);
   }
 
   private PoolerResult prepare(long hold, Duration deadline) throws IOException {

@@ -3,9 +3,9 @@ package dev.matriarch.app.cli.transport;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.doctor.CertificateChecks;
 import dev.matriarch.app.doctor.Finding;
+import dev.matriarch.app.doctor.HostReport;
 import dev.matriarch.app.doctor.MemberAgents;
 import dev.matriarch.app.doctor.MemberAgents.Agent;
-import dev.matriarch.app.doctor.MemberReport;
 import dev.matriarch.protocol.operator.AgentRolloutRules;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.settings.Security;
@@ -27,13 +27,13 @@ record TlsPlan(boolean on, List<Agent> restarts) {
    *
    * @throws CliFailure unless all agents would reach each other afterwards
    */
-  static TlsPlan of(MemberAgents agents, Map<String, MemberReport> reports) {
+  static TlsPlan of(MemberAgents agents, Map<String, HostReport> reports) {
     if (!agents.missing().isEmpty()) {
       throw refusal(
           "the REST API of %s is unreachable. Start the agent, or add its address with --url."
               .formatted(String.join(", ", agents.missing())));
     }
-    var tls = new TreeMap<String, MemberReport.Tls>();
+    var tls = new TreeMap<String, HostReport.Tls>();
     reports.forEach((name, report) ->
         tls.put(name, report.tls().orElseThrow(() -> refusal(unreadable(name, report)))));
     var errors =
@@ -56,7 +56,7 @@ record TlsPlan(boolean on, List<Agent> restarts) {
     return agent.status().hasRole(PgRole.PRIMARY);
   }
 
-  private static String unreadable(String name, MemberReport report) {
+  private static String unreadable(String name, HostReport report) {
     return report.findings().stream()
         .filter(it -> it.member().equals(name))
         .filter(it -> it.status() == Finding.Status.ERROR || it.status() == Finding.Status.UNKNOWN)

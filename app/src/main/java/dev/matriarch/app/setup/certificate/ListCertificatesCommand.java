@@ -7,7 +7,7 @@ import dev.matriarch.app.setup.cluster.ClusterDirectory;
 import dev.matriarch.app.table.FormatOption;
 import dev.matriarch.app.table.Table;
 import dev.matriarch.app.tls.Certificates;
-import dev.matriarch.app.tls.ClusterCertificates;
+import dev.matriarch.app.tls.CertificatesResponse;
 import dev.matriarch.protocol.certificate.CertificateFacts;
 import dev.matriarch.protocol.certificate.Revocation;
 import java.nio.file.Path;
@@ -63,7 +63,7 @@ final class ListCertificatesCommand extends ClusterCommand {
     return 0;
   }
 
-  private void print(ClusterCertificates known, Set<CertificateFacts> operators) {
+  private void print(CertificatesResponse known, Set<CertificateFacts> operators) {
     var rows = new ArrayList<SequencedMap<String, JsonNode>>();
     known.current().forEach(it -> rows.add(row(it.member().value(), it.facts())));
     operators.stream()

@@ -8,7 +8,7 @@ import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.app.setup.folder.Openssl;
 import dev.matriarch.app.setup.folder.PrivateFiles;
 import dev.matriarch.app.tls.Certificates;
-import dev.matriarch.app.tls.ClusterCertificates;
+import dev.matriarch.app.tls.CertificatesResponse;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.nio.file.Files;
 import java.security.cert.X509Certificate;
@@ -74,7 +74,7 @@ record OnlineRenewal(ClusterDirectory directory, CertificateClient cluster, int 
   }
 
   /** The CA signs only a key that it has certified for this member before. */
-  private X509Certificate current(String name, ClusterCertificates known) {
+  private X509Certificate current(String name, CertificatesResponse known) {
     var current =
         known.current().stream()
             .filter(it -> it.member().value().equals(name))

@@ -11,7 +11,7 @@ import dev.matriarch.app.setup.folder.Member;
 import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.app.setup.folder.Openssl;
 import dev.matriarch.app.setup.folder.PrivateFiles;
-import dev.matriarch.app.version.Version;
+import dev.matriarch.app.version.BuildVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +58,7 @@ public record ComposeProject(ComposeFile file, List<Member> members, boolean wit
         refuseIf(withoutPgBouncer, "--no-pgbouncer requires --compose.");
         return Optional.empty();
       }
-      var name = image.orElse("matriarch:" + Version.current().replace('~', '-'));
+      var name = image.orElse("matriarch:" + BuildVersion.current().replace('~', '-'));
       refuseIf(
           !name.matches("\\w[\\w./:@-]*"),
           "--image: \"%s\" is not an image name. Use the form NAME:TAG.".formatted(name));

@@ -26,11 +26,11 @@ final class AnswerReader {
   private AnswerReader() {}
 
   /** Parses a complete response. */
-  static Answer read(int status, byte[] body) {
+  static EtcdResponse read(int status, byte[] body) {
     try {
       var content = JSON.readTree(body);
       if (status == OK && content.isContainerNode() && !content.has("error")) {
-        return new Answer.Done(content.has("result") ? content.path("result") : content);
+        return new EtcdResponse.Done(content.has("result") ? content.path("result") : content);
       }
       if (content.isObject()) {
         return error(content);
@@ -38,35 +38,36 @@ final class AnswerReader {
     } catch (IOException e) {
       // Plain text from a proxy, or from etcd's own HTTP server.
     }
-    return new Answer.Unable(foreign(status, new String(body, StandardCharsets.UTF_8)), false);
+    return new EtcdResponse.Unable(
+        foreign(status, new String(body, StandardCharsets.UTF_8)), false);
   }
 
   /** Parses an error. Within a stream, it is nested in an object. */
-  static Answer error(JsonNode answer) {
+  static EtcdResponse error(JsonNode answer) {
     var error = answer.path("error").isObject() ? answer.path("error") : answer;
     var code = error.path("code").asInt(error.path("grpc_code").asInt(UNKNOWN));
     var text = error.path("message").asText(error.path("error").asText(error.toString()));
     var lower = text.toLowerCase(Locale.ROOT);
     if (lower.contains("lease not found")) {
-      return new Answer.LeaseGone();
+      return new EtcdResponse.LeaseGone();
     }
     if (lower.contains("space exceeded")) {
-      return new Answer.Full();
+      return new EtcdResponse.Full();
     }
     if (lower.contains("authentication is not enabled")) {
-      return new Answer.NoUsers();
+      return new EtcdResponse.NoUsers();
     }
     if (lower.contains("revision of auth store is old") || lower.contains("user name is empty")) {
-      return new Answer.LoginNeeded(text);
+      return new EtcdResponse.LoginNeeded(text);
     }
     return advice(lower)
-        .<Answer>map(Answer.Refused::new)
+        .<EtcdResponse>map(EtcdResponse.Refused::new)
         .orElseGet(() ->
             switch (code) {
-              case NOT_AUTHENTICATED, NO_PERMISSION -> new Answer.LoginNeeded(text);
-              case EXHAUSTED -> new Answer.Unable("it returned '%s'".formatted(text), true);
+              case NOT_AUTHENTICATED, NO_PERMISSION -> new EtcdResponse.LoginNeeded(text);
+              case EXHAUSTED -> new EtcdResponse.Unable("it returned '%s'".formatted(text), true);
               // For example, the member has no leader, has timed out or is shutting down.
-              default -> new Answer.Unable("it returned '%s'".formatted(text), false);
+              default -> new EtcdResponse.Unable("it returned '%s'".formatted(text), false);
             });
   }
 

@@ -34,9 +34,9 @@ public final class EtcdClient implements AutoCloseable {
   private final Executor background;
   private final Gateway gateway;
   private final Session session;
-  private final Members members;
+  private final EtcdMembers members;
   private final RaftTerms raftTerms = new RaftTerms();
-  private final List<Watch> watches = new CopyOnWriteArrayList<>();
+  private final List<KeyWatch> watches = new CopyOnWriteArrayList<>();
   private final AtomicBoolean refreshing = new AtomicBoolean();
   private volatile boolean hasResponded;
   private volatile long refreshedAt = System.nanoTime() - REFRESH_INTERVAL.toNanos();
@@ -46,7 +46,7 @@ public final class EtcdClient implements AutoCloseable {
     this.settings = settings;
     gateway = new Gateway(settings, background);
     session = new Session(settings, gateway);
-    members = new Members(settings, gateway, new ServiceRecords("dns:"));
+    members = new EtcdMembers(settings, gateway, new ServiceRecords("dns:"));
   }
 
   /** Sends a request that is safe to repeat. */
@@ -92,7 +92,7 @@ public final class EtcdClient implements AutoCloseable {
     for (var member : members.inOrder()) {
       var untouched = false;
       switch (session.ask(member, path, question, hasResponded ? TIMEOUT : FIRST_TIMEOUT)) {
-        case Answer.Done(var content) -> {
+        case EtcdResponse.Done(var content) -> {
           if (path.equals(READ)) {
             raftTerms.read(content.path("header"), term);
           }
@@ -103,16 +103,16 @@ public final class EtcdClient implements AutoCloseable {
           }
           failures.put(member, objection.get());
         }
-        case Answer.Unable(var text, var nothingDone) -> {
+        case EtcdResponse.Unable(var text, var nothingDone) -> {
           failures.put(member, text);
           untouched = nothingDone;
         }
-        case Answer.LeaseGone _ ->
+        case EtcdResponse.LeaseGone _ ->
             throw new EtcdException(Kind.LEASE_GONE, "the lease no longer exists in etcd");
-        case Answer.Full _ -> throw refused(Kind.FULL, member, FULL);
-        case Answer.Refused(var sentence) -> throw refused(member, sentence);
-        case Answer.LoginNeeded(var text) -> throw refused(member, text);
-        case Answer.NoUsers _ -> throw refused(member, "authentication is not enabled");
+        case EtcdResponse.Full _ -> throw refused(Kind.FULL, member, FULL);
+        case EtcdResponse.Refused(var sentence) -> throw refused(member, sentence);
+        case EtcdResponse.LoginNeeded(var text) -> throw refused(member, text);
+        case EtcdResponse.NoUsers _ -> throw refused(member, "authentication is not enabled");
       }
       members.postpone(member);
       if (!repeatable && !untouched) {
@@ -182,14 +182,14 @@ public final class EtcdClient implements AutoCloseable {
    * is broken, until the client is closed.
    */
   public void watch(String prefix, Runnable onChange) {
-    var watch = new Watch(gateway, session, members, new Range(prefix), onChange);
+    var watch = new KeyWatch(gateway, session, members, new Range(prefix), onChange);
     watches.add(watch);
     background.execute(watch::run);
   }
 
   @Override
   public void close() {
-    watches.forEach(Watch::close);
+    watches.forEach(KeyWatch::close);
     gateway.close();
   }
 }

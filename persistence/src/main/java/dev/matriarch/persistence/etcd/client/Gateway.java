@@ -69,16 +69,16 @@ final class Gateway implements AutoCloseable {
   }
 
   /** Sends a POST request. {@code token} is empty without authentication. */
-  Answer ask(URI member, String path, byte[] question, String token, Duration timeout) {
+  EtcdResponse ask(URI member, String path, byte[] question, String token, Duration timeout) {
     var content = new TrackedBody(question);
     var answer = answer(post(member, path, content, token), timeout, content::isSent);
-    return answer instanceof Answer.Unable(var text, _) && !content.isSent()
-        ? new Answer.Unable(text, true)
+    return answer instanceof EtcdResponse.Unable(var text, _) && !content.isSent()
+        ? new EtcdResponse.Unable(text, true)
         : answer;
   }
 
   /** Sends a GET request. */
-  Answer get(URI member, String path, Duration timeout) {
+  EtcdResponse get(URI member, String path, Duration timeout) {
     return answer(HttpRequest.newBuilder(URI.create(member + path)).build(), timeout, () -> true);
   }
 
@@ -99,7 +99,7 @@ final class Gateway implements AutoCloseable {
     }
   }
 
-  private Answer answer(HttpRequest request, Duration minimum, BooleanSupplier isSent) {
+  private EtcdResponse answer(HttpRequest request, Duration minimum, BooleanSupplier isSent) {
     var adaptive = timeouts.computeIfAbsent(request.uri(), _ -> new AdaptiveTimeout());
     var timeout = adaptive.atLeast(minimum);
     try {
@@ -117,12 +117,12 @@ final class Gateway implements AutoCloseable {
       var response = await(pending, timeout, isSent);
       return AnswerReader.read(response.statusCode(), response.body());
     } catch (UnusableFiles e) {
-      return new Answer.Refused(e.sentence);
+      return new EtcdResponse.Refused(e.sentence);
     } catch (ExecutionException e) {
       return NetworkFailure.of(e, "https".equals(request.uri().getScheme()));
     } catch (TimeoutException e) {
       adaptive.expired(timeout);
-      return new Answer.Unable(
+      return new EtcdResponse.Unable(
           "no response within %.0f s".formatted(timeout.toMillis() / 1000.0), false);
     }
   }

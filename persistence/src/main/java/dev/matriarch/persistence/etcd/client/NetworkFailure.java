@@ -20,17 +20,17 @@ final class NetworkFailure {
    * Classifies a failure. With TLS, a member that rejects the client certificate may close the
    * connection before its reason arrives.
    */
-  static Answer.Unable of(ExecutionException failure, boolean isTls) {
+  static EtcdResponse.Unable of(ExecutionException failure, boolean isTls) {
     if (causes(failure).anyMatch(UnresolvedAddressException.class::isInstance)) {
-      return new Answer.Unable("could not resolve the host name", true);
+      return new EtcdResponse.Unable("could not resolve the host name", true);
     }
     return switch (causes(failure).skip(1).findFirst().orElse(failure)) {
-      case HttpConnectTimeoutException _ -> new Answer.Unable("connection timed out", true);
-      case ConnectException _ -> new Answer.Unable("connection refused", true);
-      case SSLHandshakeException _ -> new Answer.Unable(tls(text(failure)), true);
-      case SSLException _ -> new Answer.Unable(tls(text(failure)), false);
+      case HttpConnectTimeoutException _ -> new EtcdResponse.Unable("connection timed out", true);
+      case ConnectException _ -> new EtcdResponse.Unable("connection refused", true);
+      case SSLHandshakeException _ -> new EtcdResponse.Unable(tls(text(failure)), true);
+      case SSLException _ -> new EtcdResponse.Unable(tls(text(failure)), false);
       default ->
-          new Answer.Unable(
+          new EtcdResponse.Unable(
               "the connection was closed, %s%s".formatted(text(failure), isTls ? CERTIFICATE : ""),
               false);
     };

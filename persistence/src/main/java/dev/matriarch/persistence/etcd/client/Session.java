@@ -27,42 +27,42 @@ final class Session {
     this.gateway = gateway;
   }
 
-  /** Never answers {@link Answer.LoginNeeded}. */
-  Answer ask(URI member, String path, JsonNode request, Duration timeout) {
+  /** Never answers {@link EtcdResponse.LoginNeeded}. */
+  EtcdResponse ask(URI member, String path, JsonNode request, Duration timeout) {
     var body = bytes(request);
     var first = askOnce(member, path, body, timeout);
-    if (!(first instanceof Answer.LoginNeeded(var refusal))) {
+    if (!(first instanceof EtcdResponse.LoginNeeded(var refusal))) {
       return first;
     }
     if (settings.login().isEmpty()) {
-      return new Answer.Refused(
+      return new EtcdResponse.Refused(
           "it requires authentication (%s). Set etcd3.username and etcd3.password."
               .formatted(refusal));
     }
     // The token may have expired, or authentication may just have been enabled.
     var second = askOnce(member, path, body, timeout);
-    return second instanceof Answer.LoginNeeded(var still)
-        ? new Answer.Refused(
+    return second instanceof EtcdResponse.LoginNeeded(var still)
+        ? new EtcdResponse.Refused(
             "%s. Grant the user '%s' a role with read and write access to all keys under %s"
                 .formatted(still, settings.login().get().username(), settings.prefix()))
         : second;
   }
 
-  private Answer askOnce(URI member, String path, byte[] request, Duration timeout) {
+  private EtcdResponse askOnce(URI member, String path, byte[] request, Duration timeout) {
     var failure = logIn(member);
     if (failure.isPresent()) {
       return failure.get();
     }
     var used = token();
     var answer = gateway.ask(member, path, request, used, timeout);
-    if (answer instanceof Answer.LoginNeeded) {
+    if (answer instanceof EtcdResponse.LoginNeeded) {
       forget(used);
     }
     return answer;
   }
 
   /** Authenticates if necessary, and returns the failure, if any. */
-  Optional<Answer> logIn(URI member) {
+  Optional<EtcdResponse> logIn(URI member) {
     if (settings.login().isEmpty() || token.isPresent()) {
       return Optional.empty();
     }
@@ -79,20 +79,20 @@ final class Session {
               .put("password", user.password());
       return switch (gateway.ask(
           member, "/v3/auth/authenticate", bytes(request), "", LOGIN_TIMEOUT)) {
-        case Answer.Done(var content) -> {
+        case EtcdResponse.Done(var content) -> {
           token = Optional.of(content.path("token").asText(""));
           yield Optional.empty();
         }
-        case Answer.NoUsers _ -> {
+        case EtcdResponse.NoUsers _ -> {
           token = Optional.of("");
           yield Optional.empty();
         }
-        case Answer.LoginNeeded(var text) -> Optional.of(new Answer.Refused(text));
+        case EtcdResponse.LoginNeeded(var text) -> Optional.of(new EtcdResponse.Refused(text));
         // Only the login has failed; the request itself was not sent.
-        case Answer.Unable(var text, _) -> Optional.of(new Answer.Unable(text, true));
-        case Answer.LeaseGone it -> Optional.of(it);
-        case Answer.Full it -> Optional.of(it);
-        case Answer.Refused it -> Optional.of(it);
+        case EtcdResponse.Unable(var text, _) -> Optional.of(new EtcdResponse.Unable(text, true));
+        case EtcdResponse.LeaseGone it -> Optional.of(it);
+        case EtcdResponse.Full it -> Optional.of(it);
+        case EtcdResponse.Refused it -> Optional.of(it);
       };
     } finally {
       loggingIn.unlock();

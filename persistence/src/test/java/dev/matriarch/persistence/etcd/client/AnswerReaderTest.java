@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Errors as versions of etcd, and whoever stands before them, write them. */
 class AnswerReaderTest {
-  private static Answer read(int status, String body) {
+  private static EtcdResponse read(int status, String body) {
     return AnswerReader.read(status, body.getBytes(StandardCharsets.UTF_8));
   }
 
@@ -23,7 +23,7 @@ class AnswerReaderTest {
             + " not found\"}}"
       })
   void aLeaseThatIsGoneIsKnownInEachForm(String body) {
-    assertThat(read(404, body)).isEqualTo(new Answer.LeaseGone());
+    assertThat(read(404, body)).isEqualTo(new EtcdResponse.LeaseGone());
   }
 
   @Test
@@ -35,33 +35,35 @@ class AnswerReaderTest {
           "{\"code\":3,\"message\":\"etcdserver: user name is empty\"}",
           "{\"code\":7,\"message\":\"etcdserver: permission denied\"}"
         }) {
-      assertThat(read(400, text)).as(text).isInstanceOf(Answer.LoginNeeded.class);
+      assertThat(read(400, text)).as(text).isInstanceOf(EtcdResponse.LoginNeeded.class);
     }
   }
 
   @Test
   void aMemberWithoutALeaderDoesNotHelp() {
     assertThat(read(503, "{\"code\":14,\"message\":\"etcdserver: request timed out\"}"))
-        .isEqualTo(new Answer.Unable("it returned 'etcdserver: request timed out'", false));
+        .isEqualTo(new EtcdResponse.Unable("it returned 'etcdserver: request timed out'", false));
   }
 
   @Test
   void aBalancersPageIsCutShort() {
     assertThat(read(502, "<html>" + "x".repeat(1_000_000)))
         .isInstanceOfSatisfying(
-            Answer.Unable.class, it -> assertThat(it.text()).hasSizeLessThan(300).contains("502"));
+            EtcdResponse.Unable.class,
+            it -> assertThat(it.text()).hasSizeLessThan(300).contains("502"));
   }
 
   @Test
   void aPortThatSpeaksTlsSaysSo() {
     assertThat(read(400, "Client sent an HTTP request to an HTTPS server.\n"))
-        .isEqualTo(new Answer.Unable("it requires TLS. Set etcd3.protocol to https.", false));
+        .isEqualTo(new EtcdResponse.Unable("it requires TLS. Set etcd3.protocol to https.", false));
   }
 
   @Test
   void aMissingGatewayNamesTheSettingThatEnablesIt() {
     assertThat(read(404, "404 page not found\n"))
         .isInstanceOfSatisfying(
-            Answer.Unable.class, it -> assertThat(it.text()).contains("enable-grpc-gateway: true"));
+            EtcdResponse.Unable.class,
+            it -> assertThat(it.text()).contains("enable-grpc-gateway: true"));
   }
 }

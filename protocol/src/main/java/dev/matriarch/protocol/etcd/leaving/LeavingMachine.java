@@ -100,8 +100,8 @@ public record LeavingMachine(NodeId self) {
     }
     InvitationRules.allMembers(turn.keys().orElseThrow())
         .map(EtcdChange.Leave::new)
-        .ifPresent(
-            it -> turn.write(LeaderRules.invite(self, turn.leading().orElseThrow().tenure(), it)));
+        .ifPresent(it ->
+            turn.write(LeavingLeaderRules.invite(self, turn.leading().orElseThrow().tenure(), it)));
   }
 
   private void followKeys(LeavingTurn turn) {
@@ -129,20 +129,22 @@ public record LeavingMachine(NodeId self) {
           .ifPresent(leading -> {
             if (turn.note.isEmpty() || invitation.isEmpty()) {
               turn.log("leaving etcd was canceled: the leader has changed");
-              turn.write(LeaderRules.cancel(self, leading.tenure(), keys.leaving().modified()));
+              turn.write(
+                  LeavingLeaderRules.cancel(self, leading.tenure(), keys.leaving().modified()));
               return;
             }
-            switch (LeaderRules.next(
+            switch (LeavingLeaderRules.next(
                 turn.end().state(), keys, leading, invitation.get(), turn.now)) {
-              case LeaderRules.Move.Wait(var because) ->
+              case LeavingLeaderRules.Move.Wait(var because) ->
                   turn.log("preparing to leave etcd: " + because);
-              case LeaderRules.Move.Cancel(var because) -> {
+              case LeavingLeaderRules.Move.Cancel(var because) -> {
                 turn.log("leaving etcd was canceled: " + because);
-                turn.write(LeaderRules.cancel(self, leading.tenure(), keys.leaving().modified()));
+                turn.write(
+                    LeavingLeaderRules.cancel(self, leading.tenure(), keys.leaving().modified()));
               }
-              case LeaderRules.Move.Mark() -> {
+              case LeavingLeaderRules.Move.Mark() -> {
                 turn.markerSent = true;
-                turn.write(LeaderRules.mark(self, leading.tenure(), keys));
+                turn.write(LeavingLeaderRules.mark(self, leading.tenure(), keys));
               }
             }
           });
@@ -164,7 +166,8 @@ public record LeavingMachine(NodeId self) {
         .ifPresentOrElse(
             leading -> {
               turn.log("leaving etcd was canceled: this agent could not save the progress on disk");
-              turn.write(LeaderRules.cancel(self, leading.tenure(), invitation.orElseThrow()));
+              turn.write(
+                  LeavingLeaderRules.cancel(self, leading.tenure(), invitation.orElseThrow()));
             },
             () -> turn.restarting = false);
   }

@@ -52,7 +52,7 @@ public final class OutageRules {
     var outage = turn.upgrade.outage().get();
     if (outage.stage() == Outage.Stage.PROPOSED) {
       // This node may hear the verdict before it hears that its lease is gone.
-      if (!leads(turn, outage) && !AdoptionRules.isAsking(turn)) {
+      if (!leads(turn, outage) && !UpgradedDataRules.isAsking(turn)) {
         turn.upgrade = turn.upgrade.withOutage(Optional.empty());
       }
       return;
@@ -173,7 +173,7 @@ public final class OutageRules {
     if (isUndisturbed && turn.work.isIdle() && turn.instance() instanceof Instance.Primary) {
       return new Decision.Stop(false, because);
     }
-    return AdoptionRules.onlyStopping(intended, because);
+    return UpgradedDataRules.onlyStopping(intended, because);
   }
 
   private static void set(NodeTurn turn, Outage outage) {

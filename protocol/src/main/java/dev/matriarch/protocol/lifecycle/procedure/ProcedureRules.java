@@ -123,7 +123,7 @@ public final class ProcedureRules {
       fail(turn, due.request(), NOT_PAUSED);
     } else if (isSettled(turn) && !turn.instance().isDown()) {
       fail(turn, due.request(), "PostgreSQL is running");
-    } else if (isSettled(turn) && !AdoptionRules.isAdopting(turn)) {
+    } else if (isSettled(turn) && !UpgradedDataRules.isAdopting(turn)) {
       // No start that the old data was waiting for may run the new data before it is accepted.
       turn.work = turn.work.withoutRestart();
       turn.tasks = Tasks.NONE;
@@ -187,7 +187,7 @@ public final class ProcedureRules {
       case Stage.Stopping _ when isSettled(turn) && !(intended instanceof Decision.Stop) ->
           new Decision.Stop(false, BECAUSE);
       case Stage.Stopping _, Stage.Stopped _, Stage.SwapDue _, Stage.Swapping _ ->
-          AdoptionRules.onlyStopping(intended, BECAUSE);
+          UpgradedDataRules.onlyStopping(intended, BECAUSE);
     };
   }
 

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** {@link OutageRules} and {@link AdoptionRules}. */
+/** {@link OutageRules} and {@link UpgradedDataRules}. */
 class UpgradeRulesTest {
   private static final ClusterRecord OLD = Samples.record(5, A, Samples.TIMELINE);
   private static final RecordChange.Replace CHANGE =

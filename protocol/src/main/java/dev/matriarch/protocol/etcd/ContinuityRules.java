@@ -18,8 +18,8 @@ import java.util.Optional;
  * Decides the {@link Continuity} of the local data. The sync key has only names, so nothing in etcd
  * distinguishes a restored backup from the standby that confirmed the commits.
  */
-final class CatchUpRules {
-  private CatchUpRules() {}
+final class ContinuityRules {
+  private ContinuityRules() {}
 
   static Continuity continuity(LocalPostgres local, CatchUp catchUp) {
     if (catchUp instanceof CatchUp.Done(var floor)

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param repository its number, as in {@code --repo}
  */
-record Expiry(PgBackRest pgBackRest, int repository) {
+record BackupExpiry(PgBackRest pgBackRest, int repository) {
   private static final Logger LOG =
       LoggerFactory.getLogger("dev.matriarch.actors.backup.BackupJob");
   private static final int UNLIMITED = 9_999_999;

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Disconnects the clients of one PgBouncer that wait for a server in vain. The caller runs {@code
  * undo} afterward.
  */
-record Evictions(Console console, PendingUndo undo) {
+record ClientEvictions(Console console, PendingUndo undo) {
   private static final Logger LOG =
       LoggerFactory.getLogger("dev.matriarch.actors.pgbouncer.Evictions");
 

@@ -19,7 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Restricts a standby's {@code restore_command} to WAL that is in the leader's history. */
-public final class RestoreCommand {
+public final class RestoreCommandSetting {
   private static final Pattern PLACEHOLDER = Pattern.compile("%[fpr%]");
   private static final String NO_SEGMENT = "0".repeat(24);
 
@@ -32,7 +32,7 @@ public final class RestoreCommand {
   /** In the data directory, where PostgreSQL runs the command. */
   private static final String LIMIT_SCRIPT = "matriarch.restore-limit";
 
-  private RestoreCommand() {}
+  private RestoreCommandSetting() {}
 
   /**
    * The command for a standby that is on timeline {@code own}; an empty command stays empty.

@@ -12,8 +12,8 @@ import java.util.Optional;
  *
  * @param switchTo empty for the user of this process
  */
-public record Account(Optional<String> switchTo) {
-  public static final Account OWN = new Account(Optional.empty());
+public record AgentUser(Optional<String> switchTo) {
+  public static final AgentUser OWN = new AgentUser(Optional.empty());
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

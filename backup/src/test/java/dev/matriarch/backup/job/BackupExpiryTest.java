@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The agent's backups of a server with a damaged page, which pgBackRest counts as successful. */
 @Tag("archive")
-class ExpiryTest {
+class BackupExpiryTest {
   @TempDir private Path folder;
 
   @ParameterizedTest

@@ -7,11 +7,11 @@ import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-class CloneProgressTest {
+class ProgressOutputTest {
   private static final Duration NOW = Duration.ZERO;
 
-  private static CloneProgress after(String... lines) {
-    return Stream.of(lines).reduce(CloneProgress.NONE, CloneProgress::after, (_, last) -> last);
+  private static ProgressOutput after(String... lines) {
+    return Stream.of(lines).reduce(ProgressOutput.NONE, ProgressOutput::after, (_, last) -> last);
   }
 
   @Test
@@ -22,10 +22,10 @@ class CloneProgressTest {
         .isEqualTo(
             "initiating base backup, waiting for checkpoint to complete (unchanged for 12 s)");
     var line = " 1253376/5013504 kB (25%), 0/1 tablespace (/data/base/5/16384           )";
-    assertThat(CloneProgress.amount(line))
+    assertThat(ProgressOutput.amount(line))
         .contains(new Rebuilding.Amount(1_253_376 * 1024L, 5_013_504 * 1024L));
-    assertThat(CloneProgress.amount("pg_basebackup: base backup completed")).isEmpty();
-    var copying = waiting.at(CloneProgress.amount(line).orElseThrow());
+    assertThat(ProgressOutput.amount("pg_basebackup: base backup completed")).isEmpty();
+    var copying = waiting.at(ProgressOutput.amount(line).orElseThrow());
     assertThat(copying.text(NOW)).isEqualTo("25% of 4.8 GB");
     assertThat(copying.received()).isFalse();
     assertThat(copying.after("pg_basebackup: syncing data to disk ...").received()).isTrue();

@@ -31,11 +31,11 @@ import java.util.stream.Collectors;
  * or not the write is applied. Until then the attempt can be canceled by deleting the invitation,
  * which makes a delayed write of the marker fail.
  */
-final class LeaderRules {
+final class LeavingLeaderRules {
   /** The time for all agents to restart their actor systems and connect to each other. */
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(45);
 
-  private LeaderRules() {}
+  private LeavingLeaderRules() {}
 
   sealed interface Move {
     record Wait(String because) implements Move {}

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  *
  * @param byId by {@link Finding#id}
  */
-public record Acknowledgements(NavigableMap<String, Entry> byId) {
+public record AcknowledgedWarnings(NavigableMap<String, Entry> byId) {
   /**
    * One accepted warning.
    *
@@ -25,7 +25,7 @@ public record Acknowledgements(NavigableMap<String, Entry> byId) {
   public record Entry(String finding, List<String> members, String reason) {}
 
   /** Ignores an entry without a reason, which only an edit by hand can leave. */
-  public static Acknowledgements in(Map<String, Object> config) {
+  public static AcknowledgedWarnings in(Map<String, Object> config) {
     var byId = new TreeMap<String, Entry>();
     if (config.get(DynamicSettingsReader.ACKNOWLEDGED) instanceof Map<?, ?> all) {
       all.forEach((id, value) -> {
@@ -37,12 +37,12 @@ public record Acknowledgements(NavigableMap<String, Entry> byId) {
               line(id),
               new Entry(
                   line(String.valueOf(it.get("finding"))),
-                  members.stream().map(Acknowledgements::line).toList(),
+                  members.stream().map(AcknowledgedWarnings::line).toList(),
                   line(reason)));
         }
       });
     }
-    return new Acknowledgements(byId);
+    return new AcknowledgedWarnings(byId);
   }
 
   private static String line(Object value) {

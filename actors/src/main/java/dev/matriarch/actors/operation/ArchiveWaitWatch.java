@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * promoted, and while it could stream from the leader. PostgreSQL asks the archive first, several
  * times in a row.
  */
-final class RestoreWatch {
+final class ArchiveWaitWatch {
   private static final Logger LOG =
       LoggerFactory.getLogger("dev.matriarch.actors.operation.RestoreWatch");
   private static final Duration LOOK_EVERY = Duration.ofMillis(25);
@@ -49,7 +49,7 @@ final class RestoreWatch {
   private Optional<BackgroundTask> following = Optional.empty();
   private volatile long followUntil;
 
-  RestoreWatch(PostgresHost host) {
+  ArchiveWaitWatch(PostgresHost host) {
     this.host = host;
   }
 

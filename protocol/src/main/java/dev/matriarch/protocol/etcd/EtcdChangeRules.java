@@ -28,13 +28,13 @@ import java.util.stream.Stream;
  * on the revision that it was derived from, and a leader's write also on its leader key, so a
  * delayed write cannot overwrite a newer one.
  */
-final class ChangeRules {
+final class EtcdChangeRules {
   /** After this time a proposal is answered, and no longer retried. */
   private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(10);
 
   private static final String EARLIER_TERM = "the request belongs to an earlier leader term";
 
-  private ChangeRules() {}
+  private EtcdChangeRules() {}
 
   static void startDueCalls(EtcdTurn turn) {
     if (turn.requests.isEmpty() || turn.memory.isEmpty() || !turn.isDue(EtcdCall.CHANGE)) {

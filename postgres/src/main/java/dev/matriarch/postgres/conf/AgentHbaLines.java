@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
  * and one address, never uses {@code trust}, and requires TLS and client certificates if the
  * operator's lines for other hosts do.
  */
-public final class AgentAccess {
+public final class AgentHbaLines {
   private static final String BEGIN =
       "# BEGIN Matriarch: logins that the agents need and the lines below do not admit\n";
   private static final String END = "# END Matriarch\n";
@@ -76,7 +76,7 @@ public final class AgentAccess {
   /**
    * @param text of the file, one character for each byte; lines that were added earlier are ignored
    */
-  AgentAccess(String text, Needs needs) {
+  AgentHbaLines(String text, Needs needs) {
     this.needs = needs;
     operators = BLOCK.matcher(text).replaceAll("");
     for (var record : HbaRule.records(new String(operators.getBytes(ISO_8859_1), UTF_8))) {
@@ -93,8 +93,8 @@ public final class AgentAccess {
   }
 
   /** For the configured lines of a whole file. */
-  public static AgentAccess of(List<String> configured, Needs needs) {
-    return new AgentAccess(bytes(String.join("\n", configured) + "\n"), needs);
+  public static AgentHbaLines of(List<String> configured, Needs needs) {
+    return new AgentHbaLines(bytes(String.join("\n", configured) + "\n"), needs);
   }
 
   /** The added lines. */

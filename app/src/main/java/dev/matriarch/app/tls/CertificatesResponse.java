@@ -20,7 +20,7 @@ import java.util.Set;
  * @param warnings what a revocation may have left valid
  * @param operators those who have logged in on the responding member; absent from older agents
  */
-public record ClusterCertificates(
+public record CertificatesResponse(
     List<HeldCertificate> current,
     Set<Revocation> revocations,
     List<String> virtualIps,

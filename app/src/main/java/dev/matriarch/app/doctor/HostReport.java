@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * @param tls empty if the host or its configuration could not be read
  * @param settings see {@link SharedSettings}; empty from an older agent
  */
-public record MemberReport(
+public record HostReport(
     List<Finding> findings,
     Optional<String> postgres,
     Optional<Tls> tls,
@@ -34,12 +34,12 @@ public record MemberReport(
    */
   public record Tls(boolean inUse, Optional<PublicCredentials> files) {}
 
-  public static MemberReport of(List<Finding> findings) {
-    return new MemberReport(findings, Optional.empty(), Optional.empty(), Map.of());
+  public static HostReport of(List<Finding> findings) {
+    return new HostReport(findings, Optional.empty(), Optional.empty(), Map.of());
   }
 
-  public MemberReport and(List<Finding> more) {
-    return new MemberReport(
+  public HostReport and(List<Finding> more) {
+    return new HostReport(
         Stream.concat(findings.stream(), more.stream()).toList(), postgres, tls, settings);
   }
 
@@ -54,7 +54,7 @@ public record MemberReport(
   }
 
   /** Has an agent check its host. If it does not, the only finding says why. */
-  static MemberReport ask(AgentClient agents, String name, URI agent) {
+  static HostReport ask(AgentClient agents, String name, URI agent) {
     Finding failure;
     try {
       var reply = agents.post(Optional.of(agent), "/doctor", Map.of());
@@ -85,9 +85,9 @@ public record MemberReport(
     };
   }
 
-  private static MemberReport parse(JsonNode json) {
+  private static HostReport parse(JsonNode json) {
     var files = json.optional("cluster_tls").map(PublicCredentials::parse);
-    return new MemberReport(
+    return new HostReport(
         json.path("findings").valueStream().map(Finding::parse).toList(),
         json.optional("postgresql_version").map(JsonNode::asText),
         json.optional("cluster_tls_in_use").map(it -> new Tls(it.asBoolean(), files)),

@@ -6,9 +6,9 @@ import java.nio.charset.StandardCharsets;
 import picocli.CommandLine.IVersionProvider;
 
 /** The version of this build, as the build wrote it into the jar. */
-public final class Version implements IVersionProvider {
+public final class BuildVersion implements IVersionProvider {
   public static String current() {
-    try (var text = Version.class.getResourceAsStream("version.txt")) {
+    try (var text = BuildVersion.class.getResourceAsStream("version.txt")) {
       if (text == null) {
         throw new IllegalStateException("version.txt is missing from the jar");
       }

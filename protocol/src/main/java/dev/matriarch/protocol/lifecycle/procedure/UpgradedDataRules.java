@@ -21,11 +21,11 @@ import java.util.Optional;
  * Decides the fate of a {@link PreparedUpgrade}. It replaces the data directory once the upgrade is
  * known to be chosen, and is discarded once a leader has written past its checkpoint.
  */
-public final class AdoptionRules {
+public final class UpgradedDataRules {
   /** An election that is under way goes first. */
   private static final Duration ASK_AFTER = Duration.ofSeconds(3);
 
-  private AdoptionRules() {}
+  private UpgradedDataRules() {}
 
   public static void prepared(NodeTurn turn, PreparedUpgrade data) {
     var activity = OutageRules.propose(turn, data) ? Activity.ASKING : Activity.NONE;

@@ -24,11 +24,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Timeline 10 may be restored up to 2/A5000010, and timeline 12 up to 3/0. */
 @Tag("postgres")
-class RestoreCommandTest {
+class RestoreCommandSettingTest {
   private static final int SEGMENT_BYTES = 16 << 20;
   private static final int DONE = 7;
   private static final String COMMAND =
-      RestoreCommand.limited(
+      RestoreCommandSetting.limited(
           "exit " + DONE,
           new TreeMap<>(Map.of(10, Lsn.parse("2/A5000010"), 12, Lsn.parse("3/0"))),
           SEGMENT_BYTES);
@@ -69,11 +69,12 @@ class RestoreCommandTest {
       Files.writeString(archive.resolve(WalName.history(12)), "");
     }
     var command =
-        RestoreCommand.within(
+        RestoreCommandSetting.within(
             "ln '%f' \"%p\" # 100%%",
             new RestoreLimit(12, List.of(), false), 9, SEGMENT_BYTES, archive);
     var script =
-        RestoreCommand.forFile(command, "%08X.history".formatted(timeline), Path.of("restored"));
+        RestoreCommandSetting.forFile(
+            command, "%08X.history".formatted(timeline), Path.of("restored"));
 
     var shell = new ProcessBuilder("/bin/sh", "-c", script).directory(archive.toFile()).start();
 
@@ -104,7 +105,7 @@ class RestoreCommandTest {
                     ""))
             .toList();
     var command =
-        RestoreCommand.within(
+        RestoreCommandSetting.within(
                 "exit " + DONE, new RestoreLimit(newest, history, true), 1, SEGMENT_BYTES, data)
             .replace("%f", "%08X%08X%08X".formatted(timeline, segment / 256, segment % 256));
 

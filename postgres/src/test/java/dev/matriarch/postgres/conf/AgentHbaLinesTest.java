@@ -3,8 +3,8 @@ package dev.matriarch.postgres.conf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
-import dev.matriarch.postgres.conf.AgentAccess.Login;
-import dev.matriarch.postgres.conf.AgentAccess.Needs;
+import dev.matriarch.postgres.conf.AgentHbaLines.Login;
+import dev.matriarch.postgres.conf.AgentHbaLines.Needs;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The lines that the agent adds to {@code pg_hba.conf}. {@code AccessTest} tries some on a real
  * server.
  */
-class AgentAccessTest {
+class AgentHbaLinesTest {
   private static final String PEER = "local all all peer";
   private static final String REPLICATION = "host replication \"repl\" 10.0.0.2/32 scram-sha-256";
   private static final String SOCKET = "local postgres \"postgres\" scram-sha-256";
@@ -42,13 +42,13 @@ class AgentAccessTest {
   }
 
   private List<String> added(String... lines) {
-    var access = AgentAccess.of(List.of(lines), needs());
+    var access = AgentHbaLines.of(List.of(lines), needs());
     assertThat(access.problems()).isEmpty();
     return access.lines();
   }
 
   private String problem(String... lines) {
-    var problems = AgentAccess.of(List.of(lines), needs()).problems();
+    var problems = AgentHbaLines.of(List.of(lines), needs()).problems();
     assertThat(problems).hasSize(1);
     return problems.getFirst();
   }
@@ -168,10 +168,11 @@ class AgentAccessTest {
   @Test
   void theAddedLinesAreReplacedAndRemovedAndTheRestIsKept() {
     var operators = "# caf\u00e9\r\n" + PEER + "\n";
-    var amended = new AgentAccess(operators, needs()).text();
+    var amended = new AgentHbaLines(operators, needs()).text();
     assertThat(amended).contains(REPLICATION).endsWith(operators);
-    assertThat(new AgentAccess(amended, needs()).text()).isEqualTo(amended);
+    assertThat(new AgentHbaLines(amended, needs()).text()).isEqualTo(amended);
     var complete = "host replication all all md5\n";
-    assertThat(new AgentAccess(amended + complete, needs()).text()).isEqualTo(operators + complete);
+    assertThat(new AgentHbaLines(amended + complete, needs()).text())
+        .isEqualTo(operators + complete);
   }
 }

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  * Upgrades a copy of the schema, and estimates the outage. pg_upgrade --check does not find all
  * that fails, such as a view on a removed catalog column.
  */
-final class Rehearsal {
+final class UpgradeTrial {
   /** Fewer take less than a second. */
   private static final long LARGE_OBJECTS_MIN = 1000;
 
@@ -45,7 +45,7 @@ final class Rehearsal {
   private final ScratchCluster old;
   private final ScratchCluster next;
 
-  Rehearsal(PostgresHost host, UpgradePlan plan, Consumer<String> notes)
+  UpgradeTrial(PostgresHost host, UpgradePlan plan, Consumer<String> notes)
       throws IOException, SQLException {
     this.host = host;
     this.notes = notes;

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * An etcd watch that calls back when a key changes. A broken watch is reopened every second and
  * calls back each time, so the caller polls meanwhile.
  */
-final class Watch implements AutoCloseable {
+final class KeyWatch implements AutoCloseable {
   private static final Logger LOG =
       LoggerFactory.getLogger("dev.matriarch.persistence.etcd.client.Watch");
   private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
@@ -30,7 +30,7 @@ final class Watch implements AutoCloseable {
 
   private final Gateway gateway;
   private final Session session;
-  private final Members members;
+  private final EtcdMembers members;
   private final byte[] question;
   private final Runnable onChange;
   private final Semaphore wakeUp = new Semaphore(0);
@@ -59,7 +59,7 @@ final class Watch implements AutoCloseable {
   @JsonIgnoreProperties(ignoreUnknown = true)
   private record Header(long revision) {}
 
-  Watch(Gateway gateway, Session session, Members members, Range range, Runnable onChange) {
+  KeyWatch(Gateway gateway, Session session, EtcdMembers members, Range range, Runnable onChange) {
     this.gateway = gateway;
     this.session = session;
     this.members = members;

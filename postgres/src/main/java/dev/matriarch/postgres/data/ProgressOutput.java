@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
  * @param received all data has arrived, and only the local fsync remains
  * @param complete the program has exited, and all its output was read
  */
-record CloneProgress(String state, boolean changing, boolean received, boolean complete) {
-  static final CloneProgress NONE = new CloneProgress("in progress", false, false, false);
+record ProgressOutput(String state, boolean changing, boolean received, boolean complete) {
+  static final ProgressOutput NONE = new ProgressOutput("in progress", false, false, false);
 
   private static final Pattern FIGURE = Pattern.compile("\\s*(\\d+)/(\\d+) kB \\(\\d+%\\).*");
   private static final Pattern MESSAGE = Pattern.compile("pg_\\w+: (\\w+: )?(.*)");
@@ -33,14 +33,14 @@ record CloneProgress(String state, boolean changing, boolean received, boolean c
     return Long.parseLong(kilobytes) * 1024;
   }
 
-  CloneProgress at(Rebuilding.Amount amount) {
-    return new CloneProgress(amount.text(), changing, received, complete);
+  ProgressOutput at(Rebuilding.Amount amount) {
+    return new ProgressOutput(amount.text(), changing, received, complete);
   }
 
   /** After a line that is no {@link #amount}. */
-  CloneProgress after(String line) {
+  ProgressOutput after(String line) {
     var message = MESSAGE.matcher(line);
-    return new CloneProgress(
+    return new ProgressOutput(
         message.matches() ? message.group(2) : line.strip(),
         changing || line.contains("need to copy"),
         received || line.contains("syncing "),
@@ -48,8 +48,8 @@ record CloneProgress(String state, boolean changing, boolean received, boolean c
   }
 
   /** The program has ended. */
-  CloneProgress outputEnded() {
-    return new CloneProgress(state, changing, received, true);
+  ProgressOutput outputEnded() {
+    return new ProgressOutput(state, changing, received, true);
   }
 
   /** Whether pg_rewind, which has ended or was killed, has left the directory as it was. */

@@ -30,8 +30,8 @@ import java.util.Optional;
  * <p>A delayed status write could clear the field again. The leader therefore switches to a new
  * lease first, which invalidates all writes sent under the old one.
  */
-final class PauseRules {
-  private PauseRules() {}
+final class EtcdPauseRules {
+  private EtcdPauseRules() {}
 
   static boolean isPaused(EtcdKeys keys) {
     return ClusterRecord.isPause(keys.config().value().orElse(Map.of()));
@@ -81,7 +81,7 @@ final class PauseRules {
 
   private static boolean shouldUnbind(EtcdTurn turn) {
     return turn.local.primaryOn().isPresent()
-        && turn.keys().filter(PauseRules::isAgreed).isPresent();
+        && turn.keys().filter(EtcdPauseRules::isAgreed).isPresent();
   }
 
   /** The value of {@code unbound} for the leader's next status write. */

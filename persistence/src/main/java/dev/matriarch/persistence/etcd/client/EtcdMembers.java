@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * The etcd members in the order in which they are tried: those from the configuration or DNS, then
  * those that etcd lists. A member that fails moves to the end.
  */
-final class Members {
+final class EtcdMembers {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private static final Pattern URL =
@@ -26,7 +26,7 @@ final class Members {
   private final ServiceRecords records;
   private List<URI> order;
 
-  Members(EtcdSettings settings, Gateway gateway, ServiceRecords records) {
+  EtcdMembers(EtcdSettings settings, Gateway gateway, ServiceRecords records) {
     this.settings = settings;
     this.gateway = gateway;
     this.records = records;
@@ -95,7 +95,7 @@ final class Members {
   private List<URI> clientsOf(List<URI> peers) {
     return peers.stream()
         .map(it -> gateway.get(it, "/members", TIMEOUT))
-        .map(it -> it instanceof Answer.Done(var list) ? clientUrls(list) : List.<URI>of())
+        .map(it -> it instanceof EtcdResponse.Done(var list) ? clientUrls(list) : List.<URI>of())
         .filter(it -> !it.isEmpty())
         .findFirst()
         .orElse(List.of());

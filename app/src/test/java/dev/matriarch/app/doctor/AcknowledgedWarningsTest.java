@@ -9,21 +9,22 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-class AcknowledgementsTest {
+class AcknowledgedWarningsTest {
   private static final Finding OLD = version("1.24.1").about("a");
   private static final String ID = OLD.id().orElseThrow();
   private static final Map<String, Object> CONFIG =
-      Acknowledgements.put(
+      AcknowledgedWarnings.put(
           Map.of("ttl", 5),
           ID,
-          Optional.of(new Acknowledgements.Entry(OLD.text(), List.of("a", "b"), "patched\nby us")));
+          Optional.of(
+              new AcknowledgedWarnings.Entry(OLD.text(), List.of("a", "b"), "patched\nby us")));
 
   private static Finding version(String number) {
     return PgBouncerChecks.version("PgBouncer", "PgBouncer " + number);
   }
 
   private static Diagnosis with(Finding... findings) {
-    return new Diagnosis(List.of(findings), Optional.of(Acknowledgements.in(CONFIG)));
+    return new Diagnosis(List.of(findings), Optional.of(AcknowledgedWarnings.in(CONFIG)));
   }
 
   @Test
@@ -53,14 +54,14 @@ class AcknowledgementsTest {
   @Test
   void theConfigurationIsValidWithItAndAsBeforeWithoutIt() {
     assertThat(DynamicSettingsReader.read(CONFIG).warnings()).isEmpty();
-    assertThat(Acknowledgements.put(CONFIG, ID, Optional.empty())).isEqualTo(Map.of("ttl", 5));
+    assertThat(AcknowledgedWarnings.put(CONFIG, ID, Optional.empty())).isEqualTo(Map.of("ttl", 5));
   }
 
   @Test
   void anEntryThatWasDamagedByHandHidesNothing() {
     for (var entry : List.of("yes", Map.of("members", List.of("a")), Map.of("reason", "x"))) {
       var config = Map.<String, Object>of(DynamicSettingsReader.ACKNOWLEDGED, Map.of(ID, entry));
-      assertThat(Acknowledgements.in(config).of(OLD)).isEmpty();
+      assertThat(AcknowledgedWarnings.in(config).of(OLD)).isEmpty();
     }
   }
 }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("upgrade")
-class RehearsalTest {
+class UpgradeTrialTest {
   /** Prints the estimate and the real duration. */
   @Test
   void largeObjectsAndTransactionsArePartOfTheEstimate() throws Exception {
@@ -26,14 +26,14 @@ class RehearsalTest {
       assertThat(new CatalogSize(0, 1L << 50, 0).shortages(server.directories(), false)).hasSize(1);
 
       var notes = new ArrayList<String>();
-      var estimate = new Rehearsal(host, server.plan(false), notes::add).run();
+      var estimate = new UpgradeTrial(host, server.plan(false), notes::add).run();
 
       assertThat(notes).isEmpty();
       assertThat(estimate.parcelBytes()).isGreaterThan(size.transactionBytes());
       UpgradeDirectories.deleteAll(host);
       var next = server.createNext();
       var real =
-          Rehearsal.time(() -> new PgUpgrade(server.stopFor(next), next, false).run(_ -> {}));
+          UpgradeTrial.time(() -> new PgUpgrade(server.stopFor(next), next, false).run(_ -> {}));
       System.out.printf("estimated %s as %s, and took %s%n", estimate.total(), estimate, real);
     }
   }

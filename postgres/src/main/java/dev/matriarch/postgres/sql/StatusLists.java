@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.Optional;
 
 /** The lists within the one row of {@link StatusQuery}. */
-final class StatusJson {
+final class StatusLists {
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  private StatusJson() {}
+  private StatusLists() {}
 
   static List<WalSender> walSenders(Optional<String> json) throws SQLException {
     var senders = new ArrayList<WalSender>();
@@ -54,7 +54,7 @@ final class StatusJson {
               node.path("awaited").asBoolean(),
               Optional.of(node)
                   .filter(it -> it.path("slot_type").asText().equals("logical"))
-                  .map(StatusJson::decoding)));
+                  .map(StatusLists::decoding)));
     }
     return List.copyOf(slots);
   }

@@ -8,10 +8,10 @@ import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.nio.file.Path;
 
 /** The segment files that a recovery to the timeline {@code target} reads. */
-record Lineage(Path dataDir, int segmentBytes, int target, TimelineHistory history) {
-  static Lineage of(Path dataDir, int segmentBytes, int target) {
+record RecoverySegments(Path dataDir, int segmentBytes, int target, TimelineHistory history) {
+  static RecoverySegments of(Path dataDir, int segmentBytes, int target) {
     var history = TimelineFiles.history(dataDir, target).orElse(TimelineHistory.EMPTY);
-    return new Lineage(dataDir, segmentBytes, target, history);
+    return new RecoverySegments(dataDir, segmentBytes, target, history);
   }
 
   /** Whether the target forks from the timeline of {@code position}, there or later. */

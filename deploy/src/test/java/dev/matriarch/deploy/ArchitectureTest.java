@@ -20,6 +20,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What may depend on what; {@code docs/development/architecture.md} says why. */
 class ArchitectureTest {
@@ -104,6 +105,36 @@ class ArchitectureTest {
     slices().matching("dev.matriarch.(**)").should().beFreeOfCycles().check(OURS);
   }
 
+  /** A folder is a package together with those inside it. */
+  @ParameterizedTest
+  @ValueSource(strings = {"(*).(*)..", "(*).(*).(*)..", "(*).(*).(*).(*).."})
+  void noTwoFoldersUseEachOther(String folders) {
+    slices().matching("dev.matriarch." + folders).should().beFreeOfCycles().check(OURS);
+  }
+
+  @Test
+  void routingIsIndependentOfBackupsAndUpgrades() {
+    noClasses()
+        .that()
+        .resideInAPackage(packageOf("routing"))
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(packageOf("replacement"), packageOf("backup"), packageOf("upgrade"))
+        .check(OURS);
+  }
+
+  /** Its fields are public only because the rules lie in several packages. */
+  @Test
+  void onlyTheNodeMachinesRulesChangeItsState() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("dev.matriarch.protocol.lifecycle..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("dev.matriarch.protocol.lifecycle.turn")
+        .check(OURS);
+  }
+
   @Test
   void aPackageUsesThoseInsideItAndNeverTheOneAroundIt() {
     for (var user : OURS) {
@@ -175,10 +206,11 @@ class ArchitectureTest {
   }
 
   @Test
-  void protocolConfigurationAndPostgresDoNotUsePekko() {
+  void onlyTheActorsTheirStoreAndTheModulesAboveUsePekko() {
     noClasses()
         .that()
-        .resideInAnyPackage(PROTOCOL, packageOf("config"), packageOf("postgres"))
+        .resideOutsideOfPackages(
+            packageOf("persistence"), packageOf("actors"), packageOf("http"), packageOf("app"))
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(PEKKO, "scala..")
@@ -205,7 +237,7 @@ class ArchitectureTest {
     // The server of a restore runs beside the data directory.
     onlyCalledBy(
         "(PgStop|DrainingStop|PgStart)\\.<init>",
-        "operation\\..*|postgres\\..*|replay\\.CopyServer");
+        "operation\\..*|postgres\\..*|backup\\.replay\\.CopyServer");
     onlyCalledBy("DirectorySwap\\.run", "replacement\\.NewData|upgrade\\.UpgradedDataSwitch");
     onlyCalledBy(
         "NewData\\.beginSwap|UpgradedDataSwitch\\.adopt", "server\\.LocalServer|Supervisor");
@@ -323,7 +355,7 @@ class ArchitectureTest {
   void onlyTheProgramPrintsToTheStandardError() {
     noClasses()
         .that()
-        .resideOutsideOfPackage("dev.matriarch.app")
+        .resideOutsideOfPackages("dev.matriarch.app", "dev.matriarch.app.agent")
         .should()
         .accessField(System.class, "err")
         .orShould()
@@ -336,6 +368,17 @@ class ArchitectureTest {
   @FieldSource("EMPTY_WORDS")
   void namesSayWhatAClassIs(String word) {
     noClasses().should().haveSimpleNameEndingWith(word).check(OURS);
+  }
+
+  /** The simulator names its models after what they stand for. */
+  @Test
+  void noTwoClassesHaveTheSameName() {
+    assertThat(
+            OURS.stream()
+                .filter(it -> it.isTopLevelClass() && !it.getName().endsWith("package-info"))
+                .filter(it -> !it.getName().startsWith("dev.matriarch.simulator."))
+                .map(JavaClass::getSimpleName))
+        .doesNotHaveDuplicates();
   }
 
   private static String packageOf(String module) {

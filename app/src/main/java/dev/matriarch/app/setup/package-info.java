@@ -1,4 +1,4 @@
-/** Setting up a secured cluster: {@code init}, {@code install} and {@code certificate}. */
+/** Setting up a secured cluster: a package for each command, and three that they share. */
 @NullMarked
 package dev.matriarch.app.setup;
 

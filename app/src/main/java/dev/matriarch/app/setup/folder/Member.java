@@ -97,6 +97,8 @@ public record Member(String name, String host, boolean isWitness) {
   }
 
   /**
+   * Returns the name, and fails unless it is valid.
+   *
    * @param kind "member" or "cluster"
    */
   public static String validName(String kind, String name) {

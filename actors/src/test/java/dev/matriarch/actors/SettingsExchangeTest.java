@@ -230,6 +230,9 @@ class SettingsExchangeTest {
         .startsWith("b: ")
         .contains("any application", LOCAL);
     assertThat(refusals(hba("host all lookup all reject", LOCAL)))
+        .as("the agent admits a role that is reserved in this way")
+        .isEmpty();
+    assertThat(refusals(hba("host all app 127.0.0.0/8 md5")))
         .singleElement()
         .asString()
         .contains("the role lookup");

@@ -61,7 +61,8 @@ replace_host() {
 
 upgrade_postgresql() {
   local line node
-  step "upgrading to PostgreSQL $newer"
+  step "upgrading to PostgreSQL $newer, with the new host as the leader"
+  [[ $(leader) == spare ]] || switch_over --candidate node3
   line=$(printed operation/major-upgrade.md 'matriarch upgrade --to 18 --check')
   type_on node1 "${line/18/$newer}"
   line=$(printed operation/major-upgrade.md 'matriarch upgrade --to 18$')

@@ -22,9 +22,9 @@ import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.repair.RunningStandbyRules;
+import dev.matriarch.protocol.repair.StoppedServerRules;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.timeline.Divergence;
-import dev.matriarch.protocol.timeline.Rejoin;
 import java.io.IOException;
 import java.sql.Connection;
 import java.time.Duration;
@@ -41,8 +41,6 @@ import java.util.function.Supplier;
 final class FenceWork {
   /** A fetch fails after this time without progress. Its source was reachable a moment ago. */
   private static final Duration FETCH_STANDSTILL = Duration.ofSeconds(10);
-
-  private static final Duration STALLED_AFTER = Duration.ofSeconds(2);
 
   private final PostgresHost host;
   private final Consumer<Guardian> watching;
@@ -131,23 +129,19 @@ final class FenceWork {
     }
   }
 
-  /**
-   * Recovers a crashed primary. If its WAL ends before the fork, as in an old snapshot, it is
-   * started as a standby: {@code asPrimary} would write a checkpoint where the leader has other
-   * WAL.
-   */
+  /** Recovers a crashed primary, by {@code asPrimary} or by a start as a standby. */
   OperationResult recovering(NodeState node, Supplier<OperationResult> asPrimary) {
-    if (!endsBeforeFork(node)) {
+    if (!recoversAsStandby(node)) {
       return asPrimary.get();
     }
     var started = start(node.dynamic());
     return new OperationResult(Operation.CRASH_RECOVERY, started.outcome(), started.learned());
   }
 
-  private boolean endsBeforeFork(NodeState node) {
+  private boolean recoversAsStandby(NodeState node) {
     try {
       var end = new WalFiles(host.dataDir()).end(Optional.empty()).position();
-      return node.record().filter(it -> Divergence.isBeforeFork(end, it)).isPresent();
+      return StoppedServerRules.recoversAsStandby(end, node.record());
     } catch (IOException e) {
       return false; // crash recovery reports the damage
     }
@@ -161,22 +155,14 @@ final class FenceWork {
   }
 
   /**
-   * Repairs a standby that does not stream although it has not diverged. Its upstream may have
-   * changed timelines after it was followed. The repair removes the upstream, which the next
-   * decision sets again.
+   * Repairs a standby that does not stream although it has not diverged. The repair removes the
+   * upstream, which the next decision sets again.
    */
   OperationResult afterComparison(NodeState node, OperationResult compared) {
-    // A fence would interrupt a standby that is catching up from the archive.
-    var isAdvancing =
-        node.rejoining()
-            .stall()
-            .filter(it -> !it.hasLasted(STALLED_AFTER, HostClock.now()))
-            .isPresent();
+    var hasUpstream = node.postgres().standby().filter(it -> !it.upstream().isEmpty()).isPresent();
+    var stall = node.rejoining().stall();
     return compared.learned() instanceof Learned.WalCompared found
-            && !isAdvancing
-            && found.obstacle().isEmpty()
-            && found.rejoin() == Rejoin.FOLLOW
-            && node.postgres().standby().filter(it -> !it.upstream().isEmpty()).isPresent()
+            && RunningStandbyRules.checksAgain(found, hasUpstream, stall, HostClock.now())
             && FollowRepair.needed(host.dataDir(), reached(node), node.record()).isPresent()
         ? new OperationResult(
             Operation.COMPARE_WAL, repairToFollow(node), new Learned.Repaired(found))

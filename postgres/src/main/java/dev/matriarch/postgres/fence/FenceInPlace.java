@@ -9,6 +9,7 @@ import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.postgres.sql.RecoveryConflicts;
 import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.repair.RunningStandbyRules;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -191,14 +192,12 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions, WalFiles 
     return receivers.size();
   }
 
-  /** A running server never gives up its target timeline. */
   private static Attempt fenced(Measurement end) {
-    var unentered = end.wal().unentered();
-    return unentered.isEmpty()
-        ? new Attempt.Fenced(end)
-        : needsStop(
+    return RunningStandbyRules.needsRestart(end.wal())
+        ? needsStop(
             "it has the history of timeline %d, but no WAL record of it"
-                .formatted(unentered.getLast()));
+                .formatted(end.wal().unentered().getLast()))
+        : new Attempt.Fenced(end);
   }
 
   static String waiting(State state) {

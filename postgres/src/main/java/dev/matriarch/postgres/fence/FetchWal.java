@@ -10,6 +10,7 @@ import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.postgres.wal.WalRepair;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.repair.RunningStandbyRules;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -81,7 +82,7 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
     if (covers(fenced.position(), until)) {
       return new Result.Fetched(fenced);
     }
-    if (until.timeline() > fenced.position().timeline()
+    if (RunningStandbyRules.abandonsRecordBeforeFetch(fenced.position(), until)
         && new WalRepair(fence.target().dataDir())
                 .abandonIncompleteRecord(Optional.of(fenced.position()))
             instanceof Outcome.Failed(var reason)) {

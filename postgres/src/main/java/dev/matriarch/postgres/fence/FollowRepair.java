@@ -1,22 +1,24 @@
 package dev.matriarch.postgres.fence;
 
 import dev.matriarch.postgres.fence.StandbyFence.Result;
-import dev.matriarch.postgres.wal.WalEnd;
 import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.postgres.wal.WalRepair;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.repair.Repair;
+import dev.matriarch.protocol.repair.RunningStandbyRules;
+import dev.matriarch.protocol.repair.WalEnd;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /**
- * What a running standby needs before it can stream a later timeline from its position.
- *
- * @param abandonsRecord see {@link WalRepair#abandonIncompleteRecord}
+ * Scans the WAL of a running standby, and performs the repairs that {@link
+ * RunningStandbyRules#beforeFollowing} chooses.
  */
-public record FollowRepair(boolean abandonsRecord) {
+public record FollowRepair(List<Repair> repairs) {
   /**
    * Empty if nothing is needed, as in most failovers.
    *
@@ -27,9 +29,7 @@ public record FollowRepair(boolean abandonsRecord) {
       Path dataDir, Optional<Position> replayed, Optional<ClusterRecord> record) {
     var files = new WalFiles(dataDir);
     var from = replayed.filter(it -> !files.hasTimelineAfter(it.timeline()));
-    if (from.isPresent()
-        && record.isPresent()
-        && from.get().timeline() == record.get().timeline()) {
+    if (RunningStandbyRules.followsWithoutScan(from, record)) {
       return Optional.empty();
     }
     WalEnd end;
@@ -38,9 +38,8 @@ public record FollowRepair(boolean abandonsRecord) {
     } catch (IOException e) {
       return Optional.empty(); // data that is not consistent needs the rest of its last record
     }
-    return end.maySkipSegment(record) || end.mayTargetAbandonedTimeline(record)
-        ? Optional.of(new FollowRepair(end.maySkipSegment(record)))
-        : Optional.empty();
+    var repairs = RunningStandbyRules.beforeFollowing(end, record);
+    return repairs.isEmpty() ? Optional.empty() : Optional.of(new FollowRepair(repairs));
   }
 
   /** Fences the standby, which leaves unentered timelines, and then repairs it. */
@@ -49,7 +48,7 @@ public record FollowRepair(boolean abandonsRecord) {
       case Result.NotFenced(var why) -> new Outcome.Failed(why);
       case Result.WithoutPosition(var why, _) -> new Outcome.Failed(why);
       case Result.Fenced fenced ->
-          abandonsRecord
+          repairs.contains(Repair.ABANDON_INCOMPLETE_RECORD)
               ? new WalRepair(fence.target().dataDir())
                   .abandonIncompleteRecord(Optional.of(fenced.position()))
               : new Outcome.Done("repaired");

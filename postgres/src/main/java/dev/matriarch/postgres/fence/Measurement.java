@@ -1,8 +1,8 @@
 package dev.matriarch.postgres.fence;
 
-import dev.matriarch.postgres.wal.WalEnd;
 import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.repair.WalEnd;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;

@@ -15,6 +15,7 @@ import dev.matriarch.postgres.wal.WalRepair;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.repair.RunningStandbyRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -338,9 +339,9 @@ public final class StandbyFence implements AutoCloseable {
       return withoutPosition(Objects.requireNonNullElse(e.getMessage(), e.toString()), began);
     }
     // A base backup can be repaired only once it is consistent.
-    return end.wal().unentered().isEmpty() || server.why.equals(UNREPAIRED)
-        ? fenced(end, server.how, server.why, began)
-        : restarted(UNREPAIRED, limits, began, cancelled);
+    return RunningStandbyRules.needsRestart(end.wal()) && !server.why.equals(UNREPAIRED)
+        ? restarted(UNREPAIRED, limits, began, cancelled)
+        : fenced(end, server.how, server.why, began);
   }
 
   private static Result fenced(Measurement end, How how, String detail, long began) {

@@ -5,6 +5,7 @@ import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.WalName;
+import dev.matriarch.protocol.repair.WalEnd;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

@@ -11,7 +11,10 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.status.backup.ArchiveBacklog;
+import dev.matriarch.protocol.repair.Repair;
+import dev.matriarch.protocol.repair.StoppedServerRules;
+import dev.matriarch.protocol.repair.StoppedServerRules.Scanned;
+import dev.matriarch.protocol.repair.StoppedServerRules.Start;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -20,9 +23,9 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -30,9 +33,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes recovery reach the last complete record in {@code pg_wal}, and continue from exactly there.
- * A repair that was interrupted can be repeated. What it takes away stays in {@code pg_wal} with
- * the suffix {@link #SET_ASIDE}, until a later repair takes something away.
+ * Performs each {@link Repair}, so that recovery reaches the last complete record in {@code
+ * pg_wal}, and continues from exactly there. A repair that was interrupted can be repeated. What it
+ * takes away stays in {@code pg_wal} with the suffix {@link #SET_ASIDE}, until a later repair takes
+ * something away.
  */
 public record WalRepair(Path dataDir) {
   public static final String SET_ASIDE = ".set-aside";
@@ -41,7 +45,7 @@ public record WalRepair(Path dataDir) {
 
   /** Repairs a stopped server that is about to start as a standby, and will not stream. */
   public Outcome beforeStart() {
-    return repair(_ -> false);
+    return repair(new Start.WithoutStreaming());
   }
 
   /**
@@ -50,14 +54,14 @@ public record WalRepair(Path dataDir) {
    * @param record describes the upstream's history, if that is known
    */
   public Outcome beforeStreaming(Optional<ClusterRecord> record) {
-    var repaired = repair(end -> end.maySkipSegment(record));
+    var repaired = repair(new Start.Streaming(record));
     if (repaired instanceof Outcome.Done
         && record.isPresent()
         && ControlFile.awaitsBackupEnd(dataDir)) {
-      // A base backup gets only this repair, which takes no WAL away.
       try {
         var scan = new WalFiles(dataDir).scanBackup();
-        if (scan.isPresent() && scan.get().end().maySkipSegment(record)) {
+        if (scan.isPresent()
+            && StoppedServerRules.abandonsRecordOfBackup(scan.get().end(), record.get())) {
           abandon(scan.get());
         }
       } catch (IOException e) {
@@ -68,9 +72,7 @@ public record WalRepair(Path dataDir) {
   }
 
   /**
-   * Keeps replay from waiting inside an incomplete record: the first missing page gets a header
-   * that continues no record. Replay then returns to the record's start, and streams from there.
-   * That needs no restart, and changes no WAL. The server must have no source of WAL.
+   * Performs {@link Repair#ABANDON_INCOMPLETE_RECORD}. The server must have no source of WAL.
    *
    * @param from see {@link WalFiles#end}
    */
@@ -83,31 +85,19 @@ public record WalRepair(Path dataDir) {
     }
   }
 
-  /**
-   * pg_rewind can keep the old timeline's segment with the fork. If the source has removed its own
-   * segment of that number, recovery would fall back on it, and replay what was just undone.
-   */
+  /** Sets aside the segments from which recovery would replay what the rewind has undone. */
   public void afterRewind(int timeline) throws IOException {
     var history = TimelineFiles.history(dataDir, timeline).orElse(TimelineHistory.EMPTY);
     var size = new WalFiles(dataDir).control().walSegmentBytes();
-    var replaced = new HashSet<String>();
-    for (var file : list(name -> name.matches("[0-9A-F]{24}"))) {
-      var name = String.valueOf(file.getFileName());
-      var isKnown =
-          WalName.timeline(name) == timeline || history.forkOf(WalName.timeline(name)).isPresent();
-      if (!isKnown) {
-        continue;
-      }
-      if (!ArchiveBacklog.isAbandoned(name, history, size)) {
-        replaced.add(name.substring(8));
-      } else if (!replaced.contains(name.substring(8))) {
-        setAside(file);
-      }
+    var segments =
+        list(WalName::isSegment).stream().map(it -> String.valueOf(it.getFileName())).toList();
+    for (var name : StoppedServerRules.setAsideAfterRewind(segments, timeline, history, size)) {
+      setAside(wal().resolve(name));
     }
     DurableFiles.syncDirectory(wal());
   }
 
-  private Outcome repair(Predicate<WalEnd> abandons) {
+  private Outcome repair(Start start) {
     var running = RunningPostmaster.beforeStart(dataDir);
     if (running.isPresent()) {
       return new Outcome.Failed(running.get());
@@ -124,34 +114,40 @@ public record WalRepair(Path dataDir) {
       return new Outcome.Done("not repaired: " + e.getMessage());
     }
     try {
-      var found = scan.end();
-      var from = Optional.of(found.position());
-      var leaves = !found.unentered().isEmpty();
-      if (leaves) {
-        deleteSetAside();
-        leaveUnenteredTimelines(scan);
-        scan = files.scan(from);
-      }
-      if (files.control().state() != ControlData.State.SHUT_DOWN && hasWalAfterGap(scan)) {
-        if (!leaves) {
-          deleteSetAside();
-        }
-        clearAfterGap(scan);
-        scan = files.scan(from);
-      }
-      if (abandons.test(found) || abandons.test(scan.end())) {
-        abandon(scan);
-      }
-      return new Outcome.Done("the WAL ends at " + found.position());
+      repair(start, files, scan);
+      return new Outcome.Done("the WAL ends at " + scan.end().position());
     } catch (IOException e) {
       return failed(e);
     }
   }
 
-  /**
-   * Recovery prefers a timeline's unfinished first segment to its parent's complete one. The
-   * history file alone would make that timeline the parent of the next promotion.
-   */
+  private void repair(Start start, WalFiles files, Scan first) throws IOException {
+    var done = new ArrayList<Repair>();
+    var scan = first;
+    while (true) {
+      // A primary that was shut down cleanly has flushed every page.
+      var isFlushed = files.control().state() == ControlData.State.SHUT_DOWN;
+      var scanned = new Scanned(scan.end(), !isFlushed && hasWalAfterGap(scan));
+      var next = StoppedServerRules.next(start, first.end(), scanned, done);
+      if (next.isEmpty()) {
+        return;
+      }
+      if (done.isEmpty() && next.get() != Repair.ABANDON_INCOMPLETE_RECORD) {
+        deleteSetAside();
+      }
+      switch (next.get()) {
+        case LEAVE_UNENTERED_TIMELINES -> leaveUnenteredTimelines(scan);
+        case CLEAR_AFTER_GAP -> clearAfterGap(scan);
+        case ABANDON_INCOMPLETE_RECORD -> {
+          abandon(scan);
+          return; // it is the last repair, so no scan is needed
+        }
+      }
+      done.add(next.get());
+      scan = files.scan(Optional.of(first.end().position()));
+    }
+  }
+
   private void leaveUnenteredTimelines(Scan scan) throws IOException {
     var position = scan.end().position();
     var lastByte = position.lsn().bytes() - 1;
@@ -179,10 +175,6 @@ public record WalRepair(Path dataDir) {
         SET_ASIDE);
   }
 
-  /**
-   * A power failure can lose a page and keep later ones. Once streaming has filled the gap, replay
-   * would continue into them, although the upstream's history may have forked before.
-   */
   private static boolean hasWalAfterGap(Scan scan) throws IOException {
     var format = scan.format();
     var gap = scan.end().arrived().bytes();

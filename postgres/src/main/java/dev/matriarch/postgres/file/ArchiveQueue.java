@@ -55,9 +55,8 @@ public record ArchiveQueue(Path dataDir) {
     var done = Set.copyOf(names(status(), ANY, DONE));
     var inheritance = inheritance(Optional.empty(), flushed.timeline(), segmentBytes);
     var first =
-        names(wal(), WalName::isSegment, "").stream()
-            .filter(it -> it.compareTo(current) < 0 && !done.contains(it))
-            .filter(it -> inheritance.of(it) == Inheritance.Verdict.DUE && isUnarchived(it))
+        inheritance.unarchived(segments(), done, current).stream()
+            .filter(this::isUnarchived)
             .findFirst();
     return new ArchiveBacklog(
         first.orElse(current),
@@ -67,11 +66,7 @@ public record ArchiveQueue(Path dataDir) {
   /** The segments of earlier timelines that this primary has not archived, oldest first. */
   public List<String> inherited(int timeline, long segmentBytes) throws IOException {
     var done = archived();
-    var inheritance = inheritance(Optional.empty(), timeline, segmentBytes);
-    return names(wal(), WalName::isSegment, "").stream()
-        .filter(it -> WalName.timeline(it) < timeline && !done.contains(it))
-        .filter(it -> inheritance.of(it) == Inheritance.Verdict.DUE)
-        .toList();
+    return inheritance(Optional.empty(), timeline, segmentBytes).inherited(segments(), done);
   }
 
   /**
@@ -85,38 +80,28 @@ public record ArchiveQueue(Path dataDir) {
   public void takeOver(Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes)
       throws IOException {
     var inheritance = inheritance(backlog, timeline, segmentBytes);
-    var segments = names(wal(), WalName::isSegment, "");
+    var segments = segments();
     var changed = false;
     // Left from an earlier time as the primary. The backlog says whether they are still missing.
     for (var name : names(status(), ANY, DEFERRED)) {
       Files.delete(status(name, DEFERRED));
     }
-    var done = Set.copyOf(names(status(), ANY, DONE));
-    for (var name : segments) {
-      if (done.contains(name) && inheritance.of(name) == Inheritance.Verdict.DUE) {
-        changed |= Files.deleteIfExists(status(name, DONE));
-      }
-    }
-    for (var name : done) {
-      if (WalName.isHistory(name) && inheritance.includesHistoryFile(name)) {
-        changed |= Files.deleteIfExists(status(name, DONE));
-      }
+    var takeOver = inheritance.takeOver(segments, archived());
+    for (var name : takeOver.unmark()) {
+      changed |= Files.deleteIfExists(status(name, DONE));
     }
     if (changed) {
       DurableFiles.syncDirectory(status());
     }
     // Last, because a full disk can refuse a new file.
-    for (var name : segments) {
-      if (!done.contains(name) && inheritance.of(name) != Inheritance.Verdict.DUE) {
-        var _ = create(name, DONE);
-      }
+    for (var name : takeOver.mark()) {
+      var _ = create(name, DONE);
     }
   }
 
   /** Whether {@code pg_wal} has only later segments, on whichever timeline. */
   public boolean beginsAfter(String segment) throws IOException {
-    return names(wal(), WalName::isSegment, "").stream()
-        .allMatch(it -> number(it).compareTo(number(segment)) > 0);
+    return segments().stream().allMatch(it -> number(it).compareTo(number(segment)) > 0);
   }
 
   /**
@@ -127,17 +112,17 @@ public record ArchiveQueue(Path dataDir) {
     var current = WalName.segment(flushed.timeline(), flushed.lsn().bytes(), segmentBytes);
     var inheritance = inheritance(Optional.empty(), flushed.timeline(), segmentBytes);
     var statuses = Set.copyOf(names(status(), ANY, ""));
-    return names(wal(), WalName::isSegment, "").stream()
-        .filter(it -> !statuses.contains(it + DONE) && !statuses.contains(it + READY))
-        .filter(it -> it.compareTo(current) < 0 && inheritance.of(it) == Inheritance.Verdict.DUE)
+    var segments =
+        segments().stream()
+            .filter(it -> !statuses.contains(it + DONE) && !statuses.contains(it + READY))
+            .toList();
+    return inheritance.unarchived(segments, Set.of(), current).stream()
         .filter(it -> hasNoStatus(it) && !has(it, DEFERRED))
         .toList();
   }
 
   /**
-   * Queues the history files without a status, among them those of skipped timeline numbers: a
-   * recovery looks for the latest timeline number by number, and stops at the first missing file.
-   * The current one goes first, so that no possible duplicate delays it.
+   * Queues those of {@link Inheritance#historyFilesToQueue} that have no status.
    *
    * @param foreign timelines for which the archive has a history file already, which that of a
    *     skipped number must not replace
@@ -149,13 +134,11 @@ public record ArchiveQueue(Path dataDir) {
         var _ = create(WalName.history(number), DONE);
       }
     }
-    var current = WalName.history(timeline);
-    var isArchived = has(current, DONE);
+    var isArchived = has(WalName.history(timeline), DONE);
+    var files = names(wal(), WalName::isHistory, "");
     var added = false;
-    for (var name : names(wal(), WalName::isHistory, "")) {
-      if (name.equals(current) || (isArchived && name.compareTo(current) < 0)) {
-        added |= hasNoStatus(name) && !has(name, DEFERRED) && fill(name) && add(name);
-      }
+    for (var name : Inheritance.historyFilesToQueue(files, timeline, isArchived)) {
+      added |= hasNoStatus(name) && !has(name, DEFERRED) && fill(name) && add(name);
     }
     return added;
   }
@@ -272,6 +255,10 @@ public record ArchiveQueue(Path dataDir) {
       Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes) {
     var history = TimelineFiles.history(dataDir, timeline).orElse(TimelineHistory.EMPTY);
     return new Inheritance(backlog, timeline, history, segmentBytes);
+  }
+
+  private List<String> segments() throws IOException {
+    return names(wal(), WalName::isSegment, "");
   }
 
   private static String number(String segment) {

@@ -54,7 +54,8 @@ final class ArchivedSegments {
     var complete = before.end() / segmentBytes;
     var segments = LongStream.rangeClosed(0, complete).mapToObj(it -> name(before, it)).toList();
     var inheritance = new Inheritance(backlog, before.timeline(), before.history(), segmentBytes);
-    var archived = segments.stream().takeWhile(it -> inheritance.of(it) != Inheritance.Verdict.DUE);
+    var due = Set.copyOf(inheritance.takeOver(segments, Set.copyOf(segments)).unmark());
+    var archived = segments.stream().takeWhile(it -> !due.contains(it));
     var first = Math.min(complete, archived.count());
     var firstKept = Math.min(complete, Math.max(first, retained.oldest()));
     next.put(wal.branches().getLast(), firstKept);

@@ -149,17 +149,17 @@ public final class Operations {
   }
 
   /**
-   * Notes that the data is a standby's, unless an earlier promotion implies that. The control file
-   * must show it first, or a former primary whose start failed would pass for a manual one. This is
-   * part of an operation, so that it cannot overwrite the note of a promotion.
+   * Notes that the data is a standby's. This is part of an operation, so that it cannot overwrite
+   * the note of a promotion.
    */
   private OperationResult notingStandby(OperationResult result) {
+    if (!(result.outcome() instanceof Outcome.Done)) {
+      return result;
+    }
     var file = host.promotionFile();
-    if (result.outcome() instanceof Outcome.Done
-        && file.read().isEmpty()
-        && ControlFile.read(host.dataDir())
-            .filter(it -> it.state() == ControlData.State.IN_ARCHIVE_RECOVERY)
-            .isPresent()
+    var state = ControlFile.read(host.dataDir()).map(ControlData::state);
+    var runsAsStandby = state.equals(Optional.of(ControlData.State.IN_ARCHIVE_RECOVERY));
+    if (TimelineOwnership.notesNeverPromoted(file.read(), runsAsStandby)
         && file.write(TimelineOwnership.NEVER_PROMOTED) instanceof Outcome.Failed(var reason)) {
       LOG.warn("{}", reason);
     }

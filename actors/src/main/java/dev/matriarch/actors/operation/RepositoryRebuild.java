@@ -127,26 +127,24 @@ final class RepositoryRebuild {
   }
 
   private DeltaRules.Data data(NodeState node) {
-    var mark = host.resources().mark();
-    var identifier = ControlFile.read(host.dataDir()).map(ControlData::systemIdentifier);
-    var isForeign =
-        identifier.isPresent()
-            && !identifier.equals(node.record().flatMap(ClusterRecord::systemIdentifier));
-    if (!isForeign && mark.isOf(RebuildMark.Work.DELTA_FROM_EMPTY)) {
-      // The control file is restored last. An operator may have put other data there since.
-      return identifier.isEmpty() || ControlFile.awaitsBackupEnd(host.dataDir())
-          ? DeltaRules.Data.PARTIAL
-          : DeltaRules.Data.UNKNOWN;
-    }
-    if (isForeign || node.hasSupersededData()) {
-      return DeltaRules.Data.OTHER;
+    var found =
+        new DeltaRules.Found(
+            marker(host.resources().mark()),
+            ControlFile.read(host.dataDir()).map(ControlData::systemIdentifier),
+            ControlFile.awaitsBackupEnd(host.dataDir()));
+    return DeltaRules.data(
+        found, node.record().flatMap(ClusterRecord::systemIdentifier), node.hasSupersededData());
+  }
+
+  private static DeltaRules.Marker marker(RebuildMark mark) {
+    // In this order: that marker also counts as DELTA.
+    if (mark.isOf(RebuildMark.Work.DELTA_FROM_EMPTY)) {
+      return DeltaRules.Marker.RESTORE_INTO_EMPTY;
     }
     if (mark.isOf(RebuildMark.Work.DELTA)) {
-      return DeltaRules.Data.OVERWRITTEN;
+      return DeltaRules.Marker.RESTORE_OVER_DATA;
     }
-    return identifier.isEmpty() || mark.isOfDivergedData()
-        ? DeltaRules.Data.UNKNOWN
-        : DeltaRules.Data.OUTDATED;
+    return mark.isOfDivergedData() ? DeltaRules.Marker.DIVERGED : DeltaRules.Marker.NONE;
   }
 
   private Optional<OperationResult> overwrite(Tools tools, NodeState node, Upstream leader) {

@@ -5,7 +5,14 @@ import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.backup.BackupReport;
 import java.util.Optional;
 
-/** Decides whether a member's data is overwritten by a backup, instead of being kept and cloned. */
+/**
+ * Decides whether a member's data is overwritten by a backup, instead of being kept and cloned.
+ *
+ * <p>Example: a standby was down until the leader had removed the WAL that it needs. Its control
+ * file has the cluster's system identifier and there is no rebuild marker, so its data is {@link
+ * Data#OUTDATED}, and is overwritten if the settings allow that. Had it been promoted manually, the
+ * marker would make it {@link Data#UNKNOWN}, which only {@code reinit --delta} overwrites.
+ */
 public final class DeltaRules {
   /** What the data directory holds. */
   public enum Data {
@@ -21,7 +28,52 @@ public final class DeltaRules {
     OTHER
   }
 
+  /** What the rebuild marker says about the data directory. */
+  public enum Marker {
+    /** A restore into the empty directory has begun. */
+    RESTORE_INTO_EMPTY,
+    /** A restore over existing data has begun. */
+    RESTORE_OVER_DATA,
+    /** The data is complete, but has WAL that the leader does not have. */
+    DIVERGED,
+    /** There is no marker, or one of other work. */
+    NONE
+  }
+
+  /**
+   * What was read from the disk.
+   *
+   * @param identifier the system identifier; empty without a readable control file
+   * @param awaitsBackupEnd whether the data is a backup that has not become consistent
+   */
+  public record Found(Marker marker, Optional<String> identifier, boolean awaitsBackupEnd) {}
+
   private DeltaRules() {}
+
+  /**
+   * Classifies the data directory.
+   *
+   * @param cluster the cluster's system identifier, if that is known
+   * @param isSuperseded whether a restore or an upgrade has replaced the cluster's data since
+   */
+  public static Data data(Found found, Optional<String> cluster, boolean isSuperseded) {
+    if (found.identifier().isPresent() && !found.identifier().equals(cluster)) {
+      return Data.OTHER;
+    }
+    if (found.marker() == Marker.RESTORE_INTO_EMPTY) {
+      // The control file is restored last. An operator may have put other data there since.
+      return found.identifier().isEmpty() || found.awaitsBackupEnd() ? Data.PARTIAL : Data.UNKNOWN;
+    }
+    if (isSuperseded) {
+      return Data.OTHER;
+    }
+    if (found.marker() == Marker.RESTORE_OVER_DATA) {
+      return Data.OVERWRITTEN;
+    }
+    return found.identifier().isEmpty() || found.marker() == Marker.DIVERGED
+        ? Data.UNKNOWN
+        : Data.OUTDATED;
+  }
 
   /**
    * A plain {@code reinit} always keeps the data.

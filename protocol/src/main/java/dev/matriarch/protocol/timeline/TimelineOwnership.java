@@ -63,6 +63,18 @@ public final class TimelineOwnership {
     return !isInHistory(timeline, record) && !namesLeader(timeline, record) && promotedTo.isEmpty();
   }
 
+  /**
+   * Whether the agent stores {@link #NEVER_PROMOTED}. The note of a promotion stays. The control
+   * file must show a standby first, or a former primary whose start failed would pass for a manual
+   * one.
+   *
+   * @param promotedTo as in {@link #isAssigned}
+   * @param runsAsStandby whether the control file says "in archive recovery"
+   */
+  public static boolean notesNeverPromoted(Optional<Integer> promotedTo, boolean runsAsStandby) {
+    return promotedTo.isEmpty() && runsAsStandby;
+  }
+
   private static boolean hasLed(NodeId self, int timeline, ClusterRecord record) {
     return (timeline == record.timeline() && record.elected().equals(Optional.of(self)))
         || record.history().stream()

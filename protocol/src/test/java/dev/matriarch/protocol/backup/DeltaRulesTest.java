@@ -39,6 +39,37 @@ class DeltaRulesTest {
     assertThat(String.join(" ", overwritten.toList())).isEqualTo(expected);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # marker | control file | awaits the backup's end | superseded | data
+          NONE               | ours   | false | false | OUTDATED
+          NONE               |        | false | false | UNKNOWN
+          NONE               | theirs | false | false | OTHER
+          NONE               | ours   | false | true  | OTHER
+          DIVERGED           | ours   | false | false | UNKNOWN
+          RESTORE_OVER_DATA  | ours   | true  | false | OVERWRITTEN
+          RESTORE_OVER_DATA  |        | false | false | OVERWRITTEN
+          RESTORE_OVER_DATA  | ours   | true  | true  | OTHER
+          RESTORE_INTO_EMPTY |        | false | false | PARTIAL
+          RESTORE_INTO_EMPTY | ours   | true  | true  | PARTIAL
+          # An operator has put other data there.
+          RESTORE_INTO_EMPTY | ours   | false | false | UNKNOWN
+          RESTORE_INTO_EMPTY | theirs | true  | false | OTHER
+          """)
+  void theMarkerAndTheControlFileShowWhatTheDirectoryHolds(
+      DeltaRules.Marker marker,
+      String identifier,
+      boolean awaitsBackupEnd,
+      boolean isSuperseded,
+      DeltaRules.Data expected) {
+    var found = new DeltaRules.Found(marker, Optional.ofNullable(identifier), awaitsBackupEnd);
+
+    assertThat(DeltaRules.data(found, Optional.of("ours"), isSuperseded)).isEqualTo(expected);
+  }
+
   @Test
   void aRequestNeedsABackup() {
     assertThat(DeltaRules.obstacle(Optional.empty()).orElseThrow()).contains("omit --delta");

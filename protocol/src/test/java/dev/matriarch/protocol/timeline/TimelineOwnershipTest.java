@@ -89,6 +89,13 @@ class TimelineOwnershipTest {
     }
   }
 
+  @Test
+  void onlyARunningStandbyWithoutANoteIsNotedAsNeverPromoted() {
+    assertThat(TimelineOwnership.notesNeverPromoted(ADOPTED, true)).isTrue();
+    assertThat(TimelineOwnership.notesNeverPromoted(ADOPTED, false)).isFalse();
+    assertThat(TimelineOwnership.notesNeverPromoted(Optional.of(3), true)).isFalse();
+  }
+
   private static boolean isAssigned(
       NodeId self, int timeline, Optional<Integer> promotedTo, ClusterRecord record) {
     return TimelineOwnership.isAssigned(self, OURS, timeline, promotedTo, Optional.of(record));

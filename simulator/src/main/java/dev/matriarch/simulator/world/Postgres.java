@@ -231,7 +231,7 @@ public final class Postgres {
 
   /** The agent notes in the data directory that it runs the data as a standby. */
   void noteStandby() {
-    if (phase == Phase.STANDBY && promotedTo.isEmpty()) {
+    if (TimelineOwnership.notesNeverPromoted(promotedTo, phase == Phase.STANDBY)) {
       promotedTo = Optional.of(TimelineOwnership.NEVER_PROMOTED);
     }
   }

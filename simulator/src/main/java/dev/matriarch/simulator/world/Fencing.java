@@ -45,7 +45,7 @@ final class Fencing {
     if (world.mutation == Mutation.MEASURED_ONLY_BY_SQL && tail.refusesConnections()) {
       current.end(false, new OperationResult.Learned.Closed());
     } else if (postgres.phase == Postgres.Phase.STANDBY) {
-      tail.setAsideUnfinishedSegment();
+      tail.repairToMeasure();
       var end = postgres.position();
       if (world.mutation == Mutation.LAST_BYTE_REPORTED && tail.hasBacklog()) {
         end = new Position(end.timeline(), new Lsn(end.lsn().bytes() + tail.partialBytes()));

@@ -203,7 +203,7 @@ final class Operations {
   /** The signal is sent whatever the time. If it is late, the guardian has stopped the standby. */
   private void promote(int timeline, NodeState node) {
     world.aboutToPromote(host);
-    postgres.tail.setAsideUnfinishedSegment();
+    postgres.tail.repairToMeasure();
     if (postgres.phase != Postgres.Phase.STANDBY
         || postgres.timeline() >= timeline
         || lacksRequiredWal(node)) {
@@ -236,7 +236,7 @@ final class Operations {
       current.end(false);
       return;
     }
-    postgres.tail.setAsideUnfinishedSegment();
+    postgres.tail.repairToStart();
     postgres.startStandby();
     postgres.noteStandby();
     upstream.ifPresent(it -> rejoining.follow(it, name(node), node));

@@ -48,7 +48,7 @@ final class Rejoining {
 
   void follow(NodeId upstream, String name, NodeState node) {
     postgres.noteStandby();
-    postgres.tail.abandonPartialRecord();
+    postgres.tail.repairToFollow(world.server(upstream), node.record());
     var limit = limit(node);
     var parent = host.tags().replicateFrom().map(world::host);
     if (world.server(upstream) instanceof SourceCluster source) {
@@ -100,7 +100,7 @@ final class Rejoining {
     switch (verdict) {
       case RejoinRules.Verdict.Fit _ -> {
         // Its upstream may have changed timelines since it was followed.
-        postgres.tail.abandonPartialRecord();
+        postgres.tail.repairToFollow(leader, node.record());
         var own = postgres.wal.orElseThrow();
         var follows = own.isPrefixOf(theirs) || (node.followsSource() && theirs.isPrefixOf(own));
         Violation.require(

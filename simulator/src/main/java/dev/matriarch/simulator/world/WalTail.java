@@ -1,14 +1,22 @@
 package dev.matriarch.simulator.world;
 
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.repair.Repair;
+import dev.matriarch.protocol.repair.RunningStandbyRules;
+import dev.matriarch.protocol.repair.StoppedServerRules;
+import dev.matriarch.protocol.repair.WalEnd;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mutation.Mutation;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * What a standby has in {@code pg_wal} besides complete, replayed records. {@code WalStatesTest}
- * shows each of these behaviors on real PostgreSQL.
+ * shows each of these behaviors on real PostgreSQL. The agent's own rules choose the repairs.
  */
 public final class WalTail {
   /** The beginning of a record that follows the complete WAL {@code after}. */
@@ -18,7 +26,7 @@ public final class WalTail {
    * A new timeline's first segment, received up to {@code end}. Recovery prefers it to the
    * parent's.
    */
-  private record Unfinished(Wal hides, long end) {}
+  private record Unfinished(Wal hides, int timeline, long end) {}
 
   private record Backlog(long from, long sinceUs, long untilUs) {}
 
@@ -78,8 +86,8 @@ public final class WalTail {
     var own = postgres.wal.orElseThrow();
     var isSwitch = own.timeline() != offered.timeline();
     var fork = offered.reaches(own.timeline());
-    if (isSwitch && own.end() == fork && partial().filter(Partial::endsWithSegment).isPresent()) {
-      return offered; // it has requested the next segment, and never gets the fork's
+    if (skipsSegment(offered)) {
+      return offered;
     }
     var isInterrupted = interruptions > 0 && dice.hits(interruptions);
     if (isSwitch && isInterrupted) {
@@ -89,6 +97,7 @@ public final class WalTail {
           Optional.of(
               new Unfinished(
                   atFork,
+                  offered.timeline(),
                   dice.between(Math.max(own.branches().getLast().from(), fork - 200), fork)));
       onUnfinished.accept(from);
       return atFork;
@@ -102,18 +111,61 @@ public final class WalTail {
     return offered;
   }
 
-  /** The agent's repair before a start, a measurement or a promotion. */
-  void setAsideUnfinishedSegment() {
-    if (world.mutation != Mutation.UNFINISHED_SEGMENT_KEPT) {
+  /** What the agent's scan finds. A partial record lacks one byte. */
+  private WalEnd scan() {
+    var position = postgres.wal.orElseThrow().position();
+    var arrived = new Lsn(position.lsn().bytes() + partialBytes());
+    return new WalEnd(
+        position,
+        arrived,
+        partial().filter(Partial::endsWithSegment).map(_ -> arrived.next()),
+        unfinished().map(Unfinished::timeline).stream().toList());
+  }
+
+  /** The agent's repair before a start. A power failure leaves no WAL after a gap here. */
+  void repairToStart() {
+    var start = new StoppedServerRules.Start.WithoutStreaming();
+    leaveTimelineIf(end ->
+        StoppedServerRules.next(start, end, new StoppedServerRules.Scanned(end, false), List.of())
+            .equals(Optional.of(Repair.LEAVE_UNENTERED_TIMELINES)));
+  }
+
+  /** The agent's repair before a measurement or a promotion, without the restart that it takes. */
+  void repairToMeasure() {
+    leaveTimelineIf(RunningStandbyRules::needsRestart);
+  }
+
+  private void leaveTimelineIf(Predicate<WalEnd> rule) {
+    if (world.mutation == Mutation.UNFINISHED_SEGMENT_KEPT) {
+      return;
+    }
+    if (unfinished().isEmpty() || rule.test(scan())) {
       unfinished = Optional.empty();
     }
   }
 
-  /** The agent's repair before the standby streams. */
-  void abandonPartialRecord() {
-    if (world.mutation != Mutation.PARTIAL_RECORD_AWAITED) {
+  /**
+   * The agent's repair before the standby streams from {@code upstream}. Without one, streaming
+   * completes or replaces the partial record, unless it skips a segment.
+   */
+  void repairToFollow(Host upstream, Optional<ClusterRecord> record) {
+    if (world.mutation == Mutation.PARTIAL_RECORD_AWAITED) {
+      return;
+    }
+    var needsRepair = upstream.postgres.wal.filter(this::skipsSegment).isPresent();
+    if (!needsRepair
+        || RunningStandbyRules.beforeFollowing(scan(), record)
+            .contains(Repair.ABANDON_INCOMPLETE_RECORD)) {
       partial = Optional.empty();
     }
+  }
+
+  /** Whether it would request the next segment, and never get the one with the fork. */
+  private boolean skipsSegment(Wal offered) {
+    return partial()
+        .filter(it -> it.endsWithSegment && it.after.timeline() != offered.timeline())
+        .filter(it -> it.after.end() == offered.reaches(it.after.timeline()))
+        .isPresent();
   }
 
   /** The end of recovery reads the last record again, and panics if that is hidden. */

@@ -9,11 +9,13 @@ import dev.matriarch.postgres.TestMount;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.file.DurableFiles;
+import dev.matriarch.postgres.file.NewDataDir;
 import dev.matriarch.protocol.node.state.NodeTask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -96,12 +98,51 @@ class WalLocationTest {
     try (var _ = mount()) {
       follow(_ -> PgFixture.eventually(() -> Files.exists(host.dataDir().resolve("base"))));
       PgFixture.eventually(() -> DurableFiles.isEmptyOrAbsent(host.dataDir()));
-      assertThat(wal).isNotEmptyDirectory();
+      assertThat(DurableFiles.isEmptyOrAbsent(wal)).isTrue();
 
       follow(TestAgent::streams);
 
       assertThat(link(host.dataDir())).isEqualTo(wal);
     }
+  }
+
+  @Test
+  void theWalThatAppearsAfterAFailedCloneIsLeftAlone() throws Exception {
+    configure("  basebackup: {waldir: %s, max-rate: 8M}\n");
+    PgFixture.own(Files.createDirectory(DurableFiles.parentOf(wal)));
+    follow(_ -> PgFixture.eventually(() -> Files.exists(host.dataDir().resolve("base"))));
+    PgFixture.eventually(() -> DurableFiles.isEmptyOrAbsent(host.dataDir()));
+
+    try (var _ = mount()) {
+      var foreign = foreignWal();
+
+      follow(agent -> awaitTrouble(agent, "the WAL directory %s is not empty".formatted(wal)));
+
+      assertThat(foreign).exists();
+    }
+  }
+
+  @Test
+  void aFailedAttemptDeletesNoWalThatItHasNotWritten() throws Exception {
+    configure("# %s\n");
+    var ready =
+        (NewDataDir.Preparation.Ready)
+            NewDataDir.prepare(host.dataDir(), Optional.empty(), Optional.of(wal));
+    var ofNeighbor = foreignWal();
+    ready.directory().undo();
+    assertThat(ofNeighbor).exists();
+
+    Files.createSymbolicLink(Files.createDirectories(host.dataDir()).resolve("pg_wal"), wal);
+    try (var _ = mount()) {
+      var ofOtherDisk = foreignWal();
+      ready.directory().undo();
+      assertThat(ofOtherDisk).exists();
+    }
+  }
+
+  private Path foreignWal() throws IOException {
+    PgFixture.own(Files.createDirectories(wal));
+    return Files.createFile(wal.resolve("000000010000000000000007"));
   }
 
   @Test

@@ -109,7 +109,7 @@ public record ClusterBootstrap(PostgresHost host) {
     var options = new ArrayList<>(host.agent().bootstrap().initdb());
     var prefix = PostgresSettings.WALDIR + "=";
     if (options.stream().noneMatch(it -> it.startsWith(prefix))) {
-      host.walLocation().claim().ifPresent(it -> options.add(prefix + it));
+      host.walLocation().requireNext().ifPresent(it -> options.add(prefix + it));
     }
     return options;
   }

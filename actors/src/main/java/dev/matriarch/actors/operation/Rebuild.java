@@ -265,7 +265,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
     var options = new TreeMap<>(host.settings().basebackup());
     try {
       host.walLocation()
-          .claim()
+          .requireNext()
           .ifPresent(it -> options.put(PostgresSettings.WALDIR, it.toString()));
     } catch (IOException e) {
       return new Outcome.Failed("could not prepare the WAL directory: " + e);

@@ -170,7 +170,7 @@ sealed interface RestoreDestination {
         discard(host, tools);
       }
       StepFailure.unless(new Remains(dataDir).replace(host.ownDirectories()));
-      var _ = host.walLocation().claim();
+      var _ = host.walLocation().requireNext();
       StepFailure.ifAny(directories.taken().map(it -> it + " is not empty").stream().toList());
       create(host, tools);
       LOG.info("restoring backup {} into {}", label, dataDir);

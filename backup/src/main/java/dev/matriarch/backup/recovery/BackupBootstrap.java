@@ -106,7 +106,8 @@ public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup sour
       throws IOException {
     var data = host.dataDir();
     StepFailure.ifAny(host.walLocation().obstacle().stream().toList());
-    var links = host.walLocation().claim().map(it -> Map.of(WalLocation.LINK, it)).orElse(Map.of());
+    var links =
+        host.walLocation().requireNext().map(it -> Map.of(WalLocation.LINK, it)).orElse(Map.of());
     if (NewDataDir.prepare(data, tools.user().switchTo())
         instanceof NewDataDir.Preparation.Refused(var reason)) {
       return new Outcome.Failed(reason);

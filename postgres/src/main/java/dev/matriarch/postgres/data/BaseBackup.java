@@ -72,7 +72,8 @@ public record BaseBackup(
       return new Outcome.Failed(problem.get());
     }
     try {
-      return switch (NewDataDir.prepare(dataDir, osUser)) {
+      var wal = Optional.ofNullable(options.get(PostgresSettings.WALDIR)).map(Path::of);
+      return switch (NewDataDir.prepare(dataDir, osUser, wal)) {
         case Preparation.Refused(var reason) -> new Outcome.Failed(reason);
         case Preparation.Ready(var directory) -> copy(directory, given, source, watch);
       };

@@ -116,6 +116,7 @@ public record DirectorySwap(Path dataDir, Path controlDir, String name) {
     var source = source().orElseThrow();
     var place = place();
     DurableFiles.replace(note(), identity(source, source));
+    new MoveAside(dataDir).completeInterrupted();
     if (!DurableFiles.isEmptyOrAbsent(place)) {
       var now = LocalDateTime.now(ZoneId.systemDefault());
       new OwnDirectories(dataDir, controlDir).add(MoveAside.suffix(OwnDirectories.REPLACED, now));

@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.data;
 
+import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.data.ProgramOptions.Option;
 import dev.matriarch.postgres.file.NewDataDir;
@@ -44,7 +45,14 @@ public record InitDb(
       return new Outcome.Failed(problem.get());
     }
     try {
-      return switch (NewDataDir.prepare(dataDir, osUser)) {
+      var wal =
+          options.stream()
+              .map(Option::parse)
+              .filter(it -> it.name().equals(PostgresSettings.WALDIR))
+              .flatMap(it -> it.value().stream())
+              .findFirst()
+              .map(Path::of);
+      return switch (NewDataDir.prepare(dataDir, osUser, wal)) {
         case Preparation.Refused(var reason) -> new Outcome.Failed(reason);
         case Preparation.Ready(var directory) -> fill(directory, given, timeout);
       };

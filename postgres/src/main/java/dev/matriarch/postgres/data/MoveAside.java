@@ -167,6 +167,28 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
     return finish(real, links, suffix);
   }
 
+  /**
+   * Corrects the links of kept data after a crash in {@link #run}. They still lead to the empty
+   * directories that the next data will fill, so call it before that.
+   */
+  public void completeInterrupted() throws IOException {
+    if (!Files.isDirectory(DurableFiles.parentOf(dataDir))) {
+      return;
+    }
+    for (var kept : earlier()) {
+      if (Files.isSymbolicLink(kept)) {
+        continue;
+      }
+      var suffix = requireSuffix(kept);
+      for (var link : linksIn(kept).entrySet()) {
+        if (Files.isDirectory(beside(link.getValue(), suffix))
+            && DurableFiles.isEmptyOrAbsent(link.getValue())) {
+          relink(kept, kept, Map.ofEntries(link), suffix);
+        }
+      }
+    }
+  }
+
   private Outcome finish(Path real, Map<Path, Path> links, String suffix) {
     var place = beside(real, suffix);
     try {

@@ -67,7 +67,7 @@ public record ReplicaScript(
 
   private Outcome run(String leader, BiFunction<NewDataDir, PgCommand, Outcome> runner) {
     try {
-      return switch (NewDataDir.prepare(settings.dataDir(), osUser)) {
+      return switch (NewDataDir.prepare(settings.dataDir(), osUser, settings.walDir())) {
         case Preparation.Refused(var reason) -> new Outcome.Failed(reason);
         case Preparation.Ready(var directory) -> fill(directory, leader, runner);
       };

@@ -75,9 +75,7 @@ public record WalLocation(Path dataDir, Optional<Path> configured, Path controlD
     if (unmounted.isPresent()) {
       return unmounted;
     }
-    if (!isClaimed(directory)
-        && !isUsedBy(dataDir, directory)
-        && !DurableFiles.isEmptyOrAbsent(directory)) {
+    if (!isUsedBy(dataDir, directory) && !DurableFiles.isEmptyOrAbsent(directory)) {
       return Optional.of(notEmpty(directory));
     }
     var existing = directory;
@@ -99,37 +97,24 @@ public record WalLocation(Path dataDir, Optional<Path> configured, Path controlD
 
   /**
    * Returns the {@link #next} directory for a program that is about to fill the empty data
-   * directory. Until {@link #record}, its content is known to be that of an unfinished attempt, and
-   * the next call removes it.
+   * directory.
+   *
+   * @throws IOException if there is an {@link #obstacle}
    */
-  public Optional<Path> claim() throws IOException {
+  public Optional<Path> requireNext() throws IOException {
     var obstacle = obstacle();
     if (obstacle.isPresent()) {
       throw new IOException(obstacle.get());
     }
-    var next = next();
-    if (next.isPresent() && DurableFiles.isEmptyOrAbsent(dataDir)) {
-      DurableFiles.deleteContent(next.get());
-      DurableFiles.replace(claimFile(), next.get().toString());
-    }
-    return next;
+    return next();
   }
 
   /** Call it while PostgreSQL is running. */
   public void record() throws IOException {
-    DurableFiles.delete(claimFile());
     var directory = of(dataDir);
     if (directory.isPresent()) {
       DataVolume.ofWal(controlDir, directory.get()).record();
     }
-  }
-
-  private boolean isClaimed(Path directory) throws IOException {
-    return Files.exists(claimFile()) && Files.readString(claimFile()).equals(directory.toString());
-  }
-
-  private Path claimFile() {
-    return controlDir.resolve("unfinished-wal");
   }
 
   private static boolean hasWal(Path directory) {

@@ -15,8 +15,12 @@ import java.util.regex.Pattern;
  * An empty directory that is about to be filled, and can be reset if that fails.
  *
  * @param existed the empty directory was already there
+ * @param wal the separate WAL directory, if that was empty too
  */
-public record NewDataDir(Path path, boolean existed) {
+public record NewDataDir(Path path, boolean existed, Optional<EmptyWal> wal) {
+  /** The device tells whether another disk was mounted there during the attempt. */
+  public record EmptyWal(Path path, Object device) {}
+
   private static final Pattern EXISTS = Pattern.compile("(?i)(file|already) exists");
 
   /** The prepared directory, or the reason why it cannot be used. */
@@ -28,6 +32,12 @@ public record NewDataDir(Path path, boolean existed) {
 
   /** Makes the directory if it is absent, mode 0700, owned by {@code osUser}. */
   public static Preparation prepare(Path path, Optional<String> osUser) throws IOException {
+    return prepare(path, osUser, Optional.empty());
+  }
+
+  /** For a program that links {@code pg_wal} to this directory. */
+  public static Preparation prepare(Path path, Optional<String> osUser, Optional<Path> walDir)
+      throws IOException {
     if (!DurableFiles.isEmptyOrAbsent(path)) {
       return new Preparation.Refused(
           "%s is not empty; nothing was changed. Move it aside first.".formatted(path));
@@ -46,7 +56,17 @@ public record NewDataDir(Path path, boolean existed) {
         owner.get().own(path);
       }
     }
-    return new Preparation.Ready(new NewDataDir(path, existed));
+    var wal =
+        walDir.isPresent() && DurableFiles.isEmptyOrAbsent(walDir.get())
+            ? Optional.of(new EmptyWal(walDir.get(), deviceOf(walDir.get())))
+            : Optional.<EmptyWal>empty();
+    return new Preparation.Ready(new NewDataDir(path, existed, wal));
+  }
+
+  private static Object deviceOf(Path directory) throws IOException {
+    return Files.exists(directory)
+        ? Files.getAttribute(directory, "unix:dev")
+        : deviceOf(DurableFiles.parentOf(directory));
   }
 
   /**
@@ -106,9 +126,22 @@ public record NewDataDir(Path path, boolean existed) {
 
   /** Removes everything that was created since {@link #prepare}. */
   public void undo() throws IOException {
+    // The WAL goes first, because after a crash only the link shows whose it is.
+    if (wal.isPresent() && hasFilled(wal.get())) {
+      DurableFiles.deleteContent(wal.get().path());
+    }
     DurableFiles.deleteContent(path);
     if (!existed) {
       DurableFiles.delete(path);
     }
+  }
+
+  /** initdb and pg_basebackup create the link only after they have found the directory empty. */
+  private boolean hasFilled(EmptyWal empty) throws IOException {
+    var link = path.resolve("pg_wal");
+    return Files.exists(link)
+        && Files.exists(empty.path())
+        && Files.isSameFile(link, empty.path())
+        && deviceOf(empty.path()).equals(empty.device());
   }
 }

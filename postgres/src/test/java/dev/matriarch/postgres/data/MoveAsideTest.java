@@ -3,6 +3,7 @@ package dev.matriarch.postgres.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.PgFixture;
+import dev.matriarch.postgres.Remains;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.testkit.Flushes;
 import java.io.IOException;
@@ -42,6 +43,18 @@ class MoveAsideTest {
     assertThat(place.resolve("PG_VERSION")).hasContent("15");
     assertThat(place.resolve("pg_wal/000000010000000000000001")).hasContent("log");
     assertThat(place.resolve("pg_wal").toRealPath()).isEqualTo(root.resolve("wal" + SUFFIX));
+    assertThat(wal).isEmptyDirectory();
+  }
+
+  @Test
+  void dataWhoseMoveWasInterruptedGetsItsOwnLogBeforeTheNextDataComes() throws IOException {
+    var place = Files.move(data, root.resolve("data" + SUFFIX));
+    Files.move(wal, root.resolve("wal" + SUFFIX));
+    Files.createDirectory(wal);
+
+    assertThat(new Remains(data).moveAside("failed")).isInstanceOf(Outcome.Done.class);
+
+    assertThat(place.resolve("pg_wal/000000010000000000000001")).hasContent("log");
     assertThat(wal).isEmptyDirectory();
   }
 

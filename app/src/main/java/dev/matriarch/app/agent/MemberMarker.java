@@ -1,5 +1,6 @@
 package dev.matriarch.app.agent;
 
+import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.postgres.file.DurableFiles;
@@ -16,7 +17,8 @@ import org.slf4j.LoggerFactory;
  * A file outside the data volume which shows that this member has run here. Without it, a host
  * whose volume is not mounted looks like a new one, and would bootstrap an empty cluster.
  */
-record MemberMarker(Path file, AgentSettings settings) {
+public record MemberMarker(Path file, AgentSettings settings) {
+  private static final String PREFIX = "member-";
   private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.app.MemberMarker");
 
   /**
@@ -27,7 +29,21 @@ record MemberMarker(Path file, AgentSettings settings) {
     return Optional.ofNullable(System.getenv("STATE_DIRECTORY"))
         .map(it -> Path.of(it.split(":", -1)[0]))
         .filter(it -> it.isAbsolute() && !it.startsWith(settings.cluster().dataDir()))
-        .map(it -> new MemberMarker(it.resolve("member-" + id), settings));
+        .map(it -> new MemberMarker(it.resolve(PREFIX + id), settings));
+  }
+
+  /** Whether a member with this {@code cluster.data_dir} has left one; true in doubt. */
+  public static boolean isIn(Path stateDirectory, Path agentDirectory) {
+    try (var markers = Files.newDirectoryStream(stateDirectory, PREFIX + "*")) {
+      for (var marker : markers) {
+        if (RootAccess.readString(marker).endsWith("\n" + agentDirectory + "\n")) {
+          return true;
+        }
+      }
+      return false;
+    } catch (IOException _) {
+      return !Files.notExists(stateDirectory);
+    }
   }
 
   private static String text(AgentSettings settings) {

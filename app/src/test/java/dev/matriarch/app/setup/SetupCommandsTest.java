@@ -886,6 +886,24 @@ class SetupCommandsTest {
     changesNothing("install --force --to ./etc ./c/node3", "already member node2 of cluster main");
   }
 
+  @Test
+  void withEtcdAMemberThatHasRunIsNeverReplaced() throws IOException {
+    initWithOwnDirectories();
+    succeeds("install --force --to ./etc ./c/node2");
+    Files.createDirectories(folder.resolve("state/control"));
+    Files.writeString(
+        folder.resolve("etc/matriarch.yml"),
+        """
+        scope: main
+        name: node2
+        etcd3: {hosts: '127.0.0.1:1'}
+        cluster: {data_dir: %s/state}
+        """
+            .formatted(folder));
+
+    changesNothing("install --force --to ./etc ./c/node3", "already member node2 of cluster main");
+  }
+
   private void initWithOwnDirectories() throws IOException {
     init();
     for (var node : NODES) {

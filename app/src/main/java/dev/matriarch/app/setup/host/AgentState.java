@@ -1,6 +1,7 @@
 package dev.matriarch.app.setup.host;
 
 import dev.matriarch.actors.certificate.CertificateStore;
+import dev.matriarch.app.agent.MemberMarker;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.file.RootAccess;
@@ -22,10 +23,15 @@ import java.util.Optional;
  * @param directory {@code cluster.data_dir}
  * @param dataDir PostgreSQL's; empty on a witness
  */
-public record AgentState(Path directory, Optional<Path> dataDir) {
+public record AgentState(Path directory, Optional<Path> dataDir, boolean usesEtcd) {
+  /** The {@code StateDirectory} of the service. */
+  private static final Path OF_SERVICE = Path.of("/var/lib/matriarch");
+
   public static AgentState of(AgentSettings settings) {
     return new AgentState(
-        settings.cluster().dataDir(), settings.postgresql().map(PostgresSettings::dataDir));
+        settings.cluster().dataDir(),
+        settings.postgresql().map(PostgresSettings::dataDir),
+        settings.store().isPresent());
   }
 
   public Path voterFile() {
@@ -33,14 +39,22 @@ public record AgentState(Path directory, Optional<Path> dataDir) {
   }
 
   /**
-   * Whether the agent has been part of a cluster; true in doubt. With etcd, only its data shows
-   * that.
+   * Whether the agent has been part of a cluster; true in doubt. With etcd, no file tells an agent
+   * that has joined from one that has only run.
    */
   public boolean hasJoined() {
-    return Files.notExists(voterFile())
-        ? Files.exists(AgentDirectory.control(directory))
-            && dataDir.filter(it -> Files.exists(it.resolve("PG_VERSION"))).isPresent()
-        : VoterFile.in(directory).filter(it -> it.voters().isEmpty()).isEmpty();
+    return hasJoined(OF_SERVICE);
+  }
+
+  boolean hasJoined(Path stateDirectory) {
+    if (!Files.notExists(voterFile())) {
+      return VoterFile.in(directory).filter(it -> it.voters().isEmpty()).isEmpty();
+    }
+    if (Files.notExists(AgentDirectory.control(directory))) {
+      // Its volume may not be mounted.
+      return MemberMarker.isIn(stateDirectory, directory);
+    }
+    return usesEtcd || dataDir.filter(it -> Files.exists(it.resolve("PG_VERSION"))).isPresent();
   }
 
   /**
@@ -70,10 +84,13 @@ public record AgentState(Path directory, Optional<Path> dataDir) {
     if (Files.exists(voterFile())) {
       moveVoterFileAside();
     }
-    var ledger = directory.resolve(CertificateStore.FILE);
-    if (Files.exists(ledger)) {
-      moveAside(ledger);
+    if (Files.exists(ledger())) {
+      moveAside(ledger());
     }
+  }
+
+  public Path ledger() {
+    return directory.resolve(CertificateStore.FILE);
   }
 
   private Path moveAside(Path file) {

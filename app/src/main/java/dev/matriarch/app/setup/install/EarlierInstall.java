@@ -2,6 +2,7 @@ package dev.matriarch.app.setup.install;
 
 import static dev.matriarch.app.setup.folder.MemberFolder.CONFIGURATION;
 
+import dev.matriarch.config.section.EtcdSection;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.app.setup.folder.PrivateFiles;
@@ -25,7 +26,6 @@ import java.util.stream.Collectors;
  */
 final class EarlierInstall {
   private final MemberFolder target;
-  private final AgentSettings settings;
   private final AgentState state;
 
   /** The installed files that differ from the folder's. */
@@ -44,7 +44,6 @@ final class EarlierInstall {
   EarlierInstall(
       MemberFolder target, Map<Path, String> texts, AgentSettings settings, boolean isHostsOwn) {
     this.target = target;
-    this.settings = settings;
     state = AgentState.of(settings);
     differing = differing(texts);
     this.isHostsOwn = isHostsOwn;
@@ -94,8 +93,11 @@ final class EarlierInstall {
       old.add(target.file(CONFIGURATION).toString());
     }
     voter.ifPresent(_ -> old.add(state.voterFile().toString()));
+    if (voter.isEmpty() && Files.exists(state.ledger())) {
+      old.add(state.ledger().toString());
+    }
     throw new CliFailure(
-        "this host is already %s; nothing was changed. Use --certificates to install only a new certificate. If that member has been removed or replaced, stop its agent, move %s away, and repeat the command."
+        "this host is already %s; nothing was changed. Use --certificates to install only a new certificate. If that member has been removed or replaced, or was installed by mistake, stop its agent, move %s away, and repeat the command."
             .formatted(member(), String.join(" and ", old)));
   }
 
@@ -109,18 +111,11 @@ final class EarlierInstall {
   /** True in doubt. The file is not validated, because its TLS files may be half replaced. */
   private boolean installedHasJoined() {
     var dataDir = installed("postgresql.data_dir").map(Path::of);
+    var usesEtcd = target.configuration().filter(EtcdSection::isInUse).isPresent();
     return installed("cluster.data_dir")
         .or(() -> dataDir.map(it -> it + ".matriarch"))
-        .map(it -> new AgentState(Path.of(it), dataDir.filter(_ -> !isOnWrongHost())).hasJoined())
+        .map(it -> new AgentState(Path.of(it), dataDir, usesEtcd).hasJoined())
         .orElse(true);
-  }
-
-  /** With etcd, such a member gets a clone although no other member can reach it. */
-  private boolean isOnWrongHost() {
-    return HostAddresses.include(settings.restApi().connectAddress().host())
-        && installed("restapi.connect_address")
-            .filter(it -> !HostAddresses.include(Endpoint.parse(it).host()))
-            .isPresent();
   }
 
   private Optional<String> installed(String key) {

@@ -72,7 +72,9 @@ class WalDiskTest extends WithPgBackRest {
     var second = mount(former.folder().resolve("second"));
     var data = former.folder().resolve("third/matriarch");
     followManual(former, "Moving the WAL", second);
+    assertThat(wal(former)).isEmptyDirectory();
     followManual(former, "Moving the data directory", second);
+    assertThat(former.dataDir()).doesNotExist();
     assertThat(former.query("SHOW data_directory")).containsExactly(data.toString());
     assertThat(data.resolve("pg_wal").toRealPath()).isEqualTo(second.resolve("pg_wal"));
     assertThat(data.resolve("matriarch.incarnation")).hasContent(id);

@@ -341,6 +341,24 @@ class SettingsExchangeTest {
         .doesNotContain("citext");
   }
 
+  @Test
+  void aLocaleThatADatabaseNeedsAndTheHostLacksIsNamed() throws Exception {
+    var leader = new ProfileQuery(b.postgres).read(b.dynamic());
+    var found = new Problems();
+    var comparison = new LeaderComparison(b.postgres, found);
+    b.execute("CREATE DATABASE abroad TEMPLATE template0");
+    try {
+      b.execute("UPDATE pg_database SET datcollate = 'xx_XX.UTF-8' WHERE datname = 'abroad'");
+
+      comparison.compare(leader, b.dynamic(), true, Duration.ZERO);
+      comparison.compare(leader, b.dynamic(), true, Duration.ZERO);
+    } finally {
+      b.execute("DROP DATABASE abroad");
+    }
+
+    assertThat(found.all()).singleElement().asString().contains("locale xx_XX.UTF-8 is missing");
+  }
+
   private void reload(String workMem) throws Exception {
     b.execute("SELECT pg_reload_conf()");
     TestHost.eventually("the reload", () -> b.answers("SHOW work_mem", workMem));

@@ -85,6 +85,9 @@ public record ProfileQuery(PostgresHost host) {
       WHERE datlocprovider::text = ? AND datcollversion <> ''
       """;
 
+  private static final String LOCALES =
+      "SELECT DISTINCT unnest(ARRAY[datcollate, datctype])::text FROM pg_database ORDER BY 1";
+
   /** The columns of pg_database differ between versions. */
   private static final String IN_USE =
       """
@@ -127,6 +130,24 @@ public record ProfileQuery(PostgresHost host) {
           memberAddresses(),
           software);
     }
+  }
+
+  /** The locales of databases that this host lacks. PostgreSQL refuses all sessions in those. */
+  public List<String> missingLocales() throws SQLException {
+    var missing = new ArrayList<String>();
+    try (var connection = host.local().open(PgConnection.SHORT_JOB, TIMEOUT)) {
+      for (var locale : Sql.rows(connection, LOCALES, row -> row.getString(1))) {
+        try {
+          Sql.execute(connection, "SELECT set_config('lc_time', ?, true)", locale);
+        } catch (SQLException e) {
+          if (!"22023".equals(e.getSQLState())) {
+            throw e;
+          }
+          missing.add(locale);
+        }
+      }
+    }
+    return missing;
   }
 
   /** For each database, the names in {@link ServerProfile#software} that it depends on. */

@@ -78,6 +78,12 @@ public final class LeaderComparison {
     var own = query.read(dynamic);
     report(Aspect.PARAMETERS, mayLead ? own.parameterDifferences(leader) : List.of());
     report(Aspect.RULES, mayLead ? own.ruleDifferences(leader) : List.of());
+    var locales = query.missingLocales();
+    if (!locales.isEmpty()) {
+      // The search below could not connect to their databases.
+      report(Aspect.SOFTWARE, locales.stream().map("the locale %s is missing"::formatted).toList());
+      return;
+    }
     var software = own.softwareDifferences(leader);
     if (!software.isEmpty() && now.compareTo(searchAt) >= 0) {
       var databases = query.softwareInUse();

@@ -67,8 +67,9 @@ public final class ServerLog {
   /** The text before the first quotation that could be a password, a command or a user's data. */
   private static final Pattern PUBLIC =
       Pattern.compile(
-          "(?:(?:file|directory|library|parameter|slot|user|role|server at|host|host"
-              + " name|socket|receiver) \"[\\w./$:-]*\"|\\w's |[^\"'])*+");
+          "(?:parameter \"lc_\\w+\":"
+              + " \"[\\w.@-]*\"|(?:file|directory|library|parameter|slot|user|role|server"
+              + " at|host|host name|socket|receiver) \"[\\w./$:-]*\"|\\w's |[^\"'])*+");
 
   private ServerLog() {}
 

@@ -48,4 +48,11 @@ class ServerLogTest {
       assertThat(ServerLog.cause(PREFIX + line, false).orElse("")).doesNotContain("secret");
     }
   }
+
+  @Test
+  void aMissingLocaleIsNamed() {
+    var message = "invalid value for parameter \"lc_monetary\": \"de_DE.UTF-8\"";
+
+    assertThat(ServerLog.cause("LOG:  " + message, false)).contains(message);
+  }
 }

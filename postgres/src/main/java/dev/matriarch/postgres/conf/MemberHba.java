@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
  */
 public final class MemberHba {
   /** A line for one host, and what it says apart from the address. */
-  private record Line(String host, String subject, String authentication, boolean isReject) {
+  private record Line(String host, String subject, String authentication, HbaRule rule) {
     static Optional<Line> parse(String text) {
       return Optional.of(HbaRule.records(text))
           .filter(it -> it.size() == 1)
@@ -35,7 +36,7 @@ public final class MemberHba {
                       String.join(",", it.databases()),
                       String.join(",", it.users())),
                   String.join(" ", it.authentication()),
-                  it.isReject()));
+                  it));
     }
 
     String at(String address) {
@@ -74,10 +75,7 @@ public final class MemberHba {
     var old = normalized(before);
     var current = normalized(after);
     var arriving = after.stream().filter(it -> !old.contains(normalized(it))).toList();
-    var hostsByKind = new HashMap<String, Set<String>>();
-    lines.stream()
-        .flatMap(it -> Line.parse(it).stream())
-        .forEach(it -> hostsByKind.computeIfAbsent(it.kind(), _ -> new HashSet<>()).add(it.host()));
+    var hostsByKind = hostsByKind(lines);
     var common = new HashSet<String>();
     hostsByKind.forEach((kind, hosts) -> {
       if (hosts.stream().filter(old::contains).count() * 2 > old.size()) {
@@ -90,7 +88,7 @@ public final class MemberHba {
     for (var text : lines) {
       Line.parse(text)
           .filter(it -> old.contains(it.host()) && !current.contains(it.host()))
-          .filter(it -> !it.isReject() || common.contains(it.kind()))
+          .filter(it -> !it.rule().isReject() || common.contains(it.kind()))
           .ifPresentOrElse(
               it -> moved.addAll(copies(it, arriving, hostsByKind)), () -> moved.add(text));
     }
@@ -102,6 +100,58 @@ public final class MemberHba {
       result.addFirst(text);
     }
     return List.copyOf(result);
+  }
+
+  /**
+   * The other single hosts that have the lines of a member: those that all {@code members} and no
+   * network have, among them one for replication. Such a host is or was a member, or belongs to a
+   * standby cluster.
+   */
+  public static List<String> lookalikes(List<String> lines, Collection<String> members) {
+    var known = normalized(members);
+    var hostsByKind = hostsByKind(lines);
+    var ofMembers =
+        lines.stream()
+            .flatMap(it -> Line.parse(it).stream())
+            .filter(it -> known.contains(it.host()) && !it.rule().isReject())
+            .filter(it -> hostsByKind.getOrDefault(it.kind(), Set.of()).containsAll(known))
+            .filter(it ->
+                hostsByKind.getOrDefault(it.kind(), Set.of()).stream()
+                    .allMatch(host -> HbaRule.literal(host).isPresent()))
+            .toList();
+    if (ofMembers.stream().noneMatch(it -> it.rule().databases().contains("replication"))) {
+      return List.of();
+    }
+    var hosts = new TreeSet<String>();
+    hostsByKind.values().forEach(hosts::addAll);
+    ofMembers.forEach(it -> hosts.retainAll(hostsByKind.getOrDefault(it.kind(), Set.of())));
+    hosts.removeAll(known);
+    return List.copyOf(hosts);
+  }
+
+  /** Whether a line is for one of these address fields. */
+  public static boolean mentions(List<String> lines, Collection<String> addresses) {
+    var hosts = normalized(addresses);
+    return lines.stream()
+        .flatMap(it -> Line.parse(it).stream())
+        .anyMatch(it -> hosts.contains(it.host()));
+  }
+
+  /** Whether the line admits a host without a password or certificate. */
+  public static boolean trustsHost(String line) {
+    return Line.parse(line)
+        .map(Line::rule)
+        .filter(it -> Set.of("trust", "ident", "peer").contains(it.method()))
+        .filter(it -> !it.asksForCertificate())
+        .isPresent();
+  }
+
+  private static Map<String, Set<String>> hostsByKind(List<String> lines) {
+    var hostsByKind = new HashMap<String, Set<String>>();
+    lines.stream()
+        .flatMap(it -> Line.parse(it).stream())
+        .forEach(it -> hostsByKind.computeIfAbsent(it.kind(), _ -> new HashSet<>()).add(it.host()));
+    return hostsByKind;
   }
 
   /** For those of the addresses that lack such a line. They are noted in {@code hostsByKind}. */

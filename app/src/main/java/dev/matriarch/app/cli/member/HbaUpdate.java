@@ -21,8 +21,12 @@ import java.util.stream.Stream;
 
 /**
  * What a change of the members means for {@code postgresql.pg_hba} of the dynamic configuration.
+ *
+ * @param withheld the lines that the new host does not get, because they ask for no proof
+ * @param strangers hosts that keep the lines of a member, although they are none
  */
-record HbaUpdate(AgentClient agents, List<String> before, List<String> after) {
+record HbaUpdate(
+    List<String> before, List<String> after, List<String> withheld, List<String> strangers) {
   /**
    * Reads the cluster, which must not have changed yet.
    *
@@ -45,21 +49,43 @@ record HbaUpdate(AgentClient agents, List<String> before, List<String> after) {
             change.address().stream()
                 .filter(_ -> !becomesWitness && !(wasWitness && change.kind() == Kind.SET_ADDRESS))
                 .map(Endpoint::host));
-    var former = new ArrayList<String>();
-    if (change.kind() != Kind.ADD && !wasWitness) {
-      // The two differ if the last new host has never run.
-      var reported = cluster.member(name).flatMap(ClusterReport.Member::host);
-      former.addAll(addresses(Stream.concat(reported.stream(), listedHost(change).stream())));
-      former.removeAll(arriving);
-    }
     var lines = lines(TargetCluster.settings(agents, List.of()));
-    return new HbaUpdate(
-        agents,
-        lines,
-        MemberHba.follow(
-            lines,
-            Stream.concat(others.stream(), former.stream()).toList(),
-            Stream.concat(others.stream(), arriving.stream()).toList()));
+    if (change.kind() == Kind.ADD || wasWitness) {
+      return of(lines, others, Optional.empty(), arriving);
+    }
+    // The two differ if the last new host has never run.
+    var reported = cluster.member(name).flatMap(ClusterReport.Member::host);
+    var former = addresses(Stream.concat(reported.stream(), listedHost(change).stream()));
+    return of(lines, others, Optional.of(former), arriving);
+  }
+
+  /**
+   * @param others the address fields of the other members with PostgreSQL
+   * @param leaving those that the member is known by, if it leaves its host
+   */
+  static HbaUpdate of(
+      List<String> lines,
+      List<String> others,
+      Optional<List<String>> leaving,
+      List<String> arriving) {
+    var former = new ArrayList<>(leaving.orElse(List.of()));
+    var known = Stream.concat(former.stream(), arriving.stream()).toList();
+    var strangers = MemberHba.lookalikes(lines, others);
+    // The member's name may have another address by now. Among several hosts, its own cannot be
+    // told from those of a standby cluster, which must keep their lines.
+    if (leaving.isPresent() && strangers.size() == 1 && !MemberHba.mentions(lines, known)) {
+      former.addAll(strangers);
+    }
+    former.removeAll(arriving);
+    var members = Stream.concat(others.stream(), arriving.stream()).toList();
+    var after =
+        new ArrayList<>(
+            MemberHba.follow(
+                lines, Stream.concat(others.stream(), former.stream()).toList(), members));
+    var withheld =
+        after.stream().filter(it -> !lines.contains(it) && MemberHba.trustsHost(it)).toList();
+    after.removeAll(withheld);
+    return new HbaUpdate(lines, after, withheld, MemberHba.lookalikes(after, members));
   }
 
   private static boolean isWitness(ClusterReport cluster, String name) {
@@ -90,6 +116,19 @@ record HbaUpdate(AgentClient agents, List<String> before, List<String> after) {
     if (!after.equals(before)) {
       out.printf("This changes postgresql.pg_hba:%n%s%n", difference());
     }
+    if (!withheld.isEmpty()) {
+      out.printf(
+          "These lines are not added to postgresql.pg_hba, because they ask for no password or"
+              + " certificate. If the host needs them, add them with `matriarch edit-config`:%n%s",
+          String.join("\n", withheld).indent(4));
+    }
+    if (!strangers.isEmpty()) {
+      out.printf(
+          "postgresql.pg_hba has the lines of a member for %s, where no member is known. Unless a"
+              + " standby cluster or its source is there, remove them with `matriarch"
+              + " edit-config`.%n",
+          String.join(", ", strangers));
+    }
   }
 
   private String difference() {
@@ -101,7 +140,7 @@ record HbaUpdate(AgentClient agents, List<String> before, List<String> after) {
   }
 
   /** The members have already changed, so a failure is only a warning. */
-  void run(PrintWriter err) {
+  void run(AgentClient agents, PrintWriter err) {
     if (after.equals(before)) {
       return;
     }

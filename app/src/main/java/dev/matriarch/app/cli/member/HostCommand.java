@@ -128,7 +128,7 @@ abstract class HostCommand extends ChangeCommand {
           out());
     }
     change.apply();
-    hba.run(err());
+    hba.run(change.agents(), err());
     var cluster = new CertificateClient(change.agents(), out(), err());
     if (own.cluster().tls().isPresent() && cluster.isSupported()) {
       folder

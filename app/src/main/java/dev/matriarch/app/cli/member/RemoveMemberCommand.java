@@ -63,7 +63,7 @@ final class RemoveMemberCommand extends ChangeCommand {
           "Aborting, nothing was changed",
           out());
       change.apply();
-      hba.run(err());
+      hba.run(agents, err());
       endMaintenance(agents);
       out().println("Removed %s. Members: %s.".formatted(name, String.join(", ", remaining)));
       out()

@@ -243,6 +243,38 @@ class ArchitectureTest {
         "NewData\\.beginSwap|UpgradedDataSwitch\\.adopt", "server\\.LocalServer|Supervisor");
   }
 
+  /** A reviewer can read the gate without the rules that it checks. */
+  @Test
+  void theGateImportsOnlyValues() {
+    var values =
+        "model\\.(NodeId|Position)|record\\.(ClusterRecord|Incarnation|SyncSet)|postgres\\.Instance"
+            + "|sync\\.(SyncSetting|SyncGuarantee)|gate\\..*";
+    classes()
+        .that()
+        .resideInAPackage("dev.matriarch.protocol.gate")
+        .should()
+        .onlyDependOnClassesThat()
+        .haveNameMatching(
+            "\\[I|(\\[L)?(java\\..*|org\\.jspecify\\..*|dev\\.matriarch\\.protocol\\.(%s)(\\$.*)?)"
+                .formatted(values))
+        .check(OURS);
+  }
+
+  @Test
+  void effectsThatCouldLoseACommitComeOnlyFromTheGate() {
+    var gated = ".*\\.NodeEffect\\$(Begin|SwapData|AdoptUpgrade|ApplyStandbyNames|ChangeSyncSet)";
+    assertThat(
+            OURS.stream()
+                .filter(it -> it.getName().matches(gated))
+                .flatMap(it -> it.getAccessesToSelf().stream())
+                .filter(it -> it.getName().equals("<init>"))
+                .map(it -> it.getOriginOwner().getSimpleName()))
+        .hasSize(5)
+        .containsOnly("GatedEffects");
+    onlyCalledBy("SafetyGate\\.<init>", "protocol\\.gate\\.SafetyGate");
+    onlyCalledBy("FaultyRule\\.propose", "simulator\\..*");
+  }
+
   private static void onlyCalledBy(String methods, String callers) {
     assertThat(
             OURS.stream()

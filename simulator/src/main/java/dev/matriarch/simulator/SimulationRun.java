@@ -1,5 +1,6 @@
 package dev.matriarch.simulator;
 
+import dev.matriarch.protocol.gate.SafetyGate;
 import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.election.ElectionWorld;
@@ -38,6 +39,22 @@ public final class SimulationRun {
   /** With the built-in election; {@code trace} gets a line for each step of each node. */
   public static RunReport traced(long seed, Mutation off, Consumer<String> trace) {
     return run(seed, new ElectionWorld(Stage.drawn(seed, off), off, Optional.of(trace)));
+  }
+
+  /** Runs a seed, odd ones with etcd, and proposes arbitrary operations to {@code gate}. */
+  public static RunReport withArbitraryOperations(long seed, SafetyGate gate) {
+    if (seed % 2 == 1) {
+      var world = EtcdWorld.drawn(seed, Optional.empty());
+      world.arbitrary.begin(gate);
+      return run(seed, world, false, false, false);
+    }
+    var world =
+        new ElectionWorld(Stage.drawn(seed, Mutation.NONE), Mutation.NONE, Optional.empty());
+    world.arbitrary.begin(gate);
+    if (Replacements.areIn(seed)) {
+      world.replacements.begin(seed);
+    }
+    return run(seed, world, false, false, false);
   }
 
   public static RunReport withEtcd(

@@ -5,6 +5,7 @@ import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Reaper;
 import dev.matriarch.multijvm.os.UncheckedFiles;
+import dev.matriarch.protocol.gate.SafetyGate;
 import dev.matriarch.testkit.ClusterView;
 import dev.matriarch.testkit.FreePorts;
 import dev.matriarch.testkit.Target;
@@ -528,10 +529,17 @@ public final class TestCluster implements AutoCloseable {
     return views + System.lineSeparator() + logs;
   }
 
+  /** Fails if the gate has refused an operation: no fault may make the other rules propose one. */
   @Override
   public void close() {
     Runtime.getRuntime().removeShutdownHook(lastResort);
     end();
+    for (var node : nodes) {
+      var refusal = node.log().stream().filter(it -> it.contains(SafetyGate.REFUSED)).findFirst();
+      if (refusal.isPresent()) {
+        throw new AssertionError("%s has logged: %s".formatted(node, refusal.get()));
+      }
+    }
   }
 
   /**

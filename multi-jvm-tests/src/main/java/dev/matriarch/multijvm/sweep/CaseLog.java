@@ -3,6 +3,7 @@ package dev.matriarch.multijvm.sweep;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.report.MergedLog;
+import dev.matriarch.protocol.gate.SafetyGate;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -70,6 +71,10 @@ final class CaseLog {
   /** A server panics if its WAL is damaged, even when a restart hides the damage. */
   Optional<Line> panic() {
     return first("PANIC: ");
+  }
+
+  Optional<Line> refusal() {
+    return first(SafetyGate.REFUSED);
   }
 
   boolean hasBegunCopy() {

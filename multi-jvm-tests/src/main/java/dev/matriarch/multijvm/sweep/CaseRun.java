@@ -146,6 +146,10 @@ final class CaseRun {
             throw new AssertionError(
                 "PostgreSQL on %s panicked: %s".formatted(it.node(), it.text()));
           });
+      log.refusal()
+          .ifPresent(it -> {
+            throw new AssertionError("%s has logged: %s".formatted(it.node(), it.text()));
+          });
       var replaced = swept.tidy();
       if (replaced > 0) {
         details.add("data directories replaced: " + replaced);

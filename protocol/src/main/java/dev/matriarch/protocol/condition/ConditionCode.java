@@ -24,6 +24,7 @@ public enum ConditionCode {
   COMMITS_FAILING(Severity.ALARM),
   MEMBER_UNREACHABLE(Severity.WARNING),
   OPERATION_FAILED(Severity.WARNING),
+  OPERATION_REFUSED(Severity.ALARM),
   PAUSED(Severity.WARNING),
   CLUSTER_STOPPED(Severity.WARNING),
 

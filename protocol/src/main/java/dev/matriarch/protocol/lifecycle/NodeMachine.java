@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle;
 
+import dev.matriarch.protocol.gate.SafetyGate;
 import dev.matriarch.protocol.lifecycle.health.CommitRules;
 import dev.matriarch.protocol.lifecycle.health.CureRules;
 import dev.matriarch.protocol.lifecycle.health.LoginRules;
@@ -37,6 +38,7 @@ import dev.matriarch.protocol.lifecycle.stop.PlannedStopRules;
 import dev.matriarch.protocol.lifecycle.sync.DemotionRules;
 import dev.matriarch.protocol.lifecycle.sync.SlotRules;
 import dev.matriarch.protocol.lifecycle.sync.SyncRules;
+import dev.matriarch.protocol.lifecycle.turn.GatedEffects;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.node.HaPolicy;
 import dev.matriarch.protocol.node.MaintenanceRules;
@@ -59,24 +61,33 @@ import java.util.function.Function;
  * @param timeScale 1 in the agent. The simulator has short leases, and shortens waits to match
  */
 public record NodeMachine(
-    Function<Map<String, Object>, DynamicSettings> settings, double timeScale) {
+    Function<Map<String, Object>, DynamicSettings> settings, double timeScale, SafetyGate gate) {
+  public NodeMachine(Function<Map<String, Object>, DynamicSettings> settings, double timeScale) {
+    this(settings, timeScale, SafetyGate.COMPLETE);
+  }
+
   public NodeState started(LocalMember member) {
     return NodeState.initial(member, settings.apply(member.bootstrapConfig()));
   }
 
   public NodeStep step(NodeState state, NodeInput input) {
-    var turn = new NodeTurn(settings, timeScale, state, input.now());
+    var turn = turn(state, input.now());
     if (take(turn, input)) {
       turn.emit(new NodeEffect.PrepareDecision(GuardianWatchRules.order(turn.node(), turn.now)));
     }
     return turn.result();
   }
 
+  NodeTurn turn(NodeState state, Duration now) {
+    return new NodeTurn(
+        settings, timeScale, (turn, intent) -> gate.refusal(intent, GateView.of(turn)), state, now);
+  }
+
   /** Whether the agent may restart now without interrupting work on PostgreSQL. */
   public boolean isIdle(NodeState state, Duration now) {
     return state.upgrade().outage().isEmpty()
         && state.replacement().stage() instanceof Replacement.Stage.Idle
-        && MaintenanceRules.isIdle(PolicyView.of(new NodeTurn(settings, timeScale, state, now)));
+        && MaintenanceRules.isIdle(PolicyView.of(turn(state, now)));
   }
 
   /** Returns whether a decision is due. */
@@ -233,7 +244,7 @@ public record NodeMachine(
     AgentStopRules.finish(turn, view.instance());
   }
 
-  private static void carryOut(NodeTurn turn, Decision decision) {
+  static void carryOut(NodeTurn turn, Decision decision) {
     switch (decision) {
       case Decision.Identify identify -> LeadershipRules.identify(turn, identify);
       case Decision.ReleaseLease releaseLease -> {
@@ -242,7 +253,13 @@ public record NodeMachine(
         }
       }
       case Decision.Resign _ -> LeadershipRules.resign(turn);
-      default -> OperationRules.begin(turn, decision);
+      default -> {
+        // A leader that may not become the primary makes way for another member.
+        if (!OperationRules.begin(turn, decision) && decision.becomesPrimaryOn().isPresent()) {
+          turn.eligibility =
+              turn.eligibility.refused(GatedEffects.NOT_PRIMARY, turn.endOfBackOff());
+        }
+      }
     }
   }
 }

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.FencedVoters;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.gate.SafetyGate;
 import dev.matriarch.protocol.lifecycle.operation.OperationRules;
 import dev.matriarch.protocol.lifecycle.report.ElectionReport;
 import dev.matriarch.protocol.lifecycle.state.HostObservations;
@@ -253,9 +254,15 @@ public final class DrivenNode {
             postmasterRuns));
   }
 
-  /** Begins an operation as if the policy had decided it. */
+  public NodeTurn turn() {
+    return machine.turn(state, now);
+  }
+
+  /** Begins an operation as if the policy had decided it, and the gate had allowed it. */
   public void begin(Decision decision) {
-    var turn = new NodeTurn(machine.settings(), machine.timeScale(), state, now);
+    var ungated =
+        new NodeMachine(machine.settings(), machine.timeScale(), new SafetyGate(Set.of()));
+    var turn = ungated.turn(state, now);
     OperationRules.begin(turn, decision);
     state = turn.node();
   }
@@ -287,12 +294,12 @@ public final class DrivenNode {
   }
 
   public HaView view() {
-    return PolicyView.of(new NodeTurn(machine.settings(), machine.timeScale(), state, now));
+    return PolicyView.of(turn());
   }
 
   /** What the election is told at this point. */
   public LocalPostgres report() {
-    var turn = new NodeTurn(machine.settings(), machine.timeScale(), state, now);
+    var turn = turn();
     ElectionReport.send(turn);
     state = turn.node();
     return state.reported().local().orElseThrow();

@@ -84,6 +84,13 @@ final class Commits {
     return Optional.empty();
   }
 
+  /** Without a copy no member can be elected, so no other check would report the loss. */
+  void requireCopy() {
+    Violation.require(
+        world.hosts().stream().anyMatch(it -> lackedBy(it).isEmpty()),
+        () -> "no member has all acknowledged commits");
+  }
+
   void acknowledged(ElectionHost host) {
     var upTo = host.postgres.replication.acknowledgeable();
     if (upTo.isEmpty()) {

@@ -114,6 +114,9 @@ public final class ElectionWorld extends World<ElectionHost> {
     sites.begin();
     walFaults.begin();
     time.runUntil(HOSTILE_US, referee::check);
+    if (arbitrary.areProposed()) {
+      commits.requireCopy();
+    }
     if (!mutation.isNoticedBy(RunReport.Kind.NOT_WELL) && !drills()) {
       return; // a disabled rule shows during the faults
     }

@@ -65,7 +65,7 @@ final class WalFaults {
 
   void aboutToPromote(ElectionHost host) {
     var probability =
-        world.mutation == Mutation.PROMOTED_WITH_LESS_WAL
+        world.mutation == Mutation.PROMOTED_WITH_LESS_WAL || world.arbitrary.areProposed()
             ? 0.5
             : world.mutation == Mutation.NONE ? 0.1 : 0;
     if (isOn && world.injectsFaults && host.postgres.runs() && dice.hits(probability)) {

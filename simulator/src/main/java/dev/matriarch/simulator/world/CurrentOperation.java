@@ -4,6 +4,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.simulator.basis.Violation;
 import java.util.function.BooleanSupplier;
 
 /** The one operation that runs at a time: the timers of its steps, and its end. */
@@ -14,14 +15,18 @@ final class CurrentOperation {
   private final Supervisor supervisor;
   private Operation operation = Operation.STOP;
   private long cancellations;
-  private boolean ended;
+  private boolean ended = true;
 
   CurrentOperation(Host host, Supervisor supervisor) {
     this.host = host;
     this.supervisor = supervisor;
   }
 
+  /**
+   * The model has no files that two operations could corrupt together, so it forbids the overlap.
+   */
   void begin(Operation next) {
+    Violation.require(ended, () -> "%s begins %s during %s".formatted(host.id, next, operation));
     operation = next;
     ended = false;
   }

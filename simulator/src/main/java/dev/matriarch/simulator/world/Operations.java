@@ -5,6 +5,7 @@ import dev.matriarch.protocol.lifecycle.server.PromotionRules;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.server.KnownData;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.protocol.lifecycle.sync.StandbyProvisions;
@@ -153,8 +154,12 @@ final class Operations {
                 current.end(true, new OperationResult.Learned.DataIdAssigned(id));
               });
       case Decision.Configure _ -> current.after(10_000, () -> rejoining.configure(node));
+      // Only arbitrary operations get here. The data is moved aside, and there is no backup.
+      case Decision.CloneFromBackup _ -> {
+        postgres.wiped();
+        current.after(10_000, () -> current.end(false));
+      }
       case Decision.Restore _,
-          Decision.CloneFromBackup _,
           Decision.Stop _,
           Decision.Stay _,
           Decision.Identify _,
@@ -225,10 +230,16 @@ final class Operations {
         () -> current.end(postgres.phase == Postgres.Phase.PRIMARY));
   }
 
+  /** Where the gate is tested, this second check covers only a loss that the gate could not see. */
   private boolean lacksRequiredWal(NodeState node) {
-    return PromotionRules.requiredWal(node)
-        .filter(it -> postgres.position().compareTo(it) < 0)
-        .isPresent();
+    var required = PromotionRules.requiredWal(node);
+    if (required.isEmpty() || postgres.position().compareTo(required.get()) >= 0) {
+      return false;
+    }
+    var wasKnown =
+        node.data() instanceof KnownData.Sampled seen
+            && seen.position().compareTo(required.get()) < 0;
+    return !(wasKnown && world.arbitrary.areProposed());
   }
 
   private void startStandby(Optional<NodeId> upstream, NodeState node) {

@@ -2,15 +2,18 @@ package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.gate.SafetyGate;
 import dev.matriarch.protocol.lifecycle.NodeMachine;
 import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.NodeStep;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.procedure.Action;
@@ -63,6 +66,7 @@ public final class Supervisor {
 
   private boolean hangs;
   private boolean stopped;
+  private boolean isOverruled;
   private NodeState node;
   private Optional<ElectionView> shown = Optional.empty();
   private Decision last = new Decision.Stay("");
@@ -199,17 +203,35 @@ public final class Supervisor {
       backlog.add(input);
     } else if (!stopped) {
       var machine = NodeMutant.machine(world.mutation, world.machine, node);
-      var step = machine.step(node, input.apply(host.now()));
-      node = step.state();
-      pooler.ifPresent(it -> it.look(node));
-      step.effects().forEach(this::perform);
+      perform(machine.step(node, input.apply(host.now())));
     }
+  }
+
+  /** The machine's own rules would cancel an arbitrary promotion, so they wait for its end. */
+  private void decide() {
+    isOverruled &= !node.work().isIdle();
+    if (world.arbitrary.areProposed() && !hangs && !stopped) {
+      var input = new NodeInput.Decide(host.now(), readings());
+      var step = world.arbitrary.step(host, node, input, leadership.scriptedSync().isEmpty());
+      if (step.isPresent()) {
+        isOverruled |= step.get().state().work().busy().filter(Operation::makesPrimary).isPresent();
+        perform(step.get());
+      }
+    }
+    if (!isOverruled) {
+      take(now -> new NodeInput.Decide(now, readings()));
+    }
+  }
+
+  private void perform(NodeStep step) {
+    node = step.state();
+    pooler.ifPresent(it -> it.look(node));
+    step.effects().forEach(this::perform);
   }
 
   private void perform(NodeEffect effect) {
     switch (effect) {
-      case NodeEffect.PrepareDecision(var order) ->
-          tellGuardian(order, () -> take(now -> new NodeInput.Decide(now, readings())));
+      case NodeEffect.PrepareDecision(var order) -> tellGuardian(order, this::decide);
       case NodeEffect.Renewed(var order) -> tellGuardian(order, () -> {});
       case NodeEffect.Observe(var epoch) -> probe.observe(epoch);
       case NodeEffect.Decided(var decision, _) -> note(decision);
@@ -230,7 +252,12 @@ public final class Supervisor {
         stopped = true;
         toElection.send(afterStop);
       }
-      case NodeEffect.Log(_, var text) -> host.note(() -> text);
+      case NodeEffect.Log(_, var text) -> {
+        host.note(() -> text);
+        if (text.startsWith(SafetyGate.REFUSED)) {
+          throw new IllegalStateException(host.id + ": " + text);
+        }
+      }
       case NodeEffect.OnElection request -> tell(request);
       case NodeEffect.OnOperation operation -> {
         if (world.mutation == Mutation.RELEASED_BEFORE_STOPPED

@@ -33,6 +33,7 @@ public abstract class World<H extends Host> {
   public final Trace trace;
   public final Slots slots = new Slots(this);
   public final Clients clients = new Clients(this);
+  public final ArbitraryOperations arbitrary = new ArbitraryOperations(this);
 
   /** The members' {@code bootstrap.system_identifier}. */
   public Optional<String> pinnedData = Optional.empty();

@@ -8,6 +8,7 @@ import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.protocol.lifecycle.state.server.WalFence;
 import dev.matriarch.protocol.lifecycle.stop.PlannedStopRules;
+import dev.matriarch.protocol.lifecycle.turn.GatedEffects;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.node.SourceRules;
 import dev.matriarch.protocol.node.state.Decision;
@@ -22,36 +23,38 @@ import java.util.Optional;
 public final class OperationRules {
   private OperationRules() {}
 
-  public static void begin(NodeTurn turn, Decision decision) {
+  /** Returns false if the gate has refused the operation. */
+  public static boolean begin(NodeTurn turn, Decision decision) {
     if (decision instanceof Decision.Stop(var immediate, _) && !turn.work.isIdle()) {
       // The operation may be starting PostgreSQL, so the stop does not wait for its end.
       if (cancel(turn)) {
         turn.emit(new NodeEffect.StopNow(immediate));
       }
-      return;
+    } else if (decision instanceof Decision.Stop stop) {
+      var effect = new NodeEffect.BeginStop(stopMode(turn, stop));
+      PlannedStopRules.shutdownBegins(turn);
+      begin(turn, decision, effect);
+    } else if (decision.operation().isPresent()) {
+      var effect = GatedEffects.begin(turn, decision);
+      effect.ifPresent(it -> begin(turn, decision, it));
+      return effect.isPresent();
     }
-    decision
-        .operation()
-        .ifPresent(operation -> {
-          NodeEffect effect = new NodeEffect.Begin(decision);
-          if (decision instanceof Decision.Stop stop) {
-            effect = new NodeEffect.BeginStop(stopMode(turn, stop));
-            PlannedStopRules.shutdownBegins(turn);
-          }
-          turn.walFence = turn.walFence.begun(decision);
-          if (!turn.walFence.isClosed()) {
-            turn.postgres = turn.postgres.with(turn.postgres.data().unfenced());
-          }
-          turn.work =
-              turn.work.begun(decision, rebuilding(turn.node(), decision, turn.now), turn.now);
-          turn.tasks = turn.tasks.begun(operation, turn.dynamic);
-          if (decision instanceof Decision.Follow(var upstream, _, _)) {
-            turn.retries = turn.retries.following(upstream);
-          }
-          ElectionReport.send(
-              turn); // the election relies on hearing of an operation before it begins
-          turn.emit(effect);
-        });
+    return true;
+  }
+
+  private static void begin(NodeTurn turn, Decision decision, NodeEffect effect) {
+    turn.walFence = turn.walFence.begun(decision);
+    if (!turn.walFence.isClosed()) {
+      turn.postgres = turn.postgres.with(turn.postgres.data().unfenced());
+    }
+    turn.work = turn.work.begun(decision, rebuilding(turn.node(), decision, turn.now), turn.now);
+    turn.tasks = turn.tasks.begun(decision.operation().orElseThrow(), turn.dynamic);
+    if (decision instanceof Decision.Follow(var upstream, _, _)) {
+      turn.retries = turn.retries.following(upstream);
+    }
+    // The election relies on hearing of an operation before it begins.
+    ElectionReport.send(turn);
+    turn.emit(effect);
   }
 
   private static StopMode stopMode(NodeTurn turn, Decision.Stop stop) {

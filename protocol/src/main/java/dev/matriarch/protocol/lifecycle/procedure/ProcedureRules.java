@@ -7,6 +7,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.request.Replacement.Stage;
 import dev.matriarch.protocol.lifecycle.state.request.Tasks;
+import dev.matriarch.protocol.lifecycle.turn.GatedEffects;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
@@ -124,12 +125,17 @@ public final class ProcedureRules {
     } else if (isSettled(turn) && !turn.instance().isDown()) {
       fail(turn, due.request(), "PostgreSQL is running");
     } else if (isSettled(turn) && !UpgradedDataRules.isAdopting(turn)) {
+      var effect = GatedEffects.swap(turn, due.directory(), due.generation());
+      if (effect.isEmpty()) {
+        fail(turn, due.request(), turn.failures.refusal().orElseThrow().text());
+        return;
+      }
       // No start that the old data was waiting for may run the new data before it is accepted.
       turn.work = turn.work.withoutRestart();
       turn.tasks = Tasks.NONE;
       turn.replacement = turn.replacement.withGeneration(Optional.of(due.generation()));
       enter(turn, new Stage.Swapping(due.request()));
-      turn.emit(new NodeEffect.SwapData(due.directory(), due.generation()));
+      turn.emit(effect.get());
     }
   }
 

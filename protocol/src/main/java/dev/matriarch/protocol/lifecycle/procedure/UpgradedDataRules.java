@@ -6,6 +6,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade.Pending;
 import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade.Pending.Activity;
+import dev.matriarch.protocol.lifecycle.turn.GatedEffects;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
@@ -47,7 +48,7 @@ public final class UpgradedDataRules {
     }
   }
 
-  static boolean isAdopting(NodeTurn turn) {
+  public static boolean isAdopting(NodeTurn turn) {
     return turn.upgrade.pending().filter(it -> it.activity() == Activity.ADOPTING).isPresent();
   }
 
@@ -67,8 +68,7 @@ public final class UpgradedDataRules {
     var pending = idle.get();
     if (isChosen(node, pending)) {
       if (turn.work.isIdle() && turn.instance().isDown() && !ProcedureRules.isSwapping(turn)) {
-        set(turn, pending.with(Activity.ADOPTING, turn.now));
-        turn.emit(new NodeEffect.AdoptUpgrade());
+        adopt(turn, pending);
       }
     } else if (isObsolete(node, pending.data())) {
       set(turn, pending.with(Activity.DISCARDING, turn.now));
@@ -80,6 +80,19 @@ public final class UpgradedDataRules {
       set(turn, pending.with(Activity.ASKING, turn.now));
       turn.emit(new NodeEffect.ProposeUpgrade(new RecordChange.Confirm()));
     }
+  }
+
+  public static void adopt(NodeTurn turn, Pending pending) {
+    var effect = GatedEffects.switchToUpgrade(turn);
+    if (effect.isPresent()) {
+      set(turn, pending.with(Activity.ADOPTING, turn.now));
+      turn.emit(effect.get());
+    }
+  }
+
+  public static boolean isChosen(NodeState node) {
+    var pending = node.upgrade().pending();
+    return pending.isPresent() && node.record().isPresent() && isChosen(node, pending.get());
   }
 
   /** A stored record may still be overruled. Another member uses the new data only if it cannot. */

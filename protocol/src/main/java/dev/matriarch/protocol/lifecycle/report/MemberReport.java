@@ -20,6 +20,7 @@ import dev.matriarch.protocol.lifecycle.state.Reported;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.lifecycle.sync.ForeignStandbyRules;
 import dev.matriarch.protocol.lifecycle.sync.SlotRules;
+import dev.matriarch.protocol.lifecycle.turn.GatedEffects;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -168,6 +169,7 @@ public final class MemberReport {
     return Stream.of(
             agent.conditions().stream(),
             node.failures().conditions(),
+            GatedEffects.condition(node, now).stream(),
             AheadRules.condition(node).stream(),
             LoginRules.condition(node).stream(),
             ReachRules.condition(node, now).stream(),

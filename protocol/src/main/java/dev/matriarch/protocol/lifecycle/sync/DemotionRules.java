@@ -1,7 +1,7 @@
 package dev.matriarch.protocol.lifecycle.sync;
 
-import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.turn.GatedEffects;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.record.RecordChange;
@@ -46,18 +46,24 @@ public final class DemotionRules {
     return (int) Math.max(0, set.get().copies() - 1 - standbys);
   }
 
+  /** Whether the cluster is being demoted, and the set has all WAL of its last primary. */
+  public static boolean isComplete(NodeState node, Instance instance) {
+    return node.dynamic().standbyCluster().isPresent()
+        && instance instanceof Instance.Standby
+        && node.data().measured().filter(it -> it.timeline() == node.timeline()).isPresent()
+        && missingCopies(node, instance) == 0;
+  }
+
   public static void advance(NodeTurn turn) {
     var node = turn.node();
-    if (node.dynamic().standbyCluster().isPresent()
-        && node.holdsLease()
+    if (node.holdsLease()
         && node.isSynchronous()
         && node.work().isIdle()
         && turn.hasCome(turn.requests.identifyAfter())
-        && turn.instance() instanceof Instance.Standby standby
-        && node.data().measured().filter(it -> it.timeline() == node.timeline()).isPresent()
-        && missingCopies(node, standby) == 0) {
+        && isComplete(node, turn.instance())) {
       turn.requests = turn.requests.identified(turn.after(ASK_AGAIN));
-      turn.emit(new NodeEffect.ChangeSyncSet(new RecordChange.SetSyncSet(Optional.empty())));
+      GatedEffects.change(turn, new RecordChange.SetSyncSet(Optional.empty()))
+          .ifPresent(turn::emit);
     }
   }
 }

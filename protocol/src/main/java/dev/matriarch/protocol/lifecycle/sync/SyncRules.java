@@ -6,12 +6,12 @@ import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.commit.SyncProgress;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
+import dev.matriarch.protocol.lifecycle.turn.GatedEffects;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPlan;
 import dev.matriarch.protocol.sync.SyncPolicy;
@@ -205,22 +205,28 @@ public final class SyncRules {
         : step;
   }
 
-  private static void propose(NodeTurn turn, LeaseView.Mine lease, Optional<SyncSet> set) {
-    if (turn.hasCome(turn.sync.pace().notBefore())) {
-      turn.sync =
-          turn.sync.proposing(
-              Optional.of(
-                  new SyncProgress.Proposal(
-                      lease.ballot(), lease.record().isElected(), set, Optional.empty())));
-      turn.emit(
-          new NodeEffect.ChangeSyncSet(
-              new RecordChange.SetSyncSet(set, Optional.of(lease.ballot()))));
+  public static void propose(NodeTurn turn, LeaseView.Mine lease, Optional<SyncSet> set) {
+    if (!turn.hasCome(turn.sync.pace().notBefore())) {
+      return;
     }
+    var effect =
+        GatedEffects.change(turn, new RecordChange.SetSyncSet(set, Optional.of(lease.ballot())));
+    if (effect.isEmpty()) {
+      observeAfter(turn, OBSERVE_EVERY);
+      return;
+    }
+    turn.sync =
+        turn.sync.proposing(
+            Optional.of(
+                new SyncProgress.Proposal(
+                    lease.ballot(), lease.record().isElected(), set, Optional.empty())));
+    turn.emit(effect.get());
   }
 
-  private static void apply(NodeTurn turn, SyncSetting setting) {
+  public static void apply(NodeTurn turn, SyncSetting setting) {
     if (turn.hasCome(turn.sync.pace().notBefore())) {
-      work(turn, new NodeEffect.ApplyStandbyNames(StandbyNames.of(setting, turn.member.id())));
+      GatedEffects.apply(turn, setting)
+          .ifPresentOrElse(it -> work(turn, it), () -> observeAfter(turn, OBSERVE_EVERY));
     }
   }
 

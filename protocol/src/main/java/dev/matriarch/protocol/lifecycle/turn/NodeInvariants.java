@@ -1,31 +1,16 @@
 package dev.matriarch.protocol.lifecycle.turn;
 
 import dev.matriarch.protocol.election.state.LocalPostgres;
-import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.lifecycle.state.NodeStep;
-import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import java.time.Duration;
 
 /**
- * What every step of the node machine must preserve. A step that does not is a bug in the rules. It
- * ends with an exception, so none of its effects is performed.
+ * What every report to the election must satisfy. A report that does not is a bug in the rules. Its
+ * step ends with an exception, so none of its effects is performed.
  */
 public final class NodeInvariants {
   private NodeInvariants() {}
-
-  static void check(NodeStep step) {
-    for (var effect : step.effects()) {
-      if (effect instanceof NodeEffect.Begin(var decision)
-          && decision.operation().filter(Operation::makesPrimary).isPresent()) {
-        require(
-            step.state().holdsLease(),
-            "only the lease holder makes PostgreSQL a primary",
-            step.state());
-      }
-    }
-  }
 
   /** Checked when the report is made, because the state may change later in the step. */
   public static void checkReport(NodeState node, LocalPostgres report, Duration now) {

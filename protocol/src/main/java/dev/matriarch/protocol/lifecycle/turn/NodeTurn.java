@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.lifecycle.turn;
 
+import dev.matriarch.protocol.gate.GateRule;
+import dev.matriarch.protocol.gate.Intent;
 import dev.matriarch.protocol.lifecycle.state.ElectionRequests;
 import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
@@ -42,6 +44,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
@@ -53,6 +56,7 @@ public final class NodeTurn {
   private static final Duration BACK_OFF = Duration.ofSeconds(5);
 
   private final double timeScale;
+  private final BiFunction<NodeTurn, Intent, Optional<GateRule>> gate;
   public final Function<Map<String, Object>, DynamicSettings> settings;
   public final Duration now;
   public final LocalMember member;
@@ -94,10 +98,12 @@ public final class NodeTurn {
   public NodeTurn(
       Function<Map<String, Object>, DynamicSettings> settings,
       double timeScale,
+      BiFunction<NodeTurn, Intent, Optional<GateRule>> gate,
       NodeState state,
       Duration now) {
     this.settings = settings;
     this.timeScale = timeScale;
+    this.gate = gate;
     this.now = now;
     member = state.member();
     readings = state.readings();
@@ -172,13 +178,16 @@ public final class NodeTurn {
 
   public NodeStep result() {
     effects.addAll(last);
-    var step = new NodeStep(node(), Collections.unmodifiableList(effects));
-    NodeInvariants.check(step);
-    return step;
+    return new NodeStep(node(), Collections.unmodifiableList(effects));
   }
 
   public Instance instance() {
     return node().instance(now);
+  }
+
+  /** The rule of the gate that {@code intent} would break at this point of the step. */
+  Optional<GateRule> refusal(Intent intent) {
+    return gate.apply(this, intent);
   }
 
   public Duration scaled(Duration wait) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.lifecycle.DrivenNode;
 import dev.matriarch.protocol.lifecycle.Samples;
 import dev.matriarch.protocol.lifecycle.state.client.AddressUse;
-import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.record.RecordChange;
 import java.util.Map;
 import java.util.Optional;
@@ -35,6 +34,6 @@ class VirtualIpRulesTest {
   }
 
   private static boolean mayRelease(DrivenNode node) {
-    return VirtualIpRules.areGone(new NodeTurn(DrivenNode::settings, 1, node.state, node.now));
+    return VirtualIpRules.areGone(node.turn());
   }
 }

@@ -9,7 +9,6 @@ import dev.matriarch.protocol.lifecycle.DrivenNode;
 import dev.matriarch.protocol.lifecycle.Samples;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.LoginAnswer;
@@ -103,7 +102,7 @@ class YieldRulesTest {
   @Test
   void aRecentFailureOnlyLetsAHealthyMemberGoFirst() {
     var node = following();
-    var turn = new NodeTurn(DrivenNode::settings, 1, node.state, node.now);
+    var turn = node.turn();
     turn.eligibility = turn.eligibility.backOff(node.now.plusSeconds(30));
     node.state = turn.node();
     var other = StatusBuilder.standby(DrivenNode.C, 9);

@@ -6,10 +6,8 @@ import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.DrivenNode;
 import dev.matriarch.protocol.lifecycle.Samples;
-import dev.matriarch.protocol.lifecycle.operation.OperationRules;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.StoreId;
 import java.util.Optional;
@@ -21,16 +19,6 @@ class NodeInvariantsTest {
   private static final Optional<Ballot> BALLOT =
       Optional.of(new Ballot(5, DrivenNode.B, new StoreId("b")));
   private final DrivenNode node = DrivenNode.undecided();
-
-  @Test
-  void startingAPrimaryWithoutTheLeaseFailsTheStep() {
-    var turn = new NodeTurn(DrivenNode::settings, 1, node.state, node.now);
-    OperationRules.begin(turn, new Decision.Initialise("test"));
-
-    assertThatIllegalStateException()
-        .isThrownBy(turn::result)
-        .withMessageContaining("only the lease holder");
-  }
 
   @Test
   void aFenceThatWasNotRequestedIsNotReported() {

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.status.text.DisplayText;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -16,12 +17,20 @@ import java.util.stream.Stream;
  *
  * @param last why PostgreSQL is not in the intended state, if the last attempt failed
  * @param problems failures that may leave the server running, and are shown even then
+ * @param refusal the last operation that the gate has refused
  */
-public record Failures(Optional<String> last, Map<Operation, String> problems) {
-  public static final Failures NONE = new Failures(Optional.empty(), Map.of());
+public record Failures(
+    Optional<String> last, Map<Operation, String> problems, Optional<Refusal> refusal) {
+  public static final Failures NONE = new Failures(Optional.empty(), Map.of(), Optional.empty());
 
   /** Finds the errors in the output of PostgreSQL's programs. */
   private static final Pattern ERROR = Pattern.compile("\\b(error|FATAL|PANIC): ");
+
+  public record Refusal(String text, Duration shownUntil) {}
+
+  public Failures with(Refusal next) {
+    return new Failures(last, problems, Optional.of(next));
+  }
 
   public Failures failed(Operation operation, String why) {
     var errors = why.lines().filter(ERROR.asPredicate()).toList();
@@ -33,7 +42,8 @@ public record Failures(Optional<String> last, Map<Operation, String> problems) {
             .state()
             .map(_ -> operation.noun() + " failed: " + DisplayText.shortened(text))
             .or(() -> last),
-        Map.copyOf(all));
+        Map.copyOf(all),
+        refusal);
   }
 
   public Stream<Condition> conditions() {
@@ -45,7 +55,7 @@ public record Failures(Optional<String> last, Map<Operation, String> problems) {
 
   public Failures succeeded(Operation operation) {
     var rest =
-        new Failures(last.filter(_ -> operation.state().isEmpty()), problems)
+        new Failures(last.filter(_ -> operation.state().isEmpty()), problems, refusal)
             .without(
                 it -> it == operation || (it == Operation.CONFIGURE && operation.writesSettings()));
     return operation.makesPrimary() ? rest.roleReached() : rest;
@@ -61,7 +71,7 @@ public record Failures(Optional<String> last, Map<Operation, String> problems) {
       return this;
     }
     var all = new HashMap<>(problems);
-    return all.keySet().removeIf(resolved) ? new Failures(last, Map.copyOf(all)) : this;
+    return all.keySet().removeIf(resolved) ? new Failures(last, Map.copyOf(all), refusal) : this;
   }
 
   /** Empty if {@link #last} or the failover rehearsal reports the failure. */

@@ -51,6 +51,10 @@ import org.slf4j.LoggerFactory;
  * cancels it before the first change, and later only shortens the wait for the position.
  *
  * <p>Only one operation may use it at a time.
+ *
+ * <p>For example, a standby has received WAL up to 120, and has replayed 100 when the fence begins.
+ * Its WAL receiver is terminated, and replay reaches 118, where the last complete record ends. The
+ * result is 118: no commit was acknowledged for the partial record after it.
  */
 public final class StandbyFence implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StandbyFence.class);

@@ -41,6 +41,10 @@ import org.jspecify.annotations.Nullable;
  * flushed the marker, and with it all earlier commits.
  *
  * <p>Calls block and are mutually exclusive, except {@link #state} and {@link #isWatching}.
+ *
+ * <p>For example, from the empty value to {@code ANY 1 (b)}, the placeholder comes first, until a
+ * test commit is seen waiting. Then {@code ANY 1 (b)} is written, and the WAL sender of b is
+ * verified. Once b has flushed the marker, it also has the commits that waited for no standby.
  */
 public final class SyncSettingRollout {
   /**

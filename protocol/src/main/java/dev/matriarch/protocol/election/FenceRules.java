@@ -20,6 +20,10 @@ import java.util.Optional;
  *
  * <p>The fence lasts, across restarts, until the node has stored a record at or above its promise
  * and that record's leader is the primary on the record's timeline or is being promoted to it.
+ *
+ * <p>For example, a is cut off from the candidate c, but its standby b still streams. If b promised
+ * at position 100 and were fenced afterward, it could confirm a commit at 120, and c would win with
+ * 100. Fenced first, b reports 120, and c has to get that WAL before it wins.
  */
 final class FenceRules {
   private FenceRules() {}

@@ -20,7 +20,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Decides whether a candidate is eligible, and derives the first record of its term. */
+/**
+ * Decides whether a candidate is eligible, and derives the first record of its term.
+ *
+ * <p>For example, b was elected for timeline 8 and died before c saw any of it. Candidate c is
+ * still on timeline 7, where PostgreSQL would choose 8 again. Its first record takes the adopted
+ * record's 8 plus one, and notes that 9 begins at its position on timeline 7.
+ */
 final class FirstRecord {
   private FirstRecord() {}
 

@@ -10,6 +10,11 @@ import java.util.Optional;
  * differ, one of them was recreated. If the WAL ends before a position that was reported to a
  * candidate, the data was rolled back. In both cases the data gets a new number, so that no
  * candidate relies on it for commits that the old incarnation confirmed.
+ *
+ * <p>For example, b has promised at position 120, and its host is then restored from a snapshot of
+ * the data that ends at 80. The numbers still match, but the WAL is shorter than reported. With a
+ * new number, b is not the member that the synchronous set names, so its 80 proves nothing to a
+ * candidate.
  */
 final class IncarnationRules {
 

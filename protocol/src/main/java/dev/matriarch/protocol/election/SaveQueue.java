@@ -25,6 +25,10 @@ import java.util.stream.Stream;
  * <p>Nothing waits for a save that only ends a fence. If it is lost, the restarted voter is fenced
  * again for a ballot that has already been won, and any later ballot needs a fence of its own.
  *
+ * <p>For example, b promises term 5 to c, and its disk takes two seconds. The promise is held for
+ * that time. If it were sent and b lost power, b could return without it and promise term 5 to a as
+ * well.
+ *
  * @param stallsAfter a member whose save takes this long cannot be the leader, because it could not
  *     replace a failed synchronous standby
  * @param durable the state on disk

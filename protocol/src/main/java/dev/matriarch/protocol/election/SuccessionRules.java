@@ -12,6 +12,11 @@ import java.util.Optional;
 
 /**
  * Who campaigns when after a leader has named a successor. {@link Succession} defines the order.
+ *
+ * <p>For example, a stops its primary at position 3/500 and names b. If b has the final record of a
+ * and WAL up to 3/500, no voter could report more, so b proposes its first record at once. If it
+ * still has only 3/480 after one rank step, it campaigns in synchronous mode, and otherwise
+ * declines.
  */
 final class SuccessionRules {
   private SuccessionRules() {}

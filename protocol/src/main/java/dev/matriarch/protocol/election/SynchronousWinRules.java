@@ -19,6 +19,11 @@ import java.util.Set;
  * {@link SyncSet#readQuorum} members that are fenced and have the incarnation named in the record,
  * at least one therefore has it. A candidate with at least as much WAL as each of them has every
  * acknowledged commit.
+ *
+ * <p>For example, with two copies on {a, b, c} the read quorum is 2. The leader a dies after only b
+ * has confirmed a commit at 120; c has 100. With its own promise alone, c waits. With that of b
+ * too, it is behind, and yields to b or fetches up to 120. If b was cloned meanwhile, it has a new
+ * incarnation and does not count, so c waits for a.
  */
 final class SynchronousWinRules {
   static final Comparator<ElectionMessage.Promise> BY_POSITION =

@@ -26,6 +26,10 @@ import java.util.Optional;
  *
  * <p>The rules change {@code turn.voter} and reply in the same step. {@link SaveQueue} holds the
  * reply back until the change is on disk.
+ *
+ * <p>For example, with a {@code ttl} of 5 s the leader a sends a heartbeat at 0 s, and b receives
+ * it at 0.1 s. The lease of a ends at 4.95 s, and the grant of b at 5.1 s. If c asks b for a
+ * promise at 3 s, it does not get one; after 5.1 s it does, and a is no longer a primary.
  */
 final class VoterRules {
   private static final Duration PRIMARY_STOPS_SOON = Duration.ofMillis(100);

@@ -29,6 +29,10 @@ import java.util.stream.Collectors;
  *
  * <p>The candidate builds on the newest record among the promises. Its quorum shares a voter with
  * the quorum of any chosen record, so no chosen record is lost.
+ *
+ * <p>For example, a changed the synchronous set in term 4, and only a and b stored that record.
+ * Candidate c, which has the older one, needs the promise of a or b. It thus learns of the new set,
+ * is judged by it, and writes it into its first record of term 5.
  */
 final class WinRules {
   private WinRules() {}

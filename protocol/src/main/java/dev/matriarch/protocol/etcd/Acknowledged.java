@@ -20,6 +20,10 @@ import java.util.function.Predicate;
  * WAL reaches as far as that of {@code quorum + 1} of them, counting itself, therefore has all
  * commits. Positions are compared by timeline first: WAL of an older timeline beyond the fork was
  * never acknowledged, and the history key may not show that fork yet.
+ *
+ * <p>For example, the key lists the leader a and the standbys b and c, with {@code quorum} 1. After
+ * a has died, c needs two positions that are not ahead of its own. If b is fenced at 100 and c has
+ * 120, c has all commits. If b has 130, c yields or fetches from b.
  */
 record Acknowledged(RaceView view, SyncKey sync) {
   /** How long members that need no other's WAL have to win, after the last lease has ended. */

@@ -22,6 +22,10 @@ import java.util.Optional;
  *
  * <p>A full etcd renews leases and rejects writes. A linearizable read needs a majority too, so it
  * confirms the renewal then. The other members cannot see a read; see {@link EtcdMemory#writable}.
+ *
+ * <p>For example, a renewal is sent at 10 s and answered in Raft term 7. It counts only when the
+ * next write succeeds in term 7 too, and the lease then runs from 10 s. If the write fails, or
+ * succeeds in term 8, the earlier deadline stays.
  */
 final class LeaseRules {
   private LeaseRules() {}

@@ -17,6 +17,10 @@ import java.util.Optional;
  * </ul>
  *
  * <p>The planner keeps no state, so a restarted agent or a new leader can continue from any point.
+ *
+ * <p>For example, to replace b by c in {a, b} with two copies, the record first becomes {a, b, c}.
+ * PostgreSQL then waits for c instead of b. Once c also has the earlier WAL, the record becomes {a,
+ * c}. At every point, each commit is on two members of the recorded set.
  */
 public final class SyncPlan {
   private final SyncPolicy policy;

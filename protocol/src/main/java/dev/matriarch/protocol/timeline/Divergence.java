@@ -4,7 +4,13 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
 import java.util.Optional;
 
-/** Whether a data directory can follow the leader as it is. */
+/**
+ * Whether a data directory can follow the leader as it is.
+ *
+ * <p>For example, the leader's timeline 8 forks from 7 at 500. A standby at 7/480 can follow, and
+ * one at 7/520 has diverged. A primary that was shut down at 7/500 can follow, but one at 7/480 is
+ * cloned: it was the only writer of timeline 7, so this is not the data that wrote up to 500.
+ */
 public sealed interface Divergence {
   /**
    * It is on the leader's timeline. The number does not prove equal WAL; {@link TimelineOwnership}

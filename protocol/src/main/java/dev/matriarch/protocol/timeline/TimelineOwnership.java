@@ -19,6 +19,10 @@ import java.util.Optional;
  * The result is stored on disk, because the voter state file with the record may be lost. The data
  * directory holds the timeline of the agent's last promotion: an outdated voter state file does not
  * know it, and must not cause good data to be replaced.
+ *
+ * <p>For example, an operator promotes c from timeline 7 to 8, and the cluster later elects b for
+ * timeline 8. If c has written more, its 8/900 would beat the 8/600 of b. But the record gave
+ * timeline 8 to b, so c reports no position.
  */
 public final class TimelineOwnership {
   /** In place of the timeline of the last promotion, for data that has only been a standby. */

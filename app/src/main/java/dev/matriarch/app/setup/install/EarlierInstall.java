@@ -2,16 +2,14 @@ package dev.matriarch.app.setup.install;
 
 import static dev.matriarch.app.setup.folder.MemberFolder.CONFIGURATION;
 
-import dev.matriarch.config.section.EtcdSection;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.app.setup.folder.PrivateFiles;
 import dev.matriarch.app.setup.host.AgentState;
-import dev.matriarch.app.setup.host.HostAddresses;
 import dev.matriarch.app.setup.host.HostPlan;
+import dev.matriarch.config.section.EtcdSection;
 import dev.matriarch.config.section.VoterFile;
 import dev.matriarch.config.settings.AgentSettings;
-import dev.matriarch.protocol.model.Endpoint;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

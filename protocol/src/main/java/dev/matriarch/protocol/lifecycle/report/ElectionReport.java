@@ -26,6 +26,10 @@ import java.util.Optional;
  *
  * <p>The timeline is reported whenever PostgreSQL is, or may be about to become, a primary. A
  * position is reported only for data that was observed and has not been replaced since.
+ *
+ * <p>For example, a standby showed position 100 when a fence was requested, and has received up to
+ * 120 since. While the fence closes, the report has no position, because 100 would hide a confirmed
+ * commit. It then has the measured 120.
  */
 public record ElectionReport(
     NodeState node, Instance instance, LocalPostgres before, Duration now) {

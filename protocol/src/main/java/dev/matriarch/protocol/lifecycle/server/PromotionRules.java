@@ -17,6 +17,10 @@ import java.util.stream.Stream;
  * A leader becomes the primary only with the WAL that it was elected with, or has had since.
  * Whatever shortens its WAL then causes another election instead of a loss. A check after the
  * promotion would be too late, because the shorter WAL then has the highest timeline.
+ *
+ * <p>For example, b is elected with WAL up to 7/500, and after a crash its standby shows 7/400. The
+ * promotion is replaced by a fence, which repairs and measures the WAL. If that finds 7/500, b is
+ * promoted. Otherwise b gives up the ID of its data and the lease.
  */
 public final class PromotionRules {
   /** The cause of the next failover, and so a metric label value. */

@@ -19,6 +19,10 @@ import java.util.Set;
  * Decides which standbys {@code synchronous_standby_names} may name: those proven to hold all of
  * the leader's WAL below any position that they can confirm. PostgreSQL believes any position, and
  * keeps the highest one even after that standby has disconnected.
+ *
+ * <p>For example, timeline 8 begins at 7/500, and c missed the election with WAL up to 7/600. When
+ * c connects it reports 600, which would confirm all commits of timeline 8 up to there. So c is
+ * named only after a rewind, once its replay advances on timeline 8.
  */
 final class ProofRules {
   private ProofRules() {}

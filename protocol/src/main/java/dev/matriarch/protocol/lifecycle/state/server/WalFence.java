@@ -9,6 +9,10 @@ import java.util.Optional;
  * Whether this agent has cut PostgreSQL off from all WAL. A restarted agent assumes that it has
  * not.
  *
+ * <p>For example, a clone is running when an election asks for a fence. The clone has not connected
+ * to the old leader yet, so it is told to start without an upstream, and the member can promise at
+ * once. A clone that may already follow is stopped instead.
+ *
  * @param least the position that the last fence measured, as long as the same standby runs
  * @param atRecordBoundary whether no partial record follows that position. Only then may standbys
  *     stream from here during the promotion: they would otherwise report WAL that the new timeline

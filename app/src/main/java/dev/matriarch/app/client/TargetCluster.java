@@ -3,6 +3,7 @@ package dev.matriarch.app.client;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.config.source.ConfigurationSource;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -18,6 +19,10 @@ public final class TargetCluster {
   /** A copy of the dynamic configuration with the pause turned on or off. */
   public static Map<String, Object> withPause(Map<String, Object> settings, boolean on) {
     var wanted = new LinkedHashMap<>(settings);
+    // A leader of 0.5.0 would keep them, and the other agents would stop their servers.
+    if (ClusterRecord.hasLeftoverStop(settings)) {
+      wanted.keySet().removeAll(ClusterRecord.STOP_KEYS);
+    }
     if (on) {
       wanted.put("pause", true);
     } else {

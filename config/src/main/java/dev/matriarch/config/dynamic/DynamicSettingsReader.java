@@ -7,6 +7,7 @@ import dev.matriarch.protocol.callback.Hook;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.Security;
 import java.time.Duration;
@@ -119,6 +120,7 @@ public final class DynamicSettingsReader {
     }
     var pause = root.flag("pause", false);
     var _ = root.read(ClusterRecord.STOPPED_LEADER, "none", "a member's name", Optional::of);
+    var _ = root.read(HandBack.KEY, "none", "begun or confirmed", Optional::of);
     var useSlots = postgresql.flag("use_slots", true);
     var backup = BackupKeys.read(root, warnings, unused);
     var parameters = BackupKeys.withArchiving(parameters(postgresql, warnings), backup);

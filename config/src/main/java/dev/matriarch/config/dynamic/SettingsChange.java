@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.CreatedSlots;
 import java.util.Collections;
@@ -88,9 +89,13 @@ public sealed interface SettingsChange {
     var config =
         new LinkedHashMap<>(
             keepingCreatedSlots(current, BareSlots.patched(replaces ? Map.of() : current, wanted)));
-    // A stop ends with its pause. Otherwise the next pause would stop the cluster.
-    if (!ClusterRecord.isPause(config)) {
-      config.remove(ClusterRecord.STOPPED_LEADER);
+    if (HandBack.in(current).isPresent() && HandBack.in(config).isEmpty()) {
+      return new Invalid(HandBack.REFUSAL);
+    }
+    // A stop ends with its pause, also if another program has ended that and left the keys.
+    // Otherwise the next pause would stop the cluster.
+    if (!ClusterRecord.isPause(config) || ClusterRecord.hasLeftoverStop(current)) {
+      config.keySet().removeAll(ClusterRecord.STOP_KEYS);
     }
     var mistakes = SettingsReview.mistakes(current, config);
     return mistakes.isEmpty()

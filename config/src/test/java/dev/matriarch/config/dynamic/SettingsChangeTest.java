@@ -39,6 +39,32 @@ class SettingsChangeTest {
   }
 
   @Test
+  void aLeftoverOfAStopDoesNotTurnAPauseIntoAStop() {
+    var leftover = Map.<String, Object>of("stopped_leader", "n1");
+    for (var request :
+        List.of(
+            new SettingsRequest(false, "{\"pause\": true}", Optional.empty()),
+            new SettingsRequest(
+                true, "{\"pause\": true, \"stopped_leader\": \"n1\"}", Optional.empty()))) {
+      assertThat(SettingsChange.of(leftover, request))
+          .isInstanceOfSatisfying(
+              SettingsChange.Proposed.class,
+              it -> assertThat(it.config()).isEqualTo(Map.of("pause", true)));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"pause", "stopped_leader", "hand_back"})
+  void aHandBackIsNotTakenBack(String key) {
+    var marked =
+        Map.<String, Object>of("pause", true, "stopped_leader", "n1", "hand_back", "begun");
+    var request = new SettingsRequest(false, "{\"%s\": null}".formatted(key), Optional.empty());
+    assertThat(SettingsChange.of(marked, request))
+        .isInstanceOfSatisfying(
+            SettingsChange.Invalid.class, it -> assertThat(it.why()).contains("handed back"));
+  }
+
+  @Test
   void aReplacementIsAllThereIs() {
     assertThat(change(true, "{\"ttl\": 9}"))
         .isInstanceOfSatisfying(

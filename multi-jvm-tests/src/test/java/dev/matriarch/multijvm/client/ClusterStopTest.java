@@ -2,6 +2,7 @@ package dev.matriarch.multijvm.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
@@ -76,6 +77,37 @@ class ClusterStopTest {
     assertThat(next.query("SELECT count(*) FROM kept")).containsExactly("1000");
     leader.start();
     assertThat(cluster.awaitHealthy()).isEqualTo(next);
+  }
+
+  /** The command itself needs systemd, so this writes its mark. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void noMemberReplacesALeaderThatWasHandedBack(boolean usesEtcd) {
+    if (usesEtcd) {
+      cluster.useOwnEtcd();
+    }
+    cluster.startAll();
+    var leader = cluster.awaitHealthy();
+    var others = cluster.others(leader);
+    var next = others.getLast();
+    stop(next);
+    next.operate("edit-config", "--force", "-s", "hand_back=begun");
+    next.operate("edit-config", "--force", "-s", "hand_back=confirmed");
+    cluster.await(
+        "the mark", TestCluster.TIMEOUT, () -> next.operate("list").contains("handed back"));
+    leader.crash();
+
+    assertThatThrownBy(() -> next.operate("start-cluster", "--force"))
+        .hasMessageContaining("being handed back");
+    assertThatThrownBy(() -> next.operate("resume")).hasMessageContaining("being handed back");
+    cluster.await(
+        "the refusal of a failover",
+        TestCluster.TIMEOUT,
+        () ->
+            catchThrowable(() -> next.operate("failover", "--force", "--candidate", next.name()))
+                .toString()
+                .contains("being handed back"));
+    assertThat(others).noneMatch(JvmNode::isPostgresRunning);
   }
 
   /** The leader is not the first by name, which would win a tie anyway. */

@@ -5,8 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.file.ParameterText;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -14,8 +16,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A member's {@code postgresql.conf} as one file for a server without an agent. Texts have one
- * character for each byte, because the operator's part may be in any encoding.
+ * A member's {@code postgresql.conf} for a server without an agent. It works in any directory: the
+ * operator's files are named by absolute paths, so their own relative paths keep their meaning.
+ * Texts have one character for each byte.
  *
  * @param restoreCommand as configured; the generated one is limited to the timelines known so far
  */
@@ -32,12 +35,27 @@ public record PlainConf(ConfLocation place, NodeId member, Optional<String> rest
       Pattern.compile(
           "(?md)^(primary_conninfo = .* )service=(matriarch:\\S+|''matriarch:.*?'')(?= )");
 
+  private static final Pattern SOURCE =
+      Pattern.compile("(?m)^primary_conninfo = 'host=(\\S+) port=(\\d{1,5}) ");
+
+  /** The server from which a generated file makes a standby stream. */
+  public static Optional<Endpoint> source(String generated) {
+    return SOURCE
+        .matcher(generated)
+        .results()
+        .findFirst()
+        .map(it -> new Endpoint(it.group(1), Integer.parseInt(it.group(2))));
+  }
+
   /** The file, in which {@code more} overrides all other settings. */
   public byte[] read(Map<String, String> more) throws IOException {
     var generated = new String(RootAccess.read(place.main()), ISO_8859_1);
-    var base = place.custom().orElse(place.file(ConfLocation.BASE));
+    var base = place.directory().resolve(place.custom().orElse(Path.of(ConfLocation.BASE)));
     var include = bytewise(place.include());
-    var own = generated.contains(include) ? new String(RootAccess.read(base), ISO_8859_1) : "";
+    var own =
+        generated.contains(include)
+            ? bytewise("include %s\n".formatted(ParameterText.quote(base.toString())))
+            : "";
     var name = ParameterText.quote(" " + Conninfo.namePair(member.value(), false) + " ");
     var settings =
         SERVICE
@@ -47,6 +65,8 @@ public record PlainConf(ConfLocation place, NodeId member, Optional<String> rest
             .replace(PgConf.HEADER, "")
             .replace(include, "");
     var last = new TreeMap<>(more);
+    last.put("hba_file", place.file(ConfLocation.HBA).toString());
+    last.put("ident_file", place.file(ConfLocation.IDENT).toString());
     last.put("synchronous_standby_names", "");
     restoreCommand.ifPresent(it -> last.put(PgConf.RESTORE_COMMAND, it));
     return (own

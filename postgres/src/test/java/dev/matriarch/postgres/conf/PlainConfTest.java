@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PlainConfTest {
 
   @Test
-  void aStandbyKeepsItsSourceAndTheOperatorsBytesButNothingThatNeedsAnAgent(@TempDir Path data)
+  void aStandbyKeepsItsSourceAndTheOperatorsFilesButNothingThatNeedsAnAgent(@TempDir Path data)
       throws IOException {
     Files.writeString(data.resolve("postgresql.conf"), "log_line_prefix = 'Büro'\n", ISO_8859_1);
     var conf = new PgConf(data, PgVersion.parse("postgres (PostgreSQL) 17.2").orElseThrow());
@@ -40,13 +40,16 @@ class PlainConfTest {
 
     assertThat(new String(plain.read(Map.of("data_directory", "/data")), ISO_8859_1))
         .contains(
-            "log_line_prefix = 'Büro'\n",
+            "include '%s/postgresql.base.conf'\n".formatted(data),
+            "hba_file = '%s/pg_hba.conf'\n".formatted(data),
             "archive_command = 'archive %p'\n",
             "'host=db1 port=5432 user=copy application_name=db2 passfile=",
             "primary_slot_name = 'db2'\n",
             "restore_command = 'fetch %f'\n",
             "synchronous_standby_names = ''\n",
             "data_directory = '/data'\n")
-        .doesNotContain("include", "Do not edit", "db3", "limited", "synchronized_", "service=");
+        .doesNotContain("Büro", "Do not edit", "db3", "limited", "synchronized_", "service=");
+    assertThat(PlainConf.source(Files.readString(conf.place().main())))
+        .contains(new Endpoint("db1", 5432));
   }
 }

@@ -53,10 +53,13 @@ final class PauseRules {
    * Whether this voter refuses because the cluster is paused. It never refuses the incumbent. Any
    * other candidate needs an operator's request or a lease release. Even then the voter refuses if
    * it is the incumbent itself or has not inspected its data yet, because the last leader's promise
-   * is taken as proof that its primary has stopped.
+   * is taken as proof that its primary has stopped. A hand-back admits only the last leader.
    */
   static boolean refuses(Transition turn, ElectionMessage.Prepare prepare) {
     var record = paused(turn);
+    if (record.filter(it -> it.excludesAsLeader(prepare.ballot().candidate())).isPresent()) {
+      return true;
+    }
     if (record.isEmpty() || isIncumbent(record.get(), prepare)) {
       return false;
     }

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.lifecycle.state.PinnedData;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.slot.SlotOverview;
 import dev.matriarch.protocol.slot.SlotSummary;
@@ -65,7 +66,10 @@ public final class ClusterConditions {
             .of("")
             .about(leader)
             .withText("The cluster is stopped; its last leader is " + leader)
-            .advise("To start it, run: matriarch start-cluster"));
+            .advise(
+                view.record().flatMap(it -> HandBack.in(it.config())).isPresent()
+                    ? "It is being handed back. On each remaining member, run: matriarch hand-back"
+                    : "To start it, run: matriarch start-cluster"));
     view.allMembers().stream()
         .filter(it -> cluster.status(it).isEmpty())
         .forEach(this::unreachable);

@@ -57,6 +57,9 @@ public record ClusterRecord(
   /** The key of the dynamic configuration that makes a pause a stop; it names the leader. */
   public static final String STOPPED_LEADER = "stopped_leader";
 
+  /** The keys that belong to one stop, and end with its pause. */
+  public static final Set<String> STOP_KEYS = Set.of(STOPPED_LEADER, HandBack.KEY);
+
   /**
    * With the history of earlier generations, half of a message; the other half is for the dynamic
    * configuration. It is reached first only if the reasons or the names are long.
@@ -153,12 +156,29 @@ public record ClusterRecord(
 
   /**
    * The last leader, if the cluster is stopped: paused, with every PostgreSQL to be kept down. With
-   * etcd, a restarted agent knows that member only from the configuration.
+   * etcd, a restarted agent knows that member only from the configuration. A confirmed hand-back
+   * has settled the name for all members.
    */
   public Optional<NodeId> stoppedLeader() {
     return config.get(STOPPED_LEADER) instanceof String name && !name.isBlank() && isPaused()
-        ? elected.or(() -> Optional.of(new NodeId(name)))
+        ? elected.filter(_ -> !isHandedBack()).or(() -> Optional.of(new NodeId(name)))
         : Optional.empty();
+  }
+
+  /** Whether the last leader may be running as a primary of the distribution's service. */
+  @JsonIgnore
+  public boolean isHandedBack() {
+    return HandBack.in(config).equals(Optional.of(HandBack.CONFIRMED));
+  }
+
+  /** Whether a hand-back keeps this member from becoming the leader. */
+  public boolean excludesAsLeader(NodeId member) {
+    return HandBack.in(config).isPresent() && !stoppedLeader().equals(Optional.of(member));
+  }
+
+  /** Whether a dynamic configuration has keys of a stop whose pause has ended. */
+  public static boolean hasLeftoverStop(Map<String, Object> config) {
+    return !isPause(config) && STOP_KEYS.stream().anyMatch(config::containsKey);
   }
 
   /** Whether a dynamic configuration sets {@code pause}, in any accepted spelling of true. */
@@ -353,7 +373,7 @@ public record ClusterRecord(
   ClusterRecord resumed() {
     var changed = new LinkedHashMap<>(config);
     changed.remove("pause");
-    changed.remove(STOPPED_LEADER);
+    changed.keySet().removeAll(STOP_KEYS);
     return withConfig(changed, ttlMs);
   }
 

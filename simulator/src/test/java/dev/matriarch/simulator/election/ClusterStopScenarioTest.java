@@ -2,8 +2,14 @@ package dev.matriarch.simulator.election;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import dev.matriarch.protocol.record.HandBack;
+import dev.matriarch.protocol.record.RecordChange;
+import java.util.Optional;
+import java.util.TreeMap;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Stopping and starting the whole cluster, with its commands and by hand. */
 class ClusterStopScenarioTest {
@@ -82,6 +88,37 @@ class ClusterStopScenarioTest {
     pass(world, 20);
     assertThat(leader.postgres.isManagedPrimary()).isTrue();
     assertThat(world.hosts()).allMatch(it -> it.postgres.runs());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMemberThatMissedAHandBackGetsNoVotes(boolean isMarked) {
+    var cluster = new ScriptedCluster(false);
+    var world = cluster.world;
+    world.hosts().forEach(ElectionHost::start);
+    pass(world, 20);
+    var leader = cluster.await(it -> it.postgres.isManagedPrimary());
+    var absent = cluster.await(it -> it != leader);
+    world.pauses.stopCluster(leader);
+    pass(world, 10);
+    absent.crash(20_000_000);
+    if (isMarked) {
+      var record = leader.disk.record().orElseThrow();
+      var config = new TreeMap<>(record.config());
+      config.put(HandBack.KEY, HandBack.BEGUN.text());
+      leader.agent.ask(new RecordChange.Configure(config, record.ttlMs()));
+    }
+    pass(world, 5);
+    leader.crash(600_000_000);
+    pass(world, 60);
+
+    var request =
+        new SwitchoverRequest(
+            SwitchoverRequest.Kind.FAILOVER, Optional.empty(), Optional.of(absent.id));
+    absent.agent.supervisor().switchOver(request, _ -> {});
+    pass(world, 60);
+    assertThat(absent.disk.record().orElseThrow().elected())
+        .contains(isMarked ? leader.id : absent.id);
   }
 
   private static void pass(ElectionWorld world, long seconds) {

@@ -91,6 +91,25 @@ class ServerFaultsTest {
     }
   }
 
+  /** After a few failed starts, the leader releases the lease by itself. */
+  @Test
+  void aManualFailoverDoesNotWaitForThePrimaryStartTimeout() {
+    for (var millis = 1_000; ; millis += 300) {
+      var leader = start(false, Map.of("commit_timeout", Duration.ZERO));
+      var candidate = cluster.await(it -> it != leader && it.postgres.runs());
+      leader.postgres.faults.disk = Disk.FULL;
+      leader.postgres.died();
+      run(Duration.ofMillis(millis));
+      if (leader.lease().isEmpty()) {
+        assertThat(millis).isGreaterThan(1_600);
+        return;
+      }
+
+      assertThat(failOver(leader, candidate.id)).as("after %d ms", millis).startsWith("Success");
+      assertThat(candidate.postgres.isManagedPrimary()).isTrue();
+    }
+  }
+
   private String failOver(ElectionHost leader, NodeId candidate) {
     var answers = new ArrayList<OperatorAnswer>();
     var request =

@@ -10,6 +10,7 @@ import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.time.Duration;
 import java.util.List;
@@ -45,6 +46,9 @@ public final class StartClusterCommand extends ChangeCommand {
       var waiting = new Waiting(out(), Optional.of(limit), agents);
       var cluster = TargetCluster.cluster(agents, clusterName.scopes());
       var last = lastLeader(cluster);
+      if (HandBack.in(TargetCluster.settings(agents, List.of())).isPresent()) {
+        throw new CliFailure("could not start the cluster: " + HandBack.REFUSAL);
+      }
       awaitAgent(agents, last);
       out().println("Cluster %s will be started:".formatted(cluster.scope()));
       out().println("  The last leader, %s, starts PostgreSQL and is the leader.".formatted(last));

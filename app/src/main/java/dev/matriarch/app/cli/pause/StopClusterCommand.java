@@ -13,6 +13,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -79,8 +80,18 @@ public final class StopClusterCommand extends ChangeCommand {
     }
     out().println("  PostgreSQL stays down, also after a reboot. No data is deleted.");
     consent.require("Stop the cluster?", "nothing was changed.", out());
+    // The agents could not tell the new key from a leftover one, and would drop it.
+    if (ClusterRecord.hasLeftoverStop(current)) {
+      configure(agents, current, TargetCluster.withPause(current, false));
+      current = TargetCluster.settings(agents, List.of());
+    }
     var wanted = TargetCluster.withPause(current, true);
     wanted.put(ClusterRecord.STOPPED_LEADER, leader.name());
+    configure(agents, current, wanted);
+  }
+
+  private static void configure(
+      AgentClient agents, Map<String, Object> current, Map<String, Object> wanted) {
     var reply = agents.configure(wanted, SettingsChange.version(current));
     if (reply.status() != 200) {
       throw refusal("%s (status %d)".formatted(reply.text(), reply.status()));

@@ -21,7 +21,7 @@ sealed interface DistributionService {
   /** The unit that must be enabled for that. */
   String atBoot();
 
-  /** Where the service expects {@code postgresql.conf}, and the two files of access rules. */
+  /** Where the service expects {@code postgresql.conf}, and operators the access rules. */
   Path directory();
 
   /** What it needs in {@code postgresql.conf}. */
@@ -134,8 +134,6 @@ sealed interface DistributionService {
     public Map<String, String> parameters() {
       return Map.of(
           "data_directory", dataDir.toString(),
-          "hba_file", directory().resolve("pg_hba.conf").toString(),
-          "ident_file", directory().resolve("pg_ident.conf").toString(),
           "external_pid_file", "/var/run/postgresql/%d-%s.pid".formatted(major, name));
     }
 

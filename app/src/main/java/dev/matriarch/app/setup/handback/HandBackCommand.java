@@ -1,19 +1,26 @@
 package dev.matriarch.app.setup.handback;
 
+import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.client.Connection;
 import dev.matriarch.app.client.Consent;
 import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.app.setup.folder.DirectoryEntries;
 import dev.matriarch.app.setup.folder.MemberFolder;
+import dev.matriarch.app.setup.host.AgentState;
 import dev.matriarch.app.setup.host.HostPlan;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HandBack;
+import dev.matriarch.protocol.response.ClusterReport;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -24,8 +31,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code hand-back}: ends this host's membership. Renaming the agent's configuration file is the
- * point of no return. Before it the cluster can still be started, and all steps after it can be
+ * {@code hand-back}: ends this host's membership. The cluster can be started until it has the
+ * {@link HandBack} mark. Then the agent's configuration file is renamed, and all later steps can be
  * repeated without an agent.
  */
 @Command(
@@ -59,6 +66,10 @@ public final class HandBackCommand implements Callable<Integer> {
       leaveCluster(settings, server);
     }
     retireUnits();
+    plan.announce(
+        "The agent's state in %s is renamed, with the time as a suffix."
+            .formatted(settings.cluster().dataDir()));
+    plan.add(AgentState.of(settings)::moveMembershipAside);
     server.ifPresent(ReturnedServer::start);
 
     var out = spec.commandLine().getOut();
@@ -94,18 +105,75 @@ public final class HandBackCommand implements Callable<Integer> {
           "the agent is not running, so the state of the cluster is unknown. Run `systemctl start"
               + " matriarch` first.");
     }
-    try (var agents = TargetCluster.agents(new Connection(Optional.of(file), List.of()), spec)) {
+    try (var agents = agents()) {
       var scopes = List.of(settings.scope());
       var cluster = TargetCluster.cluster(agents, scopes);
       if (cluster.stoppedLeader().isEmpty()) {
         throw new CliFailure("the cluster is not stopped. Run `matriarch stop-cluster` first.");
       }
-      var dynamic = DynamicSettingsReader.read(TargetCluster.settings(agents, scopes)).settings();
-      server.ifPresent(it -> it.prepare(cluster, dynamic));
+      var config = TargetCluster.settings(agents, scopes);
+      var dynamic = DynamicSettingsReader.read(config).settings();
+      var mark = HandBack.in(config);
+      server.ifPresent(it -> it.prepare(cluster, dynamic, mark.isPresent()));
+      if (!mark.equals(Optional.of(HandBack.CONFIRMED))) {
+        planMark(cluster);
+      }
     }
     plan.announce("The agent can no longer start: its file becomes %s.".formatted(retired));
     plan.run("mv", "-T", "--backup=numbered", file.toString(), retired.toString());
     plan.run("sync", plan.etc("matriarch").toString());
+  }
+
+  private AgentClient agents() {
+    return TargetCluster.agents(new Connection(Optional.of(file), List.of()), spec);
+  }
+
+  private void planMark(ClusterReport cluster) {
+    var leader = cluster.stoppedLeader().orElseThrow();
+    if (cluster.member(leader).filter(ClusterReport.Member::isRunning).isPresent()) {
+      throw new CliFailure(
+          "PostgreSQL is still running on %s. Run `matriarch stop-cluster` first."
+              .formatted(leader));
+    }
+    plan.announce(
+        "The cluster can never be started again, and only %s can be the primary."
+            .formatted(leader));
+    cluster.members().stream()
+        .filter(ClusterReport.Member::isUnreachable)
+        .map(it -> "%s is unreachable, and may have to be rebuilt.".formatted(it.name()))
+        .forEach(plan::announce);
+    plan.add(() -> {
+      try (var agents = agents()) {
+        Stream.of(HandBack.values()).forEach(it -> mark(agents, leader, it));
+      }
+    });
+  }
+
+  /** The first step ends all failovers, so the second sees the final leader. */
+  private static void mark(AgentClient agents, String leader, HandBack step) {
+    var current = TargetCluster.settings(agents, List.of());
+    if (!agents.cluster().stoppedLeader().equals(Optional.of(leader))) {
+      throw new CliFailure("the cluster has changed since the plan was made.");
+    }
+    if (HandBack.in(current).filter(it -> it.compareTo(step) >= 0).isPresent()) {
+      return;
+    }
+    var wanted = new LinkedHashMap<>(current);
+    wanted.put(ClusterRecord.STOPPED_LEADER, leader);
+    wanted.put(HandBack.KEY, step.text());
+    var reply = agents.configure(wanted, SettingsChange.version(current));
+    if (reply.status() != 200) {
+      throw new CliFailure(
+          "could not record the hand-back in the cluster: %s (status %d)%nThe first hand-back needs a leader and a quorum. %s"
+              .formatted(
+                  reply.text(),
+                  reply.status(),
+                  HandBack.in(current).isPresent()
+                      ? "If there is no leader, run `matriarch failover --candidate %s`."
+                          .formatted(leader)
+                      : "If there is no leader, run `matriarch start-cluster`, and stop the cluster"
+                          + " again."));
+    }
   }
 
   /** The timers and the address keepers may also serve the host's other agents. */

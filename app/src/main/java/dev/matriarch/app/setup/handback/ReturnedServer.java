@@ -12,6 +12,7 @@ import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.PlainConf;
+import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.model.NodeId;
@@ -34,25 +35,29 @@ final class ReturnedServer {
   private static final String STAGE =
       "set -e; umask 077; base64 -d >\"$1.new\"; sync \"$1.new\"; mv -fT \"$1.new\" \"$1\"";
 
+  /** Arguments: the program, the data directory, and the staged file. */
+  private static final String CHECK = "\"$1\" -C port -D \"$2\" -c config_file=\"$3\"";
+
   /**
    * Arguments: the staged file, the agent's directory of configuration files, and the service's. A
-   * file that is replaced or no longer read is kept with a suffix.
+   * file that is replaced or no longer read is kept with a suffix. The operator's files stay where
+   * they are, because they may name others by relative paths.
    */
   private static final String INSTALL =
       """
       set -e; umask 022; mkdir -p "$3"
-      put() { install -m "$3" "$1" "$2.new"; sync "$2.new"; mv -T --backup=numbered "$2.new" "$2"; }
       if [ -e "$1" ]; then
-        if [ "$2" != "$3" ]; then
-          for name in pg_hba.conf pg_ident.conf; do put "$2/$name" "$3/$name" 640; done
-        fi
-        put "$1" "$3/postgresql.conf" 644
+        for name in pg_hba.conf pg_ident.conf; do
+          [ ! -e "$2/$name" ] || [ "$2/$name" -ef "$3/$name" ] ||
+            ln -sT --backup=numbered "$2/$name" "$3/$name"
+        done
+        main=$3/postgresql.conf
+        install -m 644 "$1" "$main.new"; sync "$main.new"
+        mv -T --backup=numbered "$main.new" "$main"
         sync "$3"; rm "$1"
       fi
-      for name in postgresql.conf pg_hba.conf pg_ident.conf; do
-        [ "$2" = "$3" ] || [ ! -e "$2/$name" ] || mv -T "$2/$name" "$2/$name.handed-back"
-      done
-      [ ! -e "$2/postgresql.base.conf" ] || mv -T "$2"/postgresql.base.conf "$2"/postgresql.base.conf.handed-back
+      old=$2/postgresql.conf
+      [ "$2" = "$3" ] || [ ! -e "$old" ] || mv -T --backup=numbered "$old" "$old.handed-back"
       """;
 
   private final HostPlan plan;
@@ -89,8 +94,12 @@ final class ReturnedServer {
     return isStandby ? "a standby" : "the primary";
   }
 
-  /** Adds the steps that need the agent's knowledge. The cluster can still start after them. */
-  void prepare(ClusterReport cluster, DynamicSettings dynamic) {
+  /**
+   * Adds the steps that need the agent's knowledge. They do not keep the cluster from starting.
+   *
+   * @param isMarked whether an earlier hand-back does
+   */
+  void prepare(ClusterReport cluster, DynamicSettings dynamic, boolean isMarked) {
     var name = settings.name();
     var leader = cluster.stoppedLeader().orElseThrow();
     if (RunningPostmaster.find(dataDir).isPresent()) {
@@ -100,8 +109,16 @@ final class ReturnedServer {
     var mustBePrimary = isLeader && dynamic.standbyCluster().isEmpty();
     if (isStandby == mustBePrimary || (!isLeader && !hasSource(cluster, leader))) {
       throw new CliFailure(
-          "the last leader is %s, and %s was not %s when it stopped. Run `matriarch start-cluster`, and stop the cluster when all members are replicating."
-              .formatted(leader, name, mustBePrimary ? "the primary" : "replicating"));
+          "the last leader is %s, and %s was not %s when it stopped. %s"
+              .formatted(
+                  leader,
+                  name,
+                  mustBePrimary ? "the primary" : "replicating",
+                  isMarked
+                      ? "Run `systemctl disable --now matriarch`, and rebuild this server with"
+                          + " pg_basebackup."
+                      : "Run `matriarch start-cluster`, and stop the cluster when all members are"
+                          + " replicating."));
     }
     var restoreCommand =
         EffectiveParameters.of(dynamic, postgres, settings.scope()).get(PgConf.RESTORE_COMMAND);
@@ -114,28 +131,43 @@ final class ReturnedServer {
     } catch (IOException e) {
       throw new CliFailure("could not read the configuration: " + FileFailure.withFile(e));
     }
+    var check = List.of(program(), "" + dataDir, "" + staged);
+    plan.add(() -> PostgresShell.run("load the new configuration", CHECK, "", check));
     plan.announce(
-        "Its configuration is in %s. Commits no longer wait for a standby."
-            .formatted(service.directory()));
+        "Its postgresql.conf is in %s. The other configuration files stay in %s."
+            .formatted(service.directory(), place.directory()));
+    plan.announce("Commits no longer wait for a standby.");
     plan.announce(
         "Archiving and PgBouncer continue if they are set up. Keep /etc/matriarch and %s."
             .formatted(settings.cluster().dataDir()));
     planSlots(cluster, dynamic, isLeader);
   }
 
+  private String program() {
+    return switch (PgBinaries.find(postgres.binDir(), PgVersion.majorOf(dataDir))) {
+      case PgBinaries.Search.Found(var binaries) -> binaries.program("postgres");
+      case PgBinaries.Search.Missing(var reason) -> throw new CliFailure(reason);
+    };
+  }
+
   /** A standby that was fenced, or missed a failover, would never receive WAL again. */
   private boolean hasSource(ClusterReport cluster, String leader) {
     var tags = new Tags(cluster.member(settings.name().value()).orElseThrow().tags());
-    var conninfo =
-        PrivateFiles.read(place.main())
-            .lines()
-            .filter(it -> it.startsWith("primary_conninfo = 'host="))
-            .findFirst();
-    var address = cluster.member(leader).flatMap(ClusterReport.Member::host);
-    return tags.noStream()
-        || conninfo
-            .filter(it -> tags.replicateFrom().isPresent() || it.contains(address.orElse("")))
-            .isPresent();
+    if (tags.noStream()) {
+      return true;
+    }
+    var source = PlainConf.source(PrivateFiles.read(place.main()));
+    var expected =
+        cluster
+            .member(leader)
+            .flatMap(ClusterReport.Member::postgres)
+            .filter(_ -> tags.replicateFrom().isEmpty());
+    if (source.isPresent() && expected.isEmpty()) {
+      plan.announce(
+          "It replicates from %s. Check that this is right, because it could not be verified."
+              .formatted(source.get().format()));
+    }
+    return source.isPresent() && (expected.isEmpty() || expected.equals(source));
   }
 
   /** The slots that only the agent advances would fill the disk. */
@@ -201,7 +233,12 @@ final class ReturnedServer {
           "%1$s does not run the server in %2$s. See `journalctl -u %1$s`."
               .formatted(service.unit(), dataDir));
     }
-    return "%s runs PostgreSQL as %s. Failover and scheduled backups have ended."
-        .formatted(service.unit(), role());
+    return "%s runs PostgreSQL as %s. Failover and scheduled backups have ended.%s"
+        .formatted(
+            service.unit(),
+            role(),
+            isStandby
+                ? " Replication was not checked: see pg_stat_replication on the primary."
+                : "");
   }
 }

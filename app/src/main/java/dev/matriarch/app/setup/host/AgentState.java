@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What an agent has left on this host.
@@ -91,6 +92,40 @@ public record AgentState(Path directory, Optional<Path> dataDir, boolean usesEtc
 
   public Path ledger() {
     return directory.resolve(CertificateStore.FILE);
+  }
+
+  /**
+   * Renames all that a later agent would take for its own cluster's. The files of PostgreSQL,
+   * PgBouncer and pgBackRest stay.
+   *
+   * @throws CliFailure as {@link #moveVoterFileAside}
+   */
+  public void moveMembershipAside() {
+    moveIdentityAside();
+    Stream.of(
+            "control",
+            "left-store",
+            "members.json",
+            "operators.json",
+            "passwords.json",
+            "paused-for-restart",
+            "restapi-tls")
+        .map(directory::resolve)
+        .filter(Files::exists)
+        .forEach(this::moveAside);
+  }
+
+  /**
+   * The agent of an adoption would apply an earlier cluster's record to the running server.
+   *
+   * @throws CliFailure if there is such a record
+   */
+  public void requireNoRecord() {
+    if (Files.exists(voterFile()) && hasJoined()) {
+      throw new CliFailure(
+          "this host has the state of an earlier cluster, which the agent would use instead of the adoption; nothing was changed. If that cluster has ended, stop its agent, and move %s away."
+              .formatted(voterFile()));
+    }
   }
 
   private Path moveAside(Path file) {

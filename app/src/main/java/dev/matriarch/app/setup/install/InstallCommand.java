@@ -15,6 +15,7 @@ import dev.matriarch.app.setup.folder.BackupKeyFile;
 import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.app.setup.folder.PrivateFiles;
 import dev.matriarch.app.setup.folder.S3Keys;
+import dev.matriarch.app.setup.host.AgentState;
 import dev.matriarch.app.setup.host.HostAddresses;
 import dev.matriarch.app.setup.host.HostLayout;
 import dev.matriarch.app.setup.host.HostPlan;
@@ -276,6 +277,9 @@ public final class InstallCommand implements Callable<Integer> {
     }
     var adoption = AdoptionFile.in(source, settings);
     var isFirst = earlier.isReplaced() || Files.notExists(target.file(CONFIGURATION));
+    if (isFirst && adoption.isPresent()) {
+      AgentState.of(settings).requireNoRecord();
+    }
     var handover = adoption.filter(_ -> isFirst).flatMap(it -> it.prepare(plan, settings));
     var retirement =
         settings

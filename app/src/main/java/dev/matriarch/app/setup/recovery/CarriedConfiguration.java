@@ -51,8 +51,8 @@ final class CarriedConfiguration {
         Quantity.truth(parameters.getOrDefault("ssl", false)).orElse(false)
             || !old.security().equals(Security.OFF);
 
-    List.of("pause", ClusterRecord.STOPPED_LEADER, "maintenance", "standby_cluster")
-        .forEach(config::remove);
+    List.of("pause", "maintenance", "standby_cluster").forEach(config::remove);
+    ClusterRecord.STOP_KEYS.forEach(config::remove);
     postgresql.remove("recovery_conf");
     fitReplication(old, members);
     fitParameters(parameters);

@@ -141,9 +141,10 @@ public final class WriteRules {
             successor(node, tenure, true, _ -> true)));
   }
 
-  /** Whether this leader cannot commit and stays, so that only an operator can move the lease. */
+  /** Whether this leader cannot commit, and stays or still waits for its crashed primary. */
   public static boolean remainsWithoutCommits(NodeState node, Duration now) {
-    return node.writes().verdict() instanceof WritePathVerdict.RemainLeader
+    return (node.writes().verdict() instanceof WritePathVerdict.RemainLeader
+            || node.writes().downtime().since().isPresent())
         && !node.dynamic().pause()
         && !(node.servesAsLeader() && isCalm(node, now));
   }

@@ -25,6 +25,7 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.prewarm.PrewarmRules;
+import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.failover.Warmth;
@@ -72,6 +73,10 @@ public final class SwitchoverRules {
     var replacing = request.forced().filter(_ -> WriteRules.remainsWithoutCommits(node, turn.now));
     if (node.switchover().isPresent()) {
       refuse.accept(OperatorAnswer.busy());
+    } else if (node.record()
+        .filter(it -> it.isHandedBack() || it.excludesAsLeader(request.candidate().orElse(self)))
+        .isPresent()) {
+      refuse.accept(OperatorAnswer.notPossible(HandBack.REFUSAL));
     } else if (asked.elsewhere()) {
       start(turn, asked, request.candidate().orElse(self), SwitchoverStep.THROUGH_ETCD);
     } else if (node.leader().isEmpty() && request.forced().equals(Optional.of(self))) {

@@ -24,13 +24,19 @@ public final class ClusterStopRules {
     if (!node.isClusterStopped() || view.busy().isPresent() || node.isForeign(view.instance())) {
       return intended;
     }
+    // With etcd, the agent of a new adoption finds the old configuration, and a serving primary.
+    var record = node.record().orElseThrow();
+    if (record.isHandedBack() && (view.instance().runsAsPrimary() || view.instance().isDown())) {
+      return new Decision.Stay("the cluster has been handed back");
+    }
     // An operator can replace a lost leader. The new one is stopped once it has been promoted.
     if (view.goal() instanceof Goal.Fenced || node.switchover().isPresent()) {
       return needsStart(node, view)
           ? new Decision.StartStandby(Optional.empty(), "the election needs the local WAL position")
           : intended;
     }
-    if (intended instanceof Decision.Promote || intended instanceof Decision.Resign) {
+    if ((intended instanceof Decision.Promote && !record.excludesAsLeader(node.self()))
+        || intended instanceof Decision.Resign) {
       return intended;
     }
     if (view.instance().isDown() || view.instance() instanceof Instance.Unobserved) {

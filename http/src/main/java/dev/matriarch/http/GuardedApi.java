@@ -38,7 +38,6 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
  * Decides what a client may do and see, and records its requests in the audit log and as events.
  */
 final class GuardedApi {
-  private static final String CONFIG = "/config";
   private static final Set<String> READING = Set.of("GET", "HEAD", "OPTIONS");
   private static final Set<String> NEVER_ANONYMOUS =
       Set.of(ControlApi.MEMBERS, ControlApi.CERTIFICATES);
@@ -242,7 +241,7 @@ final class GuardedApi {
   }
 
   private CompletionStage<Answer> execute(Call call, Admission admission, String body) {
-    if (call.path().equals(CONFIG)
+    if (call.path().equals(ControlApi.CONFIG)
         && RequestJson.read(body) instanceof RequestJson.Read(var json)) {
       var current =
           sources
@@ -262,12 +261,12 @@ final class GuardedApi {
           call,
           call.entry(admission, edit.changes(), body),
           mistakes.isEmpty()
-              ? control.answer(call.method(), CONFIG, edit.query(call.query()), edit.body())
+              ? control.answer(call.method(), call.path(), edit.query(call.query()), edit.body())
               : CompletableFuture.completedFuture(
                   Answer.text(400, SettingsChange.Invalid.of(mistakes).why())));
     }
     var answer = control.answer(call.method(), call.path(), call.query(), body);
-    return control.isPoll(call.path(), body)
+    return control.isPoll(call.method(), call.path(), body)
         ? answer
         : audited(call, call.entry(admission, AuditEntry.subject(body), body), answer);
   }

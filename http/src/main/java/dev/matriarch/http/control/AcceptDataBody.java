@@ -1,18 +1,18 @@
 package dev.matriarch.http.control;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.http.control.RequestBody.Read;
+import dev.matriarch.http.control.RequestBody.Wrong;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import java.util.HexFormat;
 import java.util.Optional;
 
 /** The body of {@code POST /accept-data}. */
-sealed interface AcceptDataBody {
-  record Read(AcceptDataRequest request) implements AcceptDataBody {}
+final class AcceptDataBody {
+  private AcceptDataBody() {}
 
-  record Wrong(String why) implements AcceptDataBody {}
-
-  static AcceptDataBody read(JsonNode json) {
+  static RequestBody read(JsonNode json) {
     var directory = json.path("directory");
     if (!directory.isMissingNode() && !directory.isTextual()) {
       return new Wrong("the field directory must be a string");
@@ -34,8 +34,7 @@ sealed interface AcceptDataBody {
     };
   }
 
-  private static AcceptDataBody change(
-      JsonNode json, AcceptDataRequest.Offer offer, boolean accepts) {
+  private static RequestBody change(JsonNode json, AcceptDataRequest.Offer offer, boolean accepts) {
     if (!json.path("fingerprint").isTextual()) {
       return new Wrong("the field fingerprint must be the one that the step check has returned");
     }

@@ -28,203 +28,217 @@ import dev.matriarch.protocol.status.NodeView;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Handles the change requests of the REST API, compatibly with Patroni. */
-public record ControlApi(AgentAccess sources) {
+public final class ControlApi {
   private static final Logger LOG = LoggerFactory.getLogger(ControlApi.class);
 
-  private static final String SWITCHOVER = "/switchover";
-  private static final String FAILOVER = "/failover";
-  static final String CONFIG = "/config";
-  private static final String RESTART = "/restart";
-  private static final String RESTART_AGENT = "/restart-agent";
-  private static final String REINITIALIZE = "/reinitialize";
-  private static final String BACKUP = "/backup";
-  private static final String LIST_BACKUPS = "/list-backups";
-  private static final String LIST_DROPS = "/list-drops";
-  private static final String TEST_BACKUP = "/test-backup";
-  private static final String ACCEPT_DATA = "/accept-data";
-  private static final String RESTORE = "/restore";
-  private static final String DUMP = "/dump";
-  private static final String UPGRADE = "/upgrade";
-  private static final String REMOVE = "/remove";
-  private static final String ROTATE_PASSWORD = "/rotate-password";
+  public static final String CONFIG = "/config";
   public static final String MEMBERS = "/members";
   public static final String CERTIFICATES = "/certificates";
-  private static final String DOCTOR = "/doctor";
-  private static final String RELOAD = "/reload";
   public static final String FAILSAFE = "/failsafe";
-  private static final String CHECK_SOURCE = "/check-source";
-  private static final String LEAVE_ETCD = "/leave-store";
+
+  private interface Handler {
+    CompletionStage<Answer> answer(Query query, String body);
+  }
+
+  /**
+   * @param name the method and the path
+   * @param isPoll recognizes a body that only asks for progress
+   */
+  private record Route(String name, boolean isChange, Handler handler, Predicate<JsonNode> isPoll) {
+    Route polledBy(String key, String value) {
+      return new Route(name, isChange, handler, it -> it.path(key).asText().equals(value));
+    }
+  }
+
+  private final AgentAccess sources;
+  private final Map<String, Route> routes;
+
+  public ControlApi(AgentAccess sources) {
+    this.sources = sources;
+    var withEtcd =
+        sources.store().map(etcd -> inquiry("POST " + FAILSAFE, body(_ -> failsafe(etcd))));
+    routes =
+        Stream.concat(routes(), withEtcd.stream())
+            .collect(Collectors.toUnmodifiableMap(Route::name, it -> it));
+  }
+
+  private Stream<Route> routes() {
+    return Stream.of(
+        change("POST /switchover", body(it -> order(Kind.SWITCHOVER, it))),
+        change("DELETE /switchover", (_, _) -> cancel(new SwitchoverSchedule(Optional.empty()))),
+        change("POST /failover", body(it -> order(Kind.FAILOVER, it))),
+        change("PATCH " + CONFIG, configure(false)),
+        change("PUT " + CONFIG, configure(true)),
+        change("POST /restart", optionalBody(this::restart)),
+        change("DELETE /restart", (_, _) -> cancel(new RestartSchedule(Optional.empty()))),
+        change("POST /restart-agent", (_, _) -> restartAgent()),
+        change("POST /reinitialize", optionalBody(this::reinitialize)),
+        change("POST /reload", (_, _) -> reload()),
+        change("POST /backup", optionalBody(it -> BackupApi.answer(it, sources, this::ask))),
+        change("POST /test-backup", (_, _) -> testBackup()),
+        change("POST /accept-data", body(this::acceptData)),
+        change("POST /restore", request(RestoreBody::read)).polledBy("step", "status"),
+        change("POST /dump", request(DumpBody::read)).polledBy("step", "status"),
+        change("POST /upgrade", request(UpgradeBody::read)).polledBy("step", "status"),
+        change("POST /remove", body(this::remove)),
+        change("POST " + MEMBERS, request(MemberBody::read)),
+        change("POST " + CERTIFICATES, body(sources.certificateRequests()))
+            .polledBy("action", "list"),
+        change("POST /rotate-password", (_, body) -> rotatePassword(body)),
+        change("POST /leave-store", optionalBody(this::leaveEtcd)),
+        // Read-only, but protected: they reveal weaknesses of the host, or connect to another host.
+        inquiry("POST /doctor", (_, _) -> sources.doctor().get()),
+        inquiry("POST /check-source", (_, _) -> ask(new SourceRequest(), ControlApi::plain)),
+        inquiry("POST /list-backups", (_, _) -> ask(BackupInspection.LIST, ControlApi::json)),
+        inquiry("POST /list-drops", optionalBody(it -> listDrops(it.path("from")))));
+  }
+
+  private static Route change(String name, Handler handler) {
+    return new Route(name, true, handler, _ -> false);
+  }
+
+  private static Route inquiry(String name, Handler handler) {
+    return new Route(name, false, handler, _ -> false);
+  }
+
+  private static Handler body(Function<JsonNode, CompletionStage<Answer>> then) {
+    return (_, body) -> withJson(body, then);
+  }
+
+  private static Handler optionalBody(Function<JsonNode, CompletionStage<Answer>> then) {
+    return (_, body) -> withJson(body.isBlank() ? "{}" : body, then);
+  }
+
+  private Handler request(Function<JsonNode, RequestBody> reader) {
+    return body(json ->
+        switch (reader.apply(json)) {
+          case RequestBody.Wrong(var why) -> wrong(why);
+          case RequestBody.Read(var request) -> ask(request, ControlApi::json);
+        });
+  }
+
+  private static CompletionStage<Answer> withJson(
+      String body, Function<JsonNode, CompletionStage<Answer>> then) {
+    return switch (RequestJson.read(body)) {
+      case RequestJson.Refused(var why) -> wrong(why);
+      case RequestJson.Read(var json) -> then.apply(json);
+    };
+  }
+
+  private Optional<Route> route(String method, String path) {
+    return Optional.ofNullable(routes.get(method + " " + path));
+  }
 
   /** Whether this class handles the request. All other requests are read-only. */
   public boolean handles(String method, String path) {
-    return switch (path) {
-      case ACCEPT_DATA, RESTORE, DUMP, UPGRADE -> method.equals("POST");
-      case SWITCHOVER, RESTART -> method.equals("POST") || method.equals("DELETE");
-      case FAILOVER, REINITIALIZE, RELOAD, REMOVE, RESTART_AGENT, LEAVE_ETCD ->
-          method.equals("POST");
-      // Read-only, but protected: they reveal weaknesses of the host, or connect to another host.
-      case DOCTOR, CHECK_SOURCE, LIST_BACKUPS, LIST_DROPS -> method.equals("POST");
-      case BACKUP, TEST_BACKUP, MEMBERS, CERTIFICATES, ROTATE_PASSWORD -> method.equals("POST");
-      case FAILSAFE -> method.equals("POST") && sources.store().isPresent();
-      case CONFIG -> method.equals("PATCH") || method.equals("PUT");
-      default -> false;
-    };
+    return route(method, path).isPresent();
   }
 
   /** Whether an operator changes something with this request. */
   public boolean isChange(String method, String path) {
-    return handles(method, path)
-        && !Set.of(DOCTOR, CHECK_SOURCE, LIST_BACKUPS, LIST_DROPS, FAILSAFE).contains(path);
+    return route(method, path).filter(Route::isChange).isPresent();
   }
 
   /**
    * Whether a call only asks for progress. A terminal repeats it for hours, so it is not logged.
    */
-  public boolean isPoll(String path, String body) {
-    if (path.equals(CERTIFICATES)) {
-      return RequestJson.read(body) instanceof RequestJson.Read(var json)
-          && json.path("action").asText().equals("list");
-    }
-    return Set.of(RESTORE, DUMP, UPGRADE).contains(path)
-        && RequestJson.read(body) instanceof RequestJson.Read(var json)
-        && json.path("step").asText().equals("status");
+  public boolean isPoll(String method, String path, String body) {
+    return RequestJson.read(body) instanceof RequestJson.Read(var json)
+        && route(method, path).filter(it -> it.isPoll().test(json)).isPresent();
   }
 
   /**
-   * Executes a request for which {@link #handles} is true.
+   * Executes a request for which {@link #handles} is true, and throws for any other.
    *
    * @param rawQuery the query string, still encoded
    */
   public CompletionStage<Answer> answer(String method, String path, String rawQuery, String body) {
-    if (method.equals("DELETE")) {
-      return ask(
-          path.equals(RESTART)
-              ? new RestartSchedule(Optional.empty())
-              : new SwitchoverSchedule(Optional.empty()),
-          ControlApi::doneOr404);
-    }
-    if (path.equals(RELOAD)) {
-      sources.reload().run();
-      return now(Answer.text(202, "reload scheduled"));
-    }
-    if (path.equals(ROTATE_PASSWORD)) {
-      return switch (RotationBody.read(body)) {
-        case RotationBody.Wrong(var why) -> now(Answer.text(400, why));
-        case RotationBody.Read(var request) ->
-            sources
-                .rotate()
-                .apply(request)
-                .thenApply(it -> Answer.text(status(it.result()), it.text()))
-                .exceptionally(
-                    _ -> Answer.text(503, "the agent is starting or stopping. Try again."));
-      };
-    }
-    if (path.equals(DOCTOR)) {
-      return sources.doctor().get();
-    }
-    if (path.equals(LIST_BACKUPS)) {
-      return ask(BackupInspection.LIST, ControlApi::json);
-    }
-    if (path.equals(TEST_BACKUP)) {
-      return ask(
-          BackupInspection.TEST,
-          it -> BackupApi.started(it, sources.identity().name().value(), Optional.empty()));
-    }
-    if (path.equals(CHECK_SOURCE)) {
-      return ask(new SourceRequest(), it -> Answer.text(status(it.result()), it.text()));
-    }
-    if (path.equals(RESTART_AGENT)) {
-      return sources.restart().get().thenApply(ControlApi::scheduled);
-    }
-    var optional = Set.of(RESTART, REINITIALIZE, LEAVE_ETCD, BACKUP, LIST_DROPS).contains(path);
-    return switch (RequestJson.read(optional && body.isBlank() ? "{}" : body)) {
-      case RequestJson.Refused(var why) -> now(Answer.text(400, why));
-      case RequestJson.Read(var json) -> answer(method, path, Query.parse(rawQuery), json);
+    return route(method, path).orElseThrow().handler().answer(Query.parse(rawQuery), body);
+  }
+
+  private CompletionStage<Answer> reload() {
+    sources.reload().run();
+    return now(Answer.text(202, "reload scheduled"));
+  }
+
+  private CompletionStage<Answer> restartAgent() {
+    return sources.restart().get().thenApply(ControlApi::scheduled);
+  }
+
+  private CompletionStage<Answer> rotatePassword(String body) {
+    return switch (RotationBody.read(body)) {
+      case RotationBody.Wrong(var why) -> wrong(why);
+      case RotationBody.Read(var request) ->
+          sources
+              .rotate()
+              .apply(request)
+              .thenApply(ControlApi::plain)
+              .exceptionally(
+                  _ -> Answer.text(503, "the agent is starting or stopping. Try again."));
     };
   }
 
-  private CompletionStage<Answer> answer(String method, String path, Query query, JsonNode json) {
-    return switch (path) {
-      case FAILSAFE ->
-          sources
-              .store()
-              .map(FailsafeEndpoint::request)
-              .map(it -> it.thenApply(this::toLeader))
-              .orElseThrow();
-      case CERTIFICATES -> sources.certificateRequests().apply(json);
-      case BACKUP -> BackupApi.answer(json, sources, this::ask);
-      case LIST_DROPS -> listDrops(json.path("from"));
-      case CONFIG -> configure(method.equals("PUT"), json, query);
-      case RESTART ->
-          switch (RestartBody.read(json, Instant.now())) {
-            case RestartBody.Wrong(var status, var why) -> now(Answer.text(status, why));
-            case RestartBody.Read(RestartSchedule later) ->
-                isPaused()
-                    ? now(Answer.text(500, "Can't schedule restart in the paused state"))
-                    : ask(later, ControlApi::scheduled);
-            case RestartBody.Read(var request) -> ask(request, ControlApi::doneOr503);
-          };
-      case REINITIALIZE ->
-          ask(
-              new RebuildRequest(
-                  json.path("force").asBoolean(),
-                  json.path("details").asBoolean(),
-                  json.path("delta").booleanValue(),
-                  json.path("from_leader").booleanValue()),
-              ControlApi::doneOr503);
-      case LEAVE_ETCD ->
-          ask(
-              new LeaveEtcdRequest(!json.path("progress").asBoolean()),
-              it -> Answer.text(status(it.result()), it.text()));
-      case ACCEPT_DATA ->
-          switch (AcceptDataBody.read(json)) {
-            case AcceptDataBody.Wrong(var why) -> now(Answer.text(400, why));
-            case AcceptDataBody.Read(AcceptDataRequest.Check check) -> ask(check, ControlApi::json);
-            case AcceptDataBody.Read(var request) ->
-                ask(request, it -> Answer.text(status(it.result()), it.text()));
-          };
-      case RESTORE ->
-          switch (RestoreBody.read(json)) {
-            case RestoreBody.Wrong(var why) -> now(Answer.text(400, why));
-            case RestoreBody.Read(var request) -> ask(request, ControlApi::json);
-          };
-      case DUMP ->
-          switch (DumpBody.read(json)) {
-            case DumpBody.Wrong(var why) -> now(Answer.text(400, why));
-            case DumpBody.Read(var request) -> ask(request, ControlApi::json);
-          };
-      case UPGRADE ->
-          switch (UpgradeBody.read(json)) {
-            case UpgradeBody.Wrong(var why) -> now(Answer.text(400, why));
-            case UpgradeBody.Read(var request) -> ask(request, ControlApi::json);
-          };
-      case MEMBERS ->
-          switch (MemberBody.read(json)) {
-            case MemberBody.Wrong(var why) -> now(Answer.text(400, why));
-            case MemberBody.Read(var request) -> ask(request, ControlApi::json);
-          };
-      case REMOVE ->
-          member(json, "member")
-              .map(it ->
-                  ask(
-                      new RemovalRequest(it),
-                      answer -> Answer.text(status(answer.result()), answer.text())))
-              .orElseGet(() ->
-                  now(
-                      Answer.text(
-                          400,
-                          "the request body must name a member, for example {\"member\":"
-                              + " \"db3\"}")));
-      default -> order(path.equals(SWITCHOVER) ? Kind.SWITCHOVER : Kind.FAILOVER, json);
+  private CompletionStage<Answer> testBackup() {
+    var member = sources.identity().name().value();
+    return ask(BackupInspection.TEST, it -> BackupApi.started(it, member, Optional.empty()));
+  }
+
+  private CompletionStage<Answer> restart(JsonNode json) {
+    return switch (RestartBody.read(json, Instant.now())) {
+      case RestartBody.Wrong(var status, var why) -> now(Answer.text(status, why));
+      case RestartBody.Read(RestartSchedule later) ->
+          isPaused()
+              ? now(Answer.text(500, "Can't schedule restart in the paused state"))
+              : ask(later, ControlApi::scheduled);
+      case RestartBody.Read(var request) -> ask(request, ControlApi::doneOr503);
     };
+  }
+
+  private CompletionStage<Answer> cancel(OperatorRequest emptySchedule) {
+    return ask(emptySchedule, ControlApi::doneOr404);
+  }
+
+  private CompletionStage<Answer> reinitialize(JsonNode json) {
+    return ask(
+        new RebuildRequest(
+            json.path("force").asBoolean(),
+            json.path("details").asBoolean(),
+            json.path("delta").booleanValue(),
+            json.path("from_leader").booleanValue()),
+        ControlApi::doneOr503);
+  }
+
+  private CompletionStage<Answer> leaveEtcd(JsonNode json) {
+    return ask(new LeaveEtcdRequest(!json.path("progress").asBoolean()), ControlApi::plain);
+  }
+
+  private CompletionStage<Answer> acceptData(JsonNode json) {
+    return switch (AcceptDataBody.read(json)) {
+      case RequestBody.Wrong(var why) -> wrong(why);
+      case RequestBody.Read(AcceptDataRequest.Check check) -> ask(check, ControlApi::json);
+      case RequestBody.Read(var request) -> ask(request, ControlApi::plain);
+    };
+  }
+
+  private CompletionStage<Answer> remove(JsonNode json) {
+    var member = member(json, "member");
+    return member.isPresent()
+        ? ask(new RemovalRequest(member.get()), ControlApi::plain)
+        : wrong("the request body must name a member, for example {\"member\": \"db3\"}");
+  }
+
+  private CompletionStage<Answer> failsafe(FailsafeEndpoint etcd) {
+    return etcd.request().thenApply(this::toLeader);
   }
 
   /** The response to {@code POST /failsafe}, with the exact texts that Patroni expects. */
@@ -245,27 +259,35 @@ public record ControlApi(AgentAccess sources) {
     };
   }
 
-  /** Changes the dynamic configuration, and responds with all of it. */
   private CompletionStage<Answer> listDrops(JsonNode from) {
     var segment = Optional.ofNullable(from.isMissingNode() || from.isNull() ? null : from.asText());
     return segment.isPresent() && !segment.get().matches("[0-9A-F]{24}")
-        ? now(Answer.text(400, "from must be the name of a WAL segment"))
+        ? wrong("from must be the name of a WAL segment")
         : ask(new DropSearchRequest(segment), ControlApi::json);
   }
 
-  private CompletionStage<Answer> configure(boolean replaces, JsonNode json, Query query) {
-    if (!replaces && json.isEmpty()) {
-      return now(Answer.text(400, "the request body contains no settings to change"));
-    }
-    return ask(
-        new SettingsRequest(replaces, json.toString(), query.first("expected")), ControlApi::json);
+  /** Changes the dynamic configuration, and responds with all of it. */
+  private Handler configure(boolean replaces) {
+    return (query, body) ->
+        withJson(
+            body,
+            json ->
+                !replaces && json.isEmpty()
+                    ? wrong("the request body contains no settings to change")
+                    : ask(
+                        new SettingsRequest(replaces, json.toString(), query.first("expected")),
+                        ControlApi::json));
   }
 
   /** For a request whose answer is JSON if it succeeds. */
   private static Answer json(OperatorAnswer answer) {
     return answer.result() == OperatorAnswer.Result.DONE
         ? new Answer(200, Optional.of(new Answer.Content(Answer.Form.JSON, answer.text())))
-        : Answer.text(status(answer.result()), answer.text());
+        : plain(answer);
+  }
+
+  private static Answer plain(OperatorAnswer answer) {
+    return Answer.text(status(answer.result()), answer.text());
   }
 
   private CompletionStage<Answer> ask(
@@ -291,29 +313,27 @@ public record ControlApi(AgentAccess sources) {
     var candidate = member(json, "candidate").or(() -> member(json, "member"));
     var scheduled = text(json, "scheduled_at");
     if (kind == Kind.FAILOVER && candidate.isEmpty()) {
-      return now(Answer.text(400, "Failover could be performed only to a specific candidate"));
+      return wrong("Failover could be performed only to a specific candidate");
     }
     if (kind == Kind.SWITCHOVER && leader.isEmpty()) {
-      return now(Answer.text(400, "Switchover could be performed only from a specific leader"));
+      return wrong("Switchover could be performed only from a specific leader");
     }
     if (scheduled.isPresent() && kind == Kind.FAILOVER) {
-      return now(Answer.text(400, "Failover can't be scheduled"));
+      return wrong("Failover can't be scheduled");
     }
     var noFetch = json.path("no_fetch");
     if (!noFetch.isMissingNode() && !noFetch.isBoolean()) {
-      return now(Answer.text(400, "no_fetch must be true or false"));
+      return wrong("no_fetch must be true or false");
     }
     var at = ScheduledTime.parse(scheduled.orElse("now"), Instant.now());
     if (at instanceof ScheduledTime.Invalid(var lacksZone, var why)) {
       return now(Answer.text(lacksZone ? 400 : 422, why));
     }
     if (candidate.isEmpty() && isPaused()) {
-      return now(
-          Answer.text(
-              400, "Switchover is possible only to a specific candidate in a paused state"));
+      return wrong("Switchover is possible only to a specific candidate in a paused state");
     }
     if (leader.isPresent() && leader.equals(candidate)) {
-      return now(Answer.text(400, "Switchover target and source are the same"));
+      return wrong("Switchover target and source are the same");
     }
     if (at instanceof ScheduledTime.Later(var text)) {
       var planned = new ScheduledSwitchover(text, leader.orElseThrow(), candidate);
@@ -324,8 +344,7 @@ public record ControlApi(AgentAccess sources) {
       LOG.warn("the failover request names a leader, so it is performed as a switchover");
     }
     return ask(
-        new SwitchoverRequest(switched, leader, candidate, noFetch.asBoolean()),
-        it -> Answer.text(status(it.result()), it.text()));
+        new SwitchoverRequest(switched, leader, candidate, noFetch.asBoolean()), ControlApi::plain);
   }
 
   private boolean isPaused() {
@@ -364,6 +383,10 @@ public record ControlApi(AgentAccess sources) {
 
   private static Optional<String> text(JsonNode json, String key) {
     return Optional.of(json.path(key).asText("")).filter(it -> !it.isBlank());
+  }
+
+  private static CompletionStage<Answer> wrong(String why) {
+    return now(Answer.text(400, why));
   }
 
   private static CompletionStage<Answer> now(Answer answer) {

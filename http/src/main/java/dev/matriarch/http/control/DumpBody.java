@@ -1,17 +1,17 @@
 package dev.matriarch.http.control;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.http.control.RequestBody.Read;
+import dev.matriarch.http.control.RequestBody.Wrong;
 import dev.matriarch.protocol.operator.request.DumpRequest;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import java.util.List;
 
 /** The body of {@code POST /dump}. It has no path: the agent chooses where the file is written. */
-sealed interface DumpBody {
-  record Read(DumpRequest request) implements DumpBody {}
+final class DumpBody {
+  private DumpBody() {}
 
-  record Wrong(String why) implements DumpBody {}
-
-  static DumpBody read(JsonNode json) {
+  static RequestBody read(JsonNode json) {
     return switch (json.path("step").asText()) {
       case "status" -> new Read(new DumpRequest.Status());
       case "begin" -> begin(json);
@@ -20,7 +20,7 @@ sealed interface DumpBody {
     };
   }
 
-  private static DumpBody begin(JsonNode json) {
+  private static RequestBody begin(JsonNode json) {
     for (var flag : List.of("stop_at_hole", "allow_damaged")) {
       if (json.has(flag) && !json.path(flag).isBoolean()) {
         return new Wrong("the field %s must be true or false".formatted(flag));

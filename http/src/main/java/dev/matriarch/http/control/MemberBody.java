@@ -2,6 +2,8 @@ package dev.matriarch.http.control;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.config.yaml.ListenAddress;
+import dev.matriarch.http.control.RequestBody.Read;
+import dev.matriarch.http.control.RequestBody.Wrong;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.MemberRequest;
@@ -12,12 +14,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The body of {@code POST /members}. */
-sealed interface MemberBody {
-  record Read(MemberRequest request) implements MemberBody {}
+final class MemberBody {
+  private MemberBody() {}
 
-  record Wrong(String why) implements MemberBody {}
-
-  static MemberBody read(JsonNode json) {
+  static RequestBody read(JsonNode json) {
     var action =
         Stream.of(Kind.values())
             .filter(it -> it.word().equals(json.path("action").asText()))

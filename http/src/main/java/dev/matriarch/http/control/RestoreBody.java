@@ -1,17 +1,17 @@
 package dev.matriarch.http.control;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.http.control.RequestBody.Read;
+import dev.matriarch.http.control.RequestBody.Wrong;
 import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import java.util.List;
 
 /** The body of {@code POST /restore}. */
-sealed interface RestoreBody {
-  record Read(RestoreRequest request) implements RestoreBody {}
+final class RestoreBody {
+  private RestoreBody() {}
 
-  record Wrong(String why) implements RestoreBody {}
-
-  static RestoreBody read(JsonNode json) {
+  static RequestBody read(JsonNode json) {
     for (var flag : List.of("confirm", "ignore_unreachable", "stop_at_hole", "allow_damaged")) {
       if (json.has(flag) && !json.path(flag).isBoolean()) {
         return new Wrong("the field %s must be true or false".formatted(flag));
@@ -41,7 +41,7 @@ sealed interface RestoreBody {
     };
   }
 
-  private static RestoreBody begin(JsonNode json, boolean ignoresUnreachable) {
+  private static RequestBody begin(JsonNode json, boolean ignoresUnreachable) {
     try {
       var target = RestoreTarget.parse(json.path("to").asText());
       return new Read(

@@ -1,17 +1,17 @@
 package dev.matriarch.http.control;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.http.control.RequestBody.Read;
+import dev.matriarch.http.control.RequestBody.Wrong;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import java.util.List;
 import java.util.function.Function;
 
 /** The body of {@code POST /upgrade}. */
-sealed interface UpgradeBody {
-  record Read(UpgradeRequest request) implements UpgradeBody {}
+final class UpgradeBody {
+  private UpgradeBody() {}
 
-  record Wrong(String why) implements UpgradeBody {}
-
-  static UpgradeBody read(JsonNode json) {
+  static RequestBody read(JsonNode json) {
     return switch (json.path("step").asText()) {
       case "status" -> new Read(new UpgradeRequest.Status());
       case "check" -> check(json);
@@ -31,13 +31,13 @@ sealed interface UpgradeBody {
     };
   }
 
-  private static UpgradeBody withId(JsonNode json, Function<String, UpgradeRequest> request) {
+  private static RequestBody withId(JsonNode json, Function<String, UpgradeRequest> request) {
     return json.path("id").isTextual()
         ? new Read(request.apply(json.path("id").asText()))
         : new Wrong("the field id must be the one that the step status has returned");
   }
 
-  private static UpgradeBody check(JsonNode json) {
+  private static RequestBody check(JsonNode json) {
     for (var flag : List.of("confirm", "lose_logical")) {
       if (json.has(flag) && !json.path(flag).isBoolean()) {
         return new Wrong("the field %s must be true or false".formatted(flag));

@@ -1,6 +1,7 @@
 package dev.matriarch.http.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.settings.AllowedHost;
@@ -39,6 +40,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -167,6 +169,16 @@ class ControlApiTest {
 
   private Answer delete(String path) {
     return api().answer("DELETE", path, "", "").toCompletableFuture().join();
+  }
+
+  @Test
+  void aRequestWithoutARouteIsNotTakenForAnother() {
+    var body = "{\"candidate\": \"db2\"}";
+
+    assertThatThrownBy(() -> post("/forgotten", body)).isInstanceOf(NoSuchElementException.class);
+    assertThatThrownBy(() -> api().answer("DELETE", "/failover", "", body))
+        .isInstanceOf(NoSuchElementException.class);
+    assertThat(asked).isEmpty();
   }
 
   @Test

@@ -7,7 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MemberBodyTest {
-  private static MemberBody add(String name, String address) {
+  private static RequestBody add(String name, String address) {
     return MemberBody.read(
         JsonNodeFactory.instance
             .objectNode()
@@ -19,13 +19,13 @@ class MemberBodyTest {
   @ParameterizedTest
   @ValueSource(strings = {"10.0.0.4:7400", "[fd00::4]:7400", "db-4.example.com:1"})
   void anAddressIsAHostAndAPort(String address) {
-    assertThat(add("node4", address)).isInstanceOf(MemberBody.Read.class);
-    assertThat(add("node 4", address)).isInstanceOf(MemberBody.Wrong.class);
+    assertThat(add("node4", address)).isInstanceOf(RequestBody.Read.class);
+    assertThat(add("node 4", address)).isInstanceOf(RequestBody.Wrong.class);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "db4", "db4:0", "0.0.0.0:7400", "a b:1", "a/b:1", "a@b:1", "fd00::4"})
   void anythingElseIsRejected(String address) {
-    assertThat(add("node4", address)).isInstanceOf(MemberBody.Wrong.class);
+    assertThat(add("node4", address)).isInstanceOf(RequestBody.Wrong.class);
   }
 }

@@ -1,5 +1,7 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.replacement.UpgradeLinks;
+import dev.matriarch.actors.link.PendingCalls;
 import dev.matriarch.actors.etcd.EtcdMigration;
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.leadership.LeadershipRequest;
@@ -103,8 +105,6 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   /** The answer to a request that this agent has forwarded. */
   public record Answered(long id, OperatorAnswer answer) implements Command, WireMessage {}
 
-  private record Unanswered(long id, OperatorAnswer answer) implements Command {}
-
   /** Something that is scheduled may be due. */
   private record Tick() implements Command {}
 
@@ -139,11 +139,8 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       ClusterTrial.Others trials) {}
 
   private final Surroundings with;
-  private final TimerScheduler<Command> timers;
-  private final Map<Long, Consumer<OperatorAnswer>> waiting = new HashMap<>();
-
+  private final PendingCalls<Long, OperatorAnswer> calls = PendingCalls.numbered();
   private final Map<Long, Consumer<Verdict>> proposals = new HashMap<>();
-
   private final Schedules schedules;
   private final ServerRequests server;
   private final DataRequests data;
@@ -155,15 +152,13 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   /** Receives the result of the restart in progress. */
   private Optional<Consumer<OperatorAnswer>> restarting = Optional.empty();
 
-  private long nextId;
+  /** A verdict may still be in the mailbox after a restart, so the IDs must not repeat. */
+  private long nextProposal = HostClock.bootNanos();
 
   private Operator(
       ActorContext<Command> context, TimerScheduler<Command> timers, Surroundings with) {
     super(context);
-    this.timers = timers;
     this.with = with;
-    // IDs must not repeat after a restart, because old answers may still arrive.
-    nextId = HostClock.bootNanos();
     var self = context.getSelf();
     server =
         new ServerRequests(
@@ -174,10 +169,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     data =
         new DataRequests(
             with.host(),
-            ownAgent(context, with),
-            (member, id, call) ->
-                (member.equals(with.self()) ? Optional.of(self) : with.peers().of(member))
-                    .ifPresent(it -> it.tell(new ForwardedUpgrade(id, with.self(), call))));
+            new UpgradeLinks(ownAgent(context, with), (member, call) -> call(self, member, call)));
     records =
         new RecordRequests(
             with.host(),
@@ -217,6 +209,15 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
         },
         made -> with.supervisor().tell(new Supervisor.Input(made)),
         with.view()::get);
+  }
+
+  /** For any thread. The caller sets the deadline, and cancels the call. */
+  private CompletableFuture<OperatorAnswer> call(
+      ActorRef<Command> self, NodeId member, PeerCall call) {
+    var agent = member.equals(with.self()) ? Optional.of(self) : with.peers().of(member);
+    return calls.call(
+        UNLIMITED,
+        id -> agent.ifPresent(it -> it.tell(new ForwardedUpgrade(id, with.self(), call))));
   }
 
   static Behavior<Command> create(Surroundings with) {
@@ -277,8 +278,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
           carryOut(request, false, answer -> answer(from, id, answer));
       case ForwardedUpgrade(var id, var from, var call) ->
           data.take(call, answer -> answer(from, id, answer));
-      case Answered(var id, var answer) -> answered(id, answer);
-      case Unanswered(var id, var answer) -> answered(id, answer);
+      case Answered(var id, var answer) -> calls.answer(id, answer);
 
       case Tick() -> view().ifPresent(this::tick);
       case Restarted(var answer) -> {
@@ -287,7 +287,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       }
       case SwitchedOver(var id, var answer) -> {
         switching--;
-        answered(id, answer);
+        calls.answer(id, answer);
       }
       case Decided(var id, var verdict) ->
           Optional.ofNullable(proposals.remove(id)).ifPresent(it -> it.accept(verdict));
@@ -304,14 +304,9 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     }
   }
 
-  private void answered(long id, OperatorAnswer answer) {
-    Optional.ofNullable(waiting.remove(id)).ifPresent(it -> it.accept(answer));
-    data.answered(id, answer);
-  }
-
   private void answer(NodeId from, long id, OperatorAnswer answer) {
     if (from.equals(with.self())) {
-      data.answered(id, answer);
+      calls.answer(id, answer);
     }
     with.peers().of(from).ifPresent(it -> it.tell(new Answered(id, answer)));
   }
@@ -338,9 +333,12 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     leadersAgent()
         .ifPresentOrElse(
             it ->
-                it.tell(
-                    new ForwardedSettings(
-                        waiting("configuration change", replyTo), with.self(), request)),
+                forward(
+                    "configuration change",
+                    patience(),
+                    it,
+                    id -> new ForwardedSettings(id, with.self(), request),
+                    replyTo),
             () -> records.configure(request, replyTo::tell));
   }
 
@@ -348,9 +346,12 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     leadersAgent()
         .ifPresentOrElse(
             it ->
-                it.tell(
-                    new ForwardedSchedule(
-                        waiting("schedule change", replyTo), with.self(), request)),
+                forward(
+                    "schedule change",
+                    patience(),
+                    it,
+                    id -> new ForwardedSchedule(id, with.self(), request),
+                    replyTo),
             () -> schedule(request, replyTo::tell));
   }
 
@@ -362,7 +363,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   }
 
   private void propose(RecordChange change, Consumer<Verdict> then) {
-    var id = nextId++;
+    var id = nextProposal++;
     proposals.put(id, then);
     with.election().tell(new LeadershipRequest.Change(change, replyAs(it -> new Decided(id, it))));
   }
@@ -378,16 +379,17 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
             }));
   }
 
-  private long waiting(String what, ActorRef<OperatorAnswer> replyTo) {
-    return waiting(replyTo::tell, OperatorAnswer.unknown(what, patience()), patience());
-  }
-
-  /** Registers a request that gets the answer {@code late} after {@code timeout}. */
-  private long waiting(Consumer<OperatorAnswer> reply, OperatorAnswer late, Duration timeout) {
-    var id = nextId++;
-    waiting.put(id, reply);
-    timers.startSingleTimer(new Unanswered(id, late), timeout);
-    return id;
+  private void forward(
+      String what,
+      Duration timeout,
+      ActorRef<Command> to,
+      Function<Long, Command> message,
+      ActorRef<OperatorAnswer> replyTo) {
+    var _ =
+        calls
+            .call(timeout, id -> to.tell(message.apply(id)))
+            .exceptionally(_ -> OperatorAnswer.unknown(what, timeout))
+            .thenAccept(replyTo::tell);
   }
 
   private void ask(SwitchoverRequest request, ActorRef<OperatorAnswer> replyTo) {
@@ -411,10 +413,12 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       carryOut(request, false, replyTo::tell);
       return;
     }
-    var patience = patience(request);
-    var id =
-        waiting(replyTo::tell, OperatorAnswer.unknown(request.kind().noun(), patience), patience);
-    peer.get().tell(new Forwarded(id, with.self(), request));
+    forward(
+        request.kind().noun(),
+        patience(request),
+        peer.get(),
+        id -> new Forwarded(id, with.self(), request),
+        replyTo);
   }
 
   /** Whether requests reach the leader through etcd. That leader may run Patroni. */
@@ -423,15 +427,23 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
         && view().flatMap(NodeView::record).filter(ClusterRecord::isElected).isEmpty();
   }
 
+  /** After a timeout, {@code reply} is called outside the actor. */
   private void carryOut(
       SwitchoverRequest request, boolean elsewhere, Consumer<OperatorAnswer> reply) {
     // The supervisor gives up on another agent after the same time, and its answer says more.
     var patience = patience(request);
-    var late = OperatorAnswer.unknown(request.kind().noun(), patience);
-    var id = waiting(reply, late, elsewhere ? patience.plus(TICK) : patience);
+    Consumer<Long> send =
+        id ->
+            with.supervisor()
+                .tell(
+                    new Supervisor.Switch(
+                        request, elsewhere, replyAs(it -> new SwitchedOver(id, it))));
     switching++;
-    with.supervisor()
-        .tell(new Supervisor.Switch(request, elsewhere, replyAs(it -> new SwitchedOver(id, it))));
+    var _ =
+        calls
+            .call(elsewhere ? patience.plus(TICK) : patience, send)
+            .exceptionally(_ -> OperatorAnswer.unknown(request.kind().noun(), patience))
+            .thenAccept(reply);
   }
 
   private Optional<NodeView> view() {

@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.actors.link.Peers;
+import dev.matriarch.actors.link.PendingCalls;
 import dev.matriarch.actors.password.LocalPasswords;
 import dev.matriarch.actors.password.PasswordUpkeep;
 import dev.matriarch.actors.password.Receipt;
@@ -30,9 +31,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -92,8 +91,8 @@ public final class Passwords {
   private final NodeId self;
   private final Peers<Command> peers;
   private final Optional<PasswordUpkeep> upkeep;
-  private final Map<UUID, CompletableFuture<Receipt>> offers = new ConcurrentHashMap<>();
-  private final Map<UUID, CompletableFuture<OperatorAnswer>> requests = new ConcurrentHashMap<>();
+  private final PendingCalls<UUID, Receipt> offers = PendingCalls.withRandomIds();
+  private final PendingCalls<UUID, OperatorAnswer> requests = PendingCalls.withRandomIds();
   private final Map<NodeId, Confirmed> confirmed = new ConcurrentHashMap<>();
   private final Map<NodeId, Duration> nextOffer = new HashMap<>();
   private final RotationWatch watch;
@@ -158,14 +157,13 @@ public final class Passwords {
                         certificates.ifPresent(CertificateStore::save);
                         to.tell(new Received(id, local.receive(rotations, planned), revocations()));
                       }));
-      case Received(var id, var receipt, var revocations) ->
-          Optional.ofNullable(offers.get(id))
-              .ifPresent(it -> {
-                revoke(revocations);
-                it.complete(receipt);
-              });
-      case Answered(var id, var answer) ->
-          Optional.ofNullable(requests.get(id)).ifPresent(it -> it.complete(answer));
+      case Received(var id, var receipt, var revocations) -> {
+        if (offers.isPending(id)) {
+          revoke(revocations);
+          offers.answer(id, receipt);
+        }
+      }
+      case Answered(var id, var answer) -> requests.answer(id, answer);
       case Look() -> local.view().get().ifPresent(this::look);
     }
   }
@@ -207,7 +205,8 @@ public final class Passwords {
               "the leader %s did not respond. If it has an earlier version, upgrade it. Run the command again."
                   .formatted(leader.get()));
       var _ =
-          call(requests, leader.get(), id -> new Forwarded(self, id, request), ROTATION_TIMEOUT)
+          requests
+              .call(ROTATION_TIMEOUT, id -> send(leader.get(), new Forwarded(self, id, request)))
               .exceptionally(_ -> silence)
               .thenAccept(reply);
     }
@@ -230,7 +229,7 @@ public final class Passwords {
 
   private void look(NodeView view) {
     if (!view.leader().equals(forwardedTo)) {
-      requests.values().forEach(it -> it.complete(LEADER_LOST));
+      requests.answerAll(LEADER_LOST);
     }
     if (local.store().get().equals(Rotations.NONE)) {
       return;
@@ -259,24 +258,12 @@ public final class Passwords {
     var rotations = local.store().get();
     return member.equals(self)
         ? CompletableFuture.completedFuture(local.receive(rotations, planned))
-        : call(
-            offers,
-            member,
-            id -> new Offered(self, id, rotations, planned, revocations()),
-            OFFER_TIMEOUT);
+        : offers.call(
+            OFFER_TIMEOUT,
+            id -> send(member, new Offered(self, id, rotations, planned, revocations())));
   }
 
-  private <T> CompletableFuture<T> call(
-      Map<UUID, CompletableFuture<T>> open,
-      NodeId member,
-      Function<UUID, Command> message,
-      Duration timeout) {
-    var id = UUID.randomUUID();
-    var answer = new CompletableFuture<T>();
-    open.put(id, answer);
-    peers.of(member).ifPresent(it -> it.tell(message.apply(id)));
-    return answer
-        .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
-        .whenComplete((_, _) -> open.remove(id));
+  private void send(NodeId member, Command message) {
+    peers.of(member).ifPresent(it -> it.tell(message));
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.link.PendingCalls;
 import com.fasterxml.jackson.core.type.TypeReference;
 import dev.matriarch.actors.settings.ClusterTrial;
 import dev.matriarch.actors.settings.LeaderComparison;
@@ -25,11 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -73,10 +69,7 @@ public final class SettingsExchange implements ClusterTrial.Others {
   private final Function<NodeId, Optional<ActorRef<Command>>> peers;
   private final Optional<PostgresHost> host;
   private final Supplier<Optional<NodeView>> view;
-  private final Map<Long, CompletableFuture<Reply>> pending = new ConcurrentHashMap<>();
-
-  /** An answer to an earlier agent must not match a request of this one. */
-  private final AtomicLong nextId = new AtomicLong(HostClock.bootNanos());
+  private final PendingCalls<Long, Reply> calls = PendingCalls.numbered();
 
   SettingsExchange(
       NodeId self,
@@ -111,8 +104,7 @@ public final class SettingsExchange implements ClusterTrial.Others {
                       last != null && last.isAlive()
                           ? last
                           : BackgroundTask.start("server-profile", () -> send(from, profile(id))));
-          case Reply reply ->
-              Optional.ofNullable(pending.get(reply.id())).ifPresent(it -> it.complete(reply));
+          case Reply reply -> calls.answer(reply.id(), reply);
           // A new difference is confirmed at the next tick.
           case Tick() ->
               comparison.ifPresent(
@@ -186,19 +178,11 @@ public final class SettingsExchange implements ClusterTrial.Others {
     if (peers.apply(member).isEmpty()) {
       return Optional.empty();
     }
-    var id = nextId.incrementAndGet();
-    var reply = new CompletableFuture<Reply>();
-    pending.put(id, reply);
     try {
-      send(member, request.apply(id));
-      return Optional.of(reply.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+      return calls.await(TIMEOUT, id -> send(member, request.apply(id)));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return Optional.empty();
-    } catch (ExecutionException | TimeoutException _) {
-      return Optional.empty();
-    } finally {
-      pending.remove(id);
     }
   }
 

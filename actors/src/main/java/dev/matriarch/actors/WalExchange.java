@@ -1,21 +1,14 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.link.PendingCalls;
 import dev.matriarch.postgres.os.BlockingWork;
-import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -41,10 +34,7 @@ public final class WalExchange {
 
   private final NodeId self;
   private final Function<NodeId, Optional<ActorRef<Command>>> peers;
-  private final Map<Long, CompletableFuture<Chunk>> pending = new ConcurrentHashMap<>();
-
-  /** An answer to an earlier agent must not match a request of this one. */
-  private final AtomicLong nextId = new AtomicLong(HostClock.bootNanos());
+  private final PendingCalls<Long, Chunk> calls = PendingCalls.numbered();
 
   public WalExchange(NodeId self, Function<NodeId, Optional<ActorRef<Command>>> peers) {
     this.self = self;
@@ -58,8 +48,7 @@ public final class WalExchange {
     return Behaviors.receiveMessage(command -> {
       switch (command) {
         case Read read -> peers.apply(read.from()).ifPresent(it -> answer(read, dataDir, it));
-        case Chunk chunk ->
-            Optional.ofNullable(pending.get(chunk.id())).ifPresent(it -> it.complete(chunk));
+        case Chunk chunk -> calls.answer(chunk.id(), chunk);
       }
       return Behaviors.same();
     });
@@ -78,7 +67,7 @@ public final class WalExchange {
   /** The files of another member. Reading them blocks. */
   public WalBytes of(NodeId member) {
     return (name, offset) -> {
-      var chunk = ask(member, new Read(nextId.incrementAndGet(), self, name, offset));
+      var chunk = ask(member, name, offset);
       if (chunk.failure().isPresent()) {
         throw new IOException(
             "%s could not read %s: %s".formatted(member, name, chunk.failure().get()));
@@ -87,19 +76,16 @@ public final class WalExchange {
     };
   }
 
-  private Chunk ask(NodeId member, Read read) throws IOException {
-    var answer = new CompletableFuture<Chunk>();
-    pending.put(read.id(), answer);
+  private Chunk ask(NodeId member, String name, long offset) throws IOException {
     try {
-      peers.apply(member).ifPresent(it -> it.tell(read));
-      return answer.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      return calls
+          .await(
+              TIMEOUT,
+              id -> peers.apply(member).ifPresent(it -> it.tell(new Read(id, self, name, offset))))
+          .orElseThrow(() -> new IOException("the agent of %s did not answer".formatted(member)));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("canceled", e);
-    } catch (ExecutionException | TimeoutException e) {
-      throw new IOException("the agent of %s did not answer".formatted(member), e);
-    } finally {
-      pending.remove(read.id());
     }
   }
 }

@@ -8,7 +8,6 @@ import dev.matriarch.backup.restore.Restores;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.HostClock;
-import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupInspection;
@@ -25,11 +24,7 @@ import dev.matriarch.replacement.StepFailure;
 import dev.matriarch.replacement.UpgradeLinks;
 import dev.matriarch.upgrade.Upgrades;
 import java.io.IOException;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
@@ -38,11 +33,6 @@ import java.util.function.Consumer;
  * by the operator actor.
  */
 public final class DataRequests {
-  /** Sends a call to a member's agent, which may be this one. The answer carries the same ID. */
-  public interface Sender {
-    void send(NodeId member, long id, PeerCall call);
-  }
-
   private final OwnAgent agent;
   private final DataAcceptance acceptance;
 
@@ -54,34 +44,14 @@ public final class DataRequests {
   private final Optional<RestoreTests> tests;
   private final Optional<PostgresHost> host;
 
-  /** An answer to a call of an earlier agent must not be taken for one of this. */
-  private final AtomicLong nextCall = new AtomicLong(-HostClock.bootNanos());
-
-  private final Map<Long, CompletableFuture<OperatorAnswer>> calls = new ConcurrentHashMap<>();
-
-  public DataRequests(Optional<PostgresHost> host, OwnAgent agent, Sender sender) {
-    this.agent = agent;
+  public DataRequests(Optional<PostgresHost> host, UpgradeLinks links) {
+    agent = links.cluster();
     this.host = host;
     tests = host.map(RestoreTests::new);
-    var links = new UpgradeLinks(agent, (member, call) -> send(sender, member, call));
     acceptance = new DataAcceptance(host, agent);
     restores = host.map(it -> new Restores(it, agent, links));
     dumps = host.map(it -> new Dumps(it, agent::view, DumpRequest.COPY_KEPT_FOR));
     upgrades = host.map(it -> new Upgrades(it, links));
-  }
-
-  private CompletableFuture<OperatorAnswer> send(Sender sender, NodeId member, PeerCall call) {
-    var id = nextCall.decrementAndGet();
-    var answer = new CompletableFuture<OperatorAnswer>();
-    calls.put(id, answer);
-    var _ = answer.whenComplete((_, _) -> calls.remove(id));
-    sender.send(member, id, call);
-    return answer;
-  }
-
-  /** The IDs of calls are negative, and those of the operator's own requests are not. */
-  public void answered(long id, OperatorAnswer answer) {
-    Optional.ofNullable(calls.get(id)).ifPresent(it -> it.complete(answer));
   }
 
   /** Continues the work of an earlier agent, once the record is known. */

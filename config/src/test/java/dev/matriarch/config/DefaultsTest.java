@@ -22,19 +22,12 @@ import dev.matriarch.config.settings.WatchdogSettings;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
-import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
-import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.settings.RoutingSettings;
-import dev.matriarch.protocol.settings.Security;
-import dev.matriarch.protocol.settings.SlotSettings;
-import dev.matriarch.protocol.sync.SyncPolicy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -108,35 +101,7 @@ class DefaultsTest {
 
     assertThat(reading.warnings()).isEmpty();
     assertThat(reading.unused()).isEmpty();
-    assertThat(reading.settings())
-        .isEqualTo(
-            new DynamicSettings(
-                Duration.ofSeconds(5),
-                Duration.ofSeconds(1),
-                DetectionSettings.DEFAULT,
-                1_048_576,
-                SyncPolicy.ASYNCHRONOUS,
-                Optional.empty(),
-                Duration.ofSeconds(10),
-                OnDiskFull.HAND_OVER,
-                Duration.ofMinutes(10),
-                Duration.ofMinutes(30),
-                0,
-                false,
-                false,
-                Set.of(),
-                true,
-                true,
-                SlotSettings.DEFAULT,
-                new TreeMap<>(),
-                List.of(),
-                new TreeMap<>(),
-                Optional.empty(),
-                Optional.empty(),
-                RoutingSettings.NONE,
-                Security.OFF,
-                0,
-                0));
+    assertThat(reading.settings()).isEqualTo(new DynamicSettings.Builder().build());
   }
 
   @Test

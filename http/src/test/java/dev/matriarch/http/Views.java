@@ -12,7 +12,6 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.postgres.ReplicationRow;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
-import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.Incarnation;
@@ -21,11 +20,7 @@ import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.settings.BackupSettings;
-import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.settings.RoutingSettings;
-import dev.matriarch.protocol.settings.Security;
-import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.InstanceDetail;
@@ -45,7 +40,6 @@ import dev.matriarch.protocol.status.server.DiskSpace;
 import dev.matriarch.protocol.status.server.Rebuilding;
 import dev.matriarch.protocol.status.server.SlotReport;
 import dev.matriarch.protocol.status.server.WritePathStatus;
-import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -316,33 +310,14 @@ public final class Views {
   }
 
   private static DynamicSettings settings(boolean pause, Set<NodeId> maintenance, boolean backsUp) {
-    return new DynamicSettings(
-        Duration.ofSeconds(5),
-        Duration.ofSeconds(1),
-        DetectionSettings.DEFAULT,
-        1_048_576,
-        SyncPolicy.ASYNCHRONOUS,
-        Optional.empty(),
-        Duration.ofSeconds(10),
-        OnDiskFull.HAND_OVER,
-        Duration.ofMinutes(10),
-        Duration.ofMinutes(30),
-        0,
-        false,
-        pause,
-        maintenance,
-        true,
-        true,
-        SlotSettings.DEFAULT,
-        new TreeMap<>(),
-        List.of(),
-        new TreeMap<>(),
-        Optional.of(new BackupSettings("main", Duration.ofHours(36))).filter(_ -> backsUp),
-        Optional.empty(),
-        RoutingSettings.NONE,
-        Security.OFF,
-        0,
-        0);
+    return new DynamicSettings.Builder()
+        .pause(pause)
+        .maintenance(maintenance)
+        .backup(
+            backsUp
+                ? Optional.of(new BackupSettings("main", Duration.ofHours(36)))
+                : Optional.empty())
+        .build();
   }
 
   /** A condition that this node reports about itself. */

@@ -8,7 +8,6 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
-import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.Incarnation;
@@ -16,11 +15,7 @@ import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterSet;
-import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.settings.RoutingSettings;
-import dev.matriarch.protocol.settings.Security;
-import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -31,14 +26,12 @@ import dev.matriarch.protocol.status.etcd.EtcdSpace;
 import dev.matriarch.protocol.status.failover.FailoverLog;
 import dev.matriarch.protocol.status.failover.Rehearsal;
 import dev.matriarch.protocol.status.server.WritePathStatus;
-import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -48,33 +41,7 @@ import java.util.TreeMap;
  */
 public final class Members {
   private DynamicSettings settings() {
-    return new DynamicSettings(
-        Duration.ofSeconds(5),
-        Duration.ofSeconds(1),
-        DetectionSettings.DEFAULT,
-        1_048_576,
-        SyncPolicy.ASYNCHRONOUS,
-        Optional.empty(),
-        Duration.ofSeconds(10),
-        OnDiskFull.HAND_OVER,
-        Duration.ofMinutes(10),
-        Duration.ofMinutes(30),
-        0,
-        false,
-        paused,
-        Set.of(),
-        true,
-        true,
-        SlotSettings.DEFAULT,
-        new TreeMap<>(),
-        List.of(),
-        new TreeMap<>(),
-        Optional.empty(),
-        Optional.empty(),
-        RoutingSettings.NONE,
-        Security.OFF,
-        0,
-        0);
+    return new DynamicSettings.Builder().pause(paused).build();
   }
 
   public static final NodeId A = new NodeId("a");

@@ -28,15 +28,11 @@ import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
-import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.StoreId;
-import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.RoutingSettings;
-import dev.matriarch.protocol.settings.Security;
-import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.sync.SyncMode;
@@ -109,38 +105,20 @@ public final class DrivenNode {
           case "on" -> SyncMode.PRIORITY;
           default -> SyncMode.OFF;
         };
-    return new DynamicSettings(
-        seconds.apply("ttl").orElse(Duration.ofSeconds(5)),
-        Duration.ofSeconds(1),
-        DetectionSettings.DEFAULT,
-        1 << 20,
-        mode == SyncMode.OFF
-            ? SyncPolicy.ASYNCHRONOUS
-            : new SyncPolicy(mode, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD),
-        seconds.apply("primary_start_timeout"),
-        Duration.ofSeconds(10),
-        OnDiskFull.HAND_OVER,
-        Duration.ofMinutes(10),
-        Duration.ofMinutes(30),
-        0,
-        false,
-        false,
-        Set.of(),
-        true,
-        true,
-        SlotSettings.DEFAULT,
-        new TreeMap<>(),
-        List.of(),
-        new TreeMap<>(),
-        Optional.empty(),
-        Optional.empty(),
-        new RoutingSettings(
-            Stream.ofNullable(config.get("virtual_ip")).map(String::valueOf).toList(),
-            List.of(),
-            new TreeMap<>()),
-        Security.OFF,
-        0,
-        config.containsKey("prewarm") ? 1 << 20 : 0);
+    return new DynamicSettings.Builder()
+        .ttl(seconds.apply("ttl").orElse(Duration.ofSeconds(5)))
+        .synchronous(
+            mode == SyncMode.OFF
+                ? SyncPolicy.ASYNCHRONOUS
+                : new SyncPolicy(mode, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD))
+        .primaryStartTimeout(seconds.apply("primary_start_timeout"))
+        .routing(
+            new RoutingSettings(
+                Stream.ofNullable(config.get("virtual_ip")).map(String::valueOf).toList(),
+                List.of(),
+                new TreeMap<>()))
+        .prewarmRate(config.containsKey("prewarm") ? 1 << 20 : 0)
+        .build();
   }
 
   /** Every step is taken twice, which shows that it has not changed the state that it was given. */

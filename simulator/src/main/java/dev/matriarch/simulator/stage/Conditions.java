@@ -6,9 +6,6 @@ import dev.matriarch.protocol.postgres.WritePath;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.settings.RoutingSettings;
-import dev.matriarch.protocol.settings.Security;
-import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Guardian;
 import java.time.Duration;
@@ -16,7 +13,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * How the hosts of a world behave, whatever decides on leadership.
@@ -55,34 +51,24 @@ public record Conditions(
       long lagMaxBytes,
       SyncPolicy synchronous,
       Map<String, Object> config) {
-    return new DynamicSettings(
-        ttl,
-        Duration.ofMillis((long) (2_000 * timeScale)),
-        detection,
-        lagMaxBytes,
-        synchronous,
-        Optional.empty(),
-        Duration.ofMillis((long) (10_000 * timeScale)),
-        "stay".equals(config.get("on_disk_full"))
-            ? WritePath.OnDiskFull.STAY
-            : WritePath.OnDiskFull.HAND_OVER,
-        config.get("disk_full_leads_at_least") instanceof Duration tenure ? tenure : Duration.ZERO,
-        Duration.ZERO,
-        0,
-        false,
-        ClusterRecord.isPause(config),
-        Set.of(),
-        true,
-        true,
-        SlotSettings.DEFAULT,
-        Collections.emptySortedMap(),
-        List.of(),
-        Collections.emptySortedMap(),
-        Optional.empty(),
-        Optional.of(SOURCE).filter(_ -> StandbyCluster.isIn(config)),
-        RoutingSettings.NONE,
-        Security.OFF,
-        0,
-        0);
+    return new DynamicSettings.Builder()
+        .ttl(ttl)
+        .loopWait(Duration.ofMillis((long) (2_000 * timeScale)))
+        .detection(detection)
+        .maximumLagOnFailoverBytes(lagMaxBytes)
+        .synchronous(synchronous)
+        .commitTimeout(Duration.ofMillis((long) (10_000 * timeScale)))
+        .onDiskFull(
+            "stay".equals(config.get("on_disk_full"))
+                ? WritePath.OnDiskFull.STAY
+                : WritePath.OnDiskFull.HAND_OVER)
+        .diskFullLeadsAtLeast(
+            config.get("disk_full_leads_at_least") instanceof Duration tenure
+                ? tenure
+                : Duration.ZERO)
+        .memberSlotsTtl(Duration.ZERO)
+        .pause(ClusterRecord.isPause(config))
+        .standbyCluster(StandbyCluster.isIn(config) ? Optional.of(SOURCE) : Optional.empty())
+        .build();
   }
 }

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.gate.SafetyGate;
+import dev.matriarch.protocol.lifecycle.procedure.ServerOwner;
 import dev.matriarch.protocol.lifecycle.health.CommitRules;
 import dev.matriarch.protocol.lifecycle.health.CureRules;
 import dev.matriarch.protocol.lifecycle.health.LoginRules;
@@ -211,8 +212,7 @@ public record NodeMachine(
         CureRules.amend(turn, view, AheadRules.restrict(turn.node(), view, HaPolicy.decide(view)));
     var wanted =
         ClusterStopRules.restrict(turn.node(), view, PromotionRules.restrict(turn, view, policy));
-    var intended = ProcedureRules.restrict(turn, wanted);
-    var allowed = UpgradedDataRules.restrict(turn, OutageRules.restrict(turn, intended));
+    var allowed = ServerOwner.restrict(turn, wanted);
     var decision = RebuildRules.restrict(turn, view.instance(), allowed);
 
     // The election must know which standbys commits wait for before it is asked, below, to change

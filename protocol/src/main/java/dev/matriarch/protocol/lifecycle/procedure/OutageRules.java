@@ -163,19 +163,6 @@ public final class OutageRules {
         .isPresent();
   }
 
-  /** Stops the primary in place of {@code intended}, and lets nothing start it. */
-  public static Decision restrict(NodeTurn turn, Decision intended) {
-    if (turn.upgrade.outage().filter(it -> it.stage() != Outage.Stage.HOLDING_CLIENTS).isEmpty()) {
-      return intended;
-    }
-    var because = "the data is being converted for a major upgrade";
-    var isUndisturbed = intended instanceof Decision.Stay || intended instanceof Decision.Configure;
-    if (isUndisturbed && turn.work.isIdle() && turn.instance() instanceof Instance.Primary) {
-      return new Decision.Stop(false, because);
-    }
-    return UpgradedDataRules.onlyStopping(intended, because);
-  }
-
   private static void set(NodeTurn turn, Outage outage) {
     turn.upgrade = turn.upgrade.withOutage(Optional.of(outage));
   }

@@ -27,7 +27,7 @@ import java.util.TreeMap;
 public final class ProcedureRules {
   private static final Duration REPEAT_AFTER = Duration.ofMillis(500);
   private static final Duration MARGIN = Duration.ofSeconds(20);
-  private static final String BECAUSE = "the cluster's data is being replaced";
+  static final String BECAUSE = "the cluster's data is being replaced";
   private static final String NOT_PAUSED = "the cluster is not paused";
 
   private ProcedureRules() {}
@@ -109,7 +109,7 @@ public final class ProcedureRules {
     }
   }
 
-  private static boolean isSettled(NodeTurn turn) {
+  static boolean isSettled(NodeTurn turn) {
     return turn.work.isIdle() && !(turn.instance() instanceof Instance.Unobserved);
   }
 
@@ -182,19 +182,6 @@ public final class ProcedureRules {
     } else {
       enter(turn, proposing.at(Optional.of(turn.now.plus(REPEAT_AFTER))));
     }
-  }
-
-  /**
-   * Stops PostgreSQL in place of {@code intended}, and lets nothing else use the data directory.
-   */
-  public static Decision restrict(NodeTurn turn, Decision intended) {
-    return switch (turn.replacement.stage()) {
-      case Stage.Idle _, Stage.Proposing _ -> intended;
-      case Stage.Stopping _ when isSettled(turn) && !(intended instanceof Decision.Stop) ->
-          new Decision.Stop(false, BECAUSE);
-      case Stage.Stopping _, Stage.Stopped _, Stage.SwapDue _, Stage.Swapping _ ->
-          UpgradedDataRules.onlyStopping(intended, BECAUSE);
-    };
   }
 
   public static boolean isSwapping(NodeTurn turn) {

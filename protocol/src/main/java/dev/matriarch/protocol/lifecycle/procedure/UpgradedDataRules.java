@@ -118,22 +118,10 @@ public final class UpgradedDataRules {
         && written.filter(it -> it.compareTo(data.checkpoint()) > 0).isPresent();
   }
 
-  /** The old data must not be moved aside for a clone, nor the new data started half adopted. */
-  public static Decision restrict(NodeTurn turn, Decision intended) {
-    var record = turn.node().record();
-    return turn.upgrade
-        .pending()
-        .filter(it ->
-            it.activity() == Activity.ADOPTING
-                || record.filter(it.data().change()::isIn).isPresent())
-        .map(_ -> onlyStopping(intended, "switching to the upgraded data"))
-        .orElse(intended);
-  }
-
-  static Decision onlyStopping(Decision intended, String because) {
-    return intended.operation().filter(it -> it != Operation.STOP).isPresent()
-        ? new Decision.Stay(because)
-        : intended;
+  /** Whether the prepared data is being adopted, or the record names it. */
+  static boolean replacesData(NodeTurn turn) {
+    return isAdopting(turn)
+        || turn.upgrade.pending().flatMap(it -> turn.node().record().filter(it.data().change()::isIn)).isPresent();
   }
 
   private static void set(NodeTurn turn, Pending pending) {

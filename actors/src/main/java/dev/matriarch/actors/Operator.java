@@ -1,12 +1,11 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.replacement.UpgradeLinks;
-import dev.matriarch.actors.link.PendingCalls;
 import dev.matriarch.actors.etcd.EtcdMigration;
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.link.AddressBook;
 import dev.matriarch.actors.link.Peers;
+import dev.matriarch.actors.link.PendingCalls;
 import dev.matriarch.actors.request.DataRequests;
 import dev.matriarch.actors.request.RecordRequests;
 import dev.matriarch.actors.request.ServerRequests;
@@ -46,6 +45,7 @@ import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.replacement.OwnAgent;
 import dev.matriarch.replacement.PeerCall;
+import dev.matriarch.replacement.UpgradeLinks;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -424,7 +424,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   /** Whether requests reach the leader through etcd. That leader may run Patroni. */
   private boolean usesEtcd() {
     return with.store().isPresent()
-        && view().flatMap(NodeView::record).filter(ClusterRecord::isElected).isEmpty();
+        && view().flatMap(NodeView::record).filter(ClusterRecord::hasVoters).isEmpty();
   }
 
   /** After a timeout, {@code reply} is called outside the actor. */

@@ -1,7 +1,7 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.link.PendingCalls;
 import com.fasterxml.jackson.core.type.TypeReference;
+import dev.matriarch.actors.link.PendingCalls;
 import dev.matriarch.actors.settings.ClusterTrial;
 import dev.matriarch.actors.settings.LeaderComparison;
 import dev.matriarch.actors.settings.MemberTrial;

@@ -14,7 +14,7 @@ record Majority(long heard, int voters, int needed) {
   /** Empty if there is no cluster record yet, or if the cluster uses etcd. */
   static Optional<Majority> of(NodeState node) {
     return node.record()
-        .filter(ClusterRecord::isElected)
+        .filter(ClusterRecord::hasVoters)
         .map(record -> {
           // The leader knows sooner than the others, from the responses to its heartbeats.
           var reachableVoters =

@@ -128,7 +128,7 @@ record Promotion(PostgresHost host) {
     if (archiver.isOn()) {
       takeOverArchiving(backlog, order.from(), archiver.segmentBytes());
     }
-    note(order.timeline(), node.record().filter(ClusterRecord::isElected).isPresent());
+    note(order.timeline(), node.record().filter(ClusterRecord::reservesTimelines).isPresent());
     return new Promote(
         host.resources().numbers(),
         StandbyProvisions.slots(node),

@@ -41,7 +41,7 @@ public record MemberRequests(
               "this member is not the leader of an initialized cluster. Check `matriarch list`."));
       return;
     }
-    if (!record.get().isElected()) {
+    if (record.get().usesEtcd()) {
       var policy = new EtcdMemberPolicy(view, certified);
       reply.accept(
           policy

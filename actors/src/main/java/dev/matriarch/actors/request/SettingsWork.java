@@ -171,8 +171,7 @@ public record SettingsWork(
       var _ = awaitOther(before);
     }
     var settings = ScheduledSwitchover.settings(proposed.config());
-    SettingsReview.withoutEffect(before.config(), settings, () -> !before.isElected())
-        .forEach(LOG::warn);
+    SettingsReview.withoutEffect(before.config(), settings, before::usesEtcd).forEach(LOG::warn);
     SettingsRisks.added(before.config(), settings).forEach(LOG::warn);
     return new OperatorAnswer(Result.DONE, SettingsChange.text(settings));
   }

@@ -73,7 +73,7 @@ public record NodeSnapshot(NodeView view, Duration now, Progress own) {
   boolean mayBeReplaced(Duration atLeast) {
     var timing = ElectionTiming.of(view.settings().detection());
     return view.record()
-        .filter(it -> holdsLock() && it.isElected() && it.sync().isPresent())
+        .filter(it -> holdsLock() && it.hasHeartbeats() && it.sync().isPresent())
         .map(it -> timing.lease(it.ttlMs()))
         .map(lease -> timing.fenceTimeout().filter(it -> it.compareTo(lease) < 0).orElse(lease))
         .map(lease -> lease.minus(leaseLeft()))

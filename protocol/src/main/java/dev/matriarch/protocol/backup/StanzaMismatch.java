@@ -26,7 +26,7 @@ public record StanzaMismatch(
   /** The system identifiers that the cluster has had; empty with etcd, which does not keep them. */
   public static Optional<List<String>> formerIdentifiers(ClusterRecord record) {
     return Optional.of(record)
-        .filter(ClusterRecord::isElected)
+        .filter(ClusterRecord::hasGenerations)
         .map(it -> it.generation().map(Generation::formerIdentifiers).orElse(List.of()));
   }
 

@@ -36,12 +36,12 @@ public record Ranking(Optional<SyncSet> sync, boolean getsMissingWal, boolean ne
   public static Ranking of(
       Optional<ClusterRecord> record, SyncMode mode, Collection<MemberStatus> members) {
     var sync = record.flatMap(ClusterRecord::sync);
-    var isElected = record.filter(ClusterRecord::isElected).isPresent();
+    var fetchesWal = record.filter(ClusterRecord::fetchesWal).isPresent();
     return new Ranking(
         sync,
-        sync.isPresent() && isElected,
+        sync.isPresent() && fetchesWal,
         sync.isPresent()
-            && !isElected
+            && !fetchesWal
             && mode == SyncMode.PRIORITY
             && !onlyProvidesWal(record.orElseThrow(), members));
   }

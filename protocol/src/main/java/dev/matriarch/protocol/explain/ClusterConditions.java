@@ -101,7 +101,7 @@ public final class ClusterConditions {
     } else if (!view.pause()) {
       cluster
           .record()
-          .filter(ClusterRecord::isElected)
+          .filter(ClusterRecord::hasVoters)
           .map(ClusterRecord::voters)
           .ifPresent(this::quorum);
       LeaderLoss.of(view, cluster.limits(), cluster.now())

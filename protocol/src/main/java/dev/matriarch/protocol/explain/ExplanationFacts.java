@@ -103,7 +103,7 @@ record ExplanationFacts(
   /** Why too few members would be reachable for an election without the current leader. */
   Optional<String> tooFewReachable() {
     return record()
-        .filter(ClusterRecord::isElected)
+        .filter(ClusterRecord::hasVoters)
         .flatMap(it ->
             tooFewVotes(it.voters())
                 .or(() -> it.outgoing().flatMap(this::tooFewPreviousVotes))

@@ -33,7 +33,7 @@ final class OlderPatroni {
 
   private static boolean isAffected(NodeView view, SyncMode mode, MemberStatus member) {
     return mode == SyncMode.QUORUM
-        && view.record().filter(ClusterRecord::isElected).isEmpty()
+        && view.record().filter(ClusterRecord::hasVoters).isEmpty()
         && isOlder(member);
   }
 

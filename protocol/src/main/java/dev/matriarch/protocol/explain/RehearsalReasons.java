@@ -93,7 +93,7 @@ final class RehearsalReasons {
         missed(
             cluster.copiesLeft(set), set.readQuorum(), unfit.or(it -> isUnrehearsed(cluster, it)));
     var votes =
-        cluster.record().filter(ClusterRecord::isElected).map(ClusterRecord::voters).stream()
+        cluster.record().filter(ClusterRecord::hasVoters).map(ClusterRecord::voters).stream()
             .flatMap(voters ->
                 missed(
                     cluster.votesLeft(voters),

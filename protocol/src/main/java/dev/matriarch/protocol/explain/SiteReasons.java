@@ -55,12 +55,12 @@ public final class SiteReasons {
     Predicate<NodeId> remains = it -> !lost.contains(it) && cluster.status(it).isPresent();
     var voters = record.voters();
     var votes = voters.stores().keySet().stream().filter(remains).count();
-    if (record.isElected() && votes < voters.majority()) {
+    if (record.hasVoters() && votes < voters.majority()) {
       return Verdict.no(
           "no quorum would remain (%d of %d members, %d required)"
               .formatted(votes, voters.stores().size(), voters.majority()));
     }
-    var quorum = record.isElected() ? "" : ", provided that etcd keeps its quorum";
+    var quorum = record.hasVoters() ? "" : ", provided that etcd keeps its quorum";
     if (cluster.leader().filter(remains).isPresent()) {
       return Verdict.yes("%s would remain the leader%s".formatted(cluster.leader().get(), quorum));
     }

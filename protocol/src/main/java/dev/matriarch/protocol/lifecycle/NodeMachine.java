@@ -1,7 +1,6 @@
 package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.gate.SafetyGate;
-import dev.matriarch.protocol.lifecycle.procedure.ServerOwner;
 import dev.matriarch.protocol.lifecycle.health.CommitRules;
 import dev.matriarch.protocol.lifecycle.health.CureRules;
 import dev.matriarch.protocol.lifecycle.health.LoginRules;
@@ -14,6 +13,7 @@ import dev.matriarch.protocol.lifecycle.operation.OperationResultRules;
 import dev.matriarch.protocol.lifecycle.operation.OperationRules;
 import dev.matriarch.protocol.lifecycle.procedure.OutageRules;
 import dev.matriarch.protocol.lifecycle.procedure.ProcedureRules;
+import dev.matriarch.protocol.lifecycle.procedure.ServerOwner;
 import dev.matriarch.protocol.lifecycle.procedure.UpgradedDataRules;
 import dev.matriarch.protocol.lifecycle.report.ElectionReport;
 import dev.matriarch.protocol.lifecycle.report.MemberReport;

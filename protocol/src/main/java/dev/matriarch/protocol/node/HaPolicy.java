@@ -268,7 +268,7 @@ public final class HaPolicy {
    * there, another election follows, as for a data directory that was found stopped.
    */
   private static boolean isRestored(ClusterRecord record, Position position) {
-    return record.isElected()
+    return record.reservesTimelines()
         && record.systemIdentifier().isEmpty()
         && position.timeline() > record.timeline();
   }

@@ -111,7 +111,7 @@ public final class MaintenanceRules {
             .map(MemberStatus::node)
             .collect(Collectors.toSet());
     keepers.add(self);
-    return !record.get().isElected()
+    return record.get().usesEtcd()
         || deadline instanceof GuardianDeadline.Open
         || record.get().isMajority(keepers);
   }

@@ -124,7 +124,7 @@ public final class AcceptDataPolicy {
             RecordChange.Replace.NOT_WITH_ETCD
                 + ". Run `matriarch leave-etcd` first, or remove the cluster with `patronictl"
                 + " remove` and bootstrap it from the new data.")
-        .filter(_ -> !record.get().isElected());
+        .filter(_ -> !record.get().hasGenerations());
   }
 
   private static List<String> ofRole(MemberStatus self) {

@@ -33,7 +33,7 @@ public final class AgentRestartRules {
           : Optional.empty();
     }
     return view.record()
-        .filter(ClusterRecord::isElected)
+        .filter(ClusterRecord::hasVoters)
         .filter(record -> !hasQuorumWithout(view.self().node(), view, record))
         .map(_ -> "the other members have no quorum without this agent");
   }
@@ -47,7 +47,7 @@ public final class AgentRestartRules {
     return !view.pause()
         && view.leader().isPresent()
         && view.allMembers().size() > 1
-        && view.record().filter(ClusterRecord::isElected).isPresent();
+        && view.record().filter(ClusterRecord::hasVoters).isPresent();
   }
 
   /**
@@ -57,14 +57,14 @@ public final class AgentRestartRules {
   public static boolean awaitsRenewal(NodeView before, NodeView view) {
     return view.holdsLease()
         && !view.pause()
-        && view.record().filter(ClusterRecord::isElected).isEmpty()
+        && view.record().filter(ClusterRecord::hasHeartbeats).isEmpty()
         && view.leaseUntil().compareTo(before.leaseUntil()) <= 0;
   }
 
   /** With etcd the backoff only starts when the lease has ended. */
   private static Duration timeUntilFailover(NodeView view, Duration now) {
     var lease = view.leaseUntil().minus(now);
-    if (view.record().filter(ClusterRecord::isElected).isEmpty()) {
+    if (view.record().filter(ClusterRecord::hasHeartbeats).isEmpty()) {
       return lease;
     }
     var timing = ElectionTiming.of(view.settings().detection());

@@ -192,10 +192,36 @@ public record ClusterRecord(
     return sync.isEmpty() && StandbyCluster.isIn(config);
   }
 
-  /** Whether the cluster uses the built-in election rather than etcd. */
-  @JsonIgnore
-  public boolean isElected() {
+  /** Whether the members elect their leader. The five methods below name what follows from it. */
+  public boolean hasVoters() {
     return !voters.stores().isEmpty();
+  }
+
+  /** Whether etcd holds the lease, so that members may run Patroni. */
+  public boolean usesEtcd() {
+    return !hasVoters();
+  }
+
+  /**
+   * Whether members hear from each other at once. In etcd, a status may be {@code loop_wait} old.
+   */
+  public boolean hasHeartbeats() {
+    return hasVoters();
+  }
+
+  /** Whether a synchronous election measures the members' WAL, and its winner fetches the rest. */
+  public boolean fetchesWal() {
+    return hasVoters();
+  }
+
+  /** Whether the record gives a timeline to one member before that member begins it. */
+  public boolean reservesTimelines() {
+    return hasVoters();
+  }
+
+  /** Whether the cluster's data can be replaced by a new {@link Generation}. */
+  public boolean hasGenerations() {
+    return hasVoters();
   }
 
   @JsonIgnore

@@ -190,7 +190,7 @@ public sealed interface RecordChange {
       if (isIn(record)) {
         return Optional.empty();
       }
-      if (!record.isElected()) {
+      if (!record.hasGenerations()) {
         return Optional.of(NOT_WITH_ETCD);
       }
       if (StandbyCluster.isIn(record.config())) {

@@ -43,7 +43,7 @@ public final class RestoreRules {
 
   /** Why this member cannot restore at all. */
   public static Optional<String> obstacle(NodeView view) {
-    if (view.record().filter(it -> !it.isElected()).isPresent()) {
+    if (view.record().filter(it -> !it.hasGenerations()).isPresent()) {
       return Optional.of(
           RecordChange.Replace.NOT_WITH_ETCD
               + ". Run `matriarch leave-etcd` first, or create a new cluster with `matriarch init"

@@ -181,7 +181,7 @@ public record NodeView(
   public boolean lacksVote(MemberStatus member) {
     var own = member.ability().flatMap(Ability::store);
     return record
-        .filter(ClusterRecord::isElected)
+        .filter(ClusterRecord::hasVoters)
         .map(it -> it.voters().stores().getOrDefault(member.node(), StoreId.UNKNOWN))
         .filter(it -> member.isMute() || it.equals(StoreId.UNKNOWN) || !own.orElse(it).equals(it))
         .isPresent();

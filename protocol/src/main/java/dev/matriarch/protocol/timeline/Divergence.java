@@ -69,7 +69,7 @@ public sealed interface Divergence {
    * Only an election ensures that no other primary has written that timeline too.
    */
   static boolean isBeforeFork(Position end, ClusterRecord record) {
-    return record.isElected()
+    return record.reservesTimelines()
         && WalLoss.fork(end.timeline(), record.timeline(), record.history())
             .filter(it -> end.lsn().compareTo(it) < 0)
             .isPresent();

@@ -93,7 +93,7 @@ public final class TimelineOwnership {
   /** A Patroni member may have held the key in etcd last, and failed before its promotion. */
   private static boolean namesLeader(int timeline, ClusterRecord record) {
     return timeline == record.timeline()
-        && (record.isElected() ? record.elected() : record.leader()).isPresent();
+        && (record.reservesTimelines() ? record.elected() : record.leader()).isPresent();
   }
 
   /**

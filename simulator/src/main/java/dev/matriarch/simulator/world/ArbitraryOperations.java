@@ -95,12 +95,12 @@ public final class ArbitraryOperations {
   }
 
   private Intent onSet(Dice dice, NodeState node) {
-    var isElected = node.record().map(ClusterRecord::isElected).orElse(true);
+    var hasVoters = node.record().map(ClusterRecord::hasVoters).orElse(true);
     var members = new HashSet<Incarnation>();
     for (var host : world.hosts()) {
       if (host.id.equals(node.self()) || (!host.witness && dice.hits(0.6))) {
         members.add(
-            isElected
+            hasVoters
                 ? new Incarnation(host.id, host.postgres.replication.incarnation)
                 : Incarnation.ofMember(host.id));
       }

@@ -216,7 +216,7 @@ final class Operations {
       return;
     }
     postgres.promotedTo = Optional.of(timeline);
-    if (node.record().filter(ClusterRecord::isElected).isPresent()) {
+    if (node.record().filter(ClusterRecord::reservesTimelines).isPresent()) {
       postgres.promotionSyncedAtUs = world.time.nowUs() + 1_000_000;
     }
     postgres.inherited = supervisor.archiveBacklog();

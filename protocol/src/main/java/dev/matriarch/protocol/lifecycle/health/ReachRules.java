@@ -70,16 +70,13 @@ public final class ReachRules {
 
   /** In etcd, a member's report may be {@code loop_wait} old. */
   private static boolean hasLasted(NodeState node, Duration time, Duration now) {
+    var isCurrent = node.record().filter(ClusterRecord::hasHeartbeats).isPresent();
     return node.health()
         .reach()
         .cutOffSince()
-        .map(it -> isElected(node) ? it : it.plus(node.dynamic().loopWait()))
+        .map(it -> isCurrent ? it : it.plus(node.dynamic().loopWait()))
         .filter(it -> now.minus(it).compareTo(time) >= 0)
         .isPresent();
-  }
-
-  private static boolean isElected(NodeState node) {
-    return node.record().filter(ClusterRecord::isElected).isPresent();
   }
 
   public static Optional<String> obstacle(NodeState node, Duration now) {
@@ -135,7 +132,7 @@ public final class ReachRules {
   /** With etcd, the members of the synchronous set go first, and this leader is one of them. */
   private static boolean getsAllCommits(NodeState node, MemberStatus member, Lsn end) {
     var canFetch =
-        isElected(node)
+        node.record().filter(ClusterRecord::fetchesWal).isPresent()
             && member.newest().filter(it -> it.bytesBehind(end) <= TRANSFER_MAX_BYTES).isPresent();
     return node.syncSet().filter(it -> canFetch || member.isIn(it)).isPresent();
   }

@@ -162,7 +162,9 @@ public final class LeadershipRules {
     // With etcd, the entry is lost if the agent restarted before it recorded the fork.
     var isLost =
         entry.isEmpty()
-            && (record.isElected() ? TimelineReservation.isOpen(record) : record.timeline() > 1);
+            && (record.reservesTimelines()
+                ? TimelineReservation.isOpen(record)
+                : record.timeline() > 1);
     if (isLost || entry.filter(it -> it.at().isEmpty()).isPresent()) {
       turn.requests = turn.requests.forkRecorded(turn.after(ASK_AGAIN));
       turn.emit(new NodeEffect.RecordFork(record.timeline(), entry.map(HistoryEntry::fork)));

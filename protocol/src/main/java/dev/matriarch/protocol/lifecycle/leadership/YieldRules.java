@@ -125,7 +125,7 @@ public final class YieldRules {
    */
   private static Duration endOfHeadStart(NodeTurn turn, NodeState node) {
     var end = turn.after(HEAD_START);
-    if (node.record().filter(ClusterRecord::isElected).isEmpty()) {
+    if (node.record().filter(ClusterRecord::hasHeartbeats).isEmpty()) {
       return end.plus(node.dynamic().loopWait());
     }
     return end.plus(node.isSynchronous() ? untilSuspected(node, turn.now) : node.dynamic().ttl());

@@ -10,7 +10,6 @@ import dev.matriarch.protocol.lifecycle.state.request.Tasks;
 import dev.matriarch.protocol.lifecycle.turn.GatedEffects;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.Outcome;

@@ -1,40 +1,11 @@
 package dev.matriarch.protocol.lifecycle.procedure;
 
-import dev.matriarch.protocol.election.state.ElectionEffect;
-import dev.matriarch.protocol.lifecycle.report.ElectionReport;
-import dev.matriarch.protocol.lifecycle.server.ObservationRules;
-import dev.matriarch.protocol.lifecycle.state.NodeEffect;
-import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade.Outage;
-import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade.Pending.Activity;
-import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade.Pending;
-import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade;
-import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.lifecycle.state.request.Replacement.Stage;
-import dev.matriarch.protocol.lifecycle.state.request.Tasks;
-import dev.matriarch.protocol.lifecycle.stop.PlannedStopRules;
-import dev.matriarch.protocol.lifecycle.sync.StandbyRules;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
-import dev.matriarch.protocol.model.Lsn;
-import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
-import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.postgres.Instance;
-import dev.matriarch.protocol.postgres.Outcome;
-import dev.matriarch.protocol.postgres.PgRole;
-import dev.matriarch.protocol.record.Incarnation;
-import dev.matriarch.protocol.record.PreparedUpgrade;
-import dev.matriarch.protocol.record.RecordChange;
-import dev.matriarch.protocol.record.SyncSet;
-import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.Procedure;
-import java.time.Duration;
-import java.util.HashSet;
-import java.util.Optional;
-import java.util.TreeMap;
 
 /**
  * Who decides on PostgreSQL and its data directory. The policy knows nothing of restores and
@@ -62,7 +33,10 @@ public enum ServerOwner {
     if (stage instanceof Stage.Stopping) {
       return STOPPING_PROCEDURE;
     }
-    if (turn.upgrade.outage().filter(it -> it.stage() != Outage.Stage.HOLDING_CLIENTS).isPresent()) {
+    if (turn.upgrade
+        .outage()
+        .filter(it -> it.stage() != Outage.Stage.HOLDING_CLIENTS)
+        .isPresent()) {
       return OUTAGE;
     }
     if (!(stage instanceof Stage.Idle || stage instanceof Stage.Proposing)) {

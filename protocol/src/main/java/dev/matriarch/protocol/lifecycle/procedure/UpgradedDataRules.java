@@ -10,8 +10,6 @@ import dev.matriarch.protocol.lifecycle.turn.GatedEffects;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.node.state.Decision;
-import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.PreparedUpgrade;
 import dev.matriarch.protocol.record.RecordChange;
@@ -121,7 +119,10 @@ public final class UpgradedDataRules {
   /** Whether the prepared data is being adopted, or the record names it. */
   static boolean replacesData(NodeTurn turn) {
     return isAdopting(turn)
-        || turn.upgrade.pending().flatMap(it -> turn.node().record().filter(it.data().change()::isIn)).isPresent();
+        || turn.upgrade
+            .pending()
+            .flatMap(it -> turn.node().record().filter(it.data().change()::isIn))
+            .isPresent();
   }
 
   private static void set(NodeTurn turn, Pending pending) {

@@ -44,7 +44,7 @@ public final class PromotionRules {
   private static Optional<Position> elected(ClusterRecord record) {
     return record.history().stream()
         .filter(it -> it.timeline() == record.timeline() && !it.acceptsLoss())
-        .filter(_ -> record.sync().isPresent() && record.isElected())
+        .filter(_ -> record.sync().isPresent() && record.fetchesWal())
         .findFirst()
         .flatMap(it -> it.parent().map(parent -> new Position(parent, it.fork())));
   }
@@ -82,7 +82,7 @@ public final class PromotionRules {
     // With etcd, only a measurement can say how far replay must get.
     var isInDoubt =
         node.isSynchronous()
-            && (view.crashes() > 0 || node.record().filter(ClusterRecord::isElected).isEmpty());
+            && (view.crashes() > 0 || node.record().filter(ClusterRecord::fetchesWal).isEmpty());
     if (!isShort && !isInDoubt) {
       return decision;
     }
@@ -102,6 +102,6 @@ public final class PromotionRules {
 
   /** The ID for data that has lost WAL. */
   public static long idAfterLoss(NodeState node) {
-    return node.record().filter(ClusterRecord::isElected).isPresent() ? 0 : Incarnation.COPY;
+    return node.record().filter(ClusterRecord::hasVoters).isPresent() ? 0 : Incarnation.COPY;
   }
 }

@@ -101,7 +101,7 @@ public final class RebuildRules {
     return set.get().copies() > 1
         ? set.get().names(node.self())
         : node.dynamic().synchronous().mode() == SyncMode.PRIORITY
-            && !node.record().orElseThrow().isElected();
+            && node.record().orElseThrow().usesEtcd();
   }
 
   /** The reachable standbys that could take this member's place in the set. */

@@ -365,7 +365,7 @@ public record NodeState(
     }
     // Patroni does not report its slots in the form that this agent needs to follow them.
     var leavesSlotsToPatroni =
-        record().filter(it -> !it.isElected() && it.config().containsKey("slots")).isPresent()
+        record().filter(it -> it.usesEtcd() && it.config().containsKey("slots")).isPresent()
             && members().all().values().stream().anyMatch(it -> it.ability().isEmpty());
     return leavesSlotsToPatroni ? own.asBystander("slots") : own;
   }

@@ -56,7 +56,7 @@ public final class CatchUpRules {
     var policy = node.dynamic().synchronous();
     return policy.mode() == SyncMode.PRIORITY
         && policy.catchUpTimeout().isPositive()
-        && node.record().filter(it -> !it.isElected() && it.sync().isPresent()).isPresent()
+        && node.record().filter(it -> it.usesEtcd() && it.sync().isPresent()).isPresent()
         && node.members().all().values().stream()
             .anyMatch(it -> !it.node().equals(node.self()) && isEligible(node, it));
   }
@@ -119,7 +119,7 @@ public final class CatchUpRules {
 
   /** In etcd, a member may publish its position only once per {@code loop_wait}. */
   public static Duration stallsAfter(NodeState node) {
-    return node.record().filter(ClusterRecord::isElected).isPresent()
+    return node.record().filter(ClusterRecord::hasHeartbeats).isPresent()
         ? STALLS_AFTER
         : STALLS_AFTER.plus(node.dynamic().loopWait());
   }

@@ -52,7 +52,7 @@ public final class StandbyProvisions {
    */
   static StandbyNames prepared(NodeState node) {
     var unproven = new HashSet<>(node.syncSet().map(SyncSet::members).orElse(Set.of()));
-    if (node.record().filter(ClusterRecord::isElected).isPresent()) {
+    if (node.record().filter(ClusterRecord::fetchesWal).isPresent()) {
       unproven.removeIf(it -> !node.election().predecessor().equals(Optional.of(it.node())));
     }
     return without(node, unproven);

@@ -219,7 +219,7 @@ public final class SyncRules {
         turn.sync.proposing(
             Optional.of(
                 new SyncProgress.Proposal(
-                    lease.ballot(), lease.record().isElected(), set, Optional.empty())));
+                    lease.ballot(), lease.record().hasVoters(), set, Optional.empty())));
     turn.emit(effect.get());
   }
 

@@ -79,7 +79,7 @@ public record Heartbeats(
 
   /** With etcd only the end of the lease makes the others suspect a leader. */
   private static boolean isSuspected(Renewal last, DetectionSettings settings, Duration now) {
-    var from = last.record().isElected() ? last.at().plus(settings.suspicion()) : last.until();
+    var from = last.record().hasHeartbeats() ? last.at().plus(settings.suspicion()) : last.until();
     return now.compareTo(from) >= 0;
   }
 
@@ -110,7 +110,7 @@ public record Heartbeats(
     var ended = silence.filter(it -> next.isEmpty() && it.timeline() == record.timeline());
     var gap = ended.map(it -> now.minus(it.since()));
     var wasSuspected =
-        gap.filter(it -> !record.isElected() || it.compareTo(settings.suspicion()) >= 0);
+        gap.filter(it -> !record.hasHeartbeats() || it.compareTo(settings.suspicion()) >= 0);
     return new Heartbeats(
         gap.map(it -> gaps.with(it, now)).orElse(gaps),
         cleared + (wasSuspected.isPresent() ? 1 : 0),
@@ -131,7 +131,7 @@ public record Heartbeats(
     var enough = silent.toSeconds() + 2;
     var ttl = enough + 2;
     var keys =
-        !last.record().isElected()
+        !last.record().hasHeartbeats()
             ? "ttl: " + ttl
             : ttl * 1000 > last.record().ttlMs()
                 ? "suspicion: %d with ttl: %d".formatted(enough, ttl)

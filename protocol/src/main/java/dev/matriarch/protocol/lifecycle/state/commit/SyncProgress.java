@@ -61,7 +61,7 @@ public record SyncProgress(
      */
     public boolean isOpen(LeaseView.Mine lease) {
       if (!by.equals(lease.ballot())) {
-        return verdict.isEmpty() && byElection == lease.record().isElected();
+        return verdict.isEmpty() && byElection == lease.record().hasVoters();
       }
       return verdict.filter(ElectionEffect.Verdict.Chosen.class::isInstance).isEmpty()
           || !set.equals(lease.record().sync());

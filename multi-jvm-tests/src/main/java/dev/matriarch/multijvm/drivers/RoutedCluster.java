@@ -103,6 +103,11 @@ public final class RoutedCluster implements AutoCloseable {
     return router;
   }
 
+  /** The PgBouncers otherwise keep their idle server connections for ten minutes. */
+  public void emptyPools() {
+    hosts.nodes().forEach(it -> poolers.console(it, "RECONNECT"));
+  }
+
   /** Waits until all members serve on every route, and returns the leader. */
   public JvmNode awaitReady() {
     var leader = hosts.awaitHealthy();

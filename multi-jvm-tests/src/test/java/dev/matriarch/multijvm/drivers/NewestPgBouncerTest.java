@@ -42,6 +42,8 @@ class NewestPgBouncerTest extends RecommendedRoute {
     toRepair(() -> leader.operate("maintenance", resting.name(), "off"));
     leader.operate("maintenance", resting.name(), "on");
     awaitReadsOn(serving);
+    // Together with the readers, the pools of earlier tests would exceed max_connections.
+    cluster.emptyPools();
     run(each(List.of(Driver.values()), this::reading));
     assertThat(servers(during("one standby", () -> {}))).containsOnly(serving.place().host());
 

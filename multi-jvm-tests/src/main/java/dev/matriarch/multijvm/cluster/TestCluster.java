@@ -5,7 +5,6 @@ import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Reaper;
 import dev.matriarch.multijvm.os.UncheckedFiles;
-import dev.matriarch.protocol.gate.SafetyGate;
 import dev.matriarch.testkit.ClusterView;
 import dev.matriarch.testkit.FreePorts;
 import dev.matriarch.testkit.Target;
@@ -34,6 +33,9 @@ import java.util.stream.Collectors;
  * target/cluster-logs}.
  */
 public final class TestCluster implements AutoCloseable {
+  /** Begins the log line of an operation that the safety gate has refused. */
+  public static final String REFUSED = "a safety check refused the ";
+
   /** The default timeout. Even on a busy machine it covers everything except a large clone. */
   public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -535,7 +537,7 @@ public final class TestCluster implements AutoCloseable {
     Runtime.getRuntime().removeShutdownHook(lastResort);
     end();
     for (var node : nodes) {
-      var refusal = node.log().stream().filter(it -> it.contains(SafetyGate.REFUSED)).findFirst();
+      var refusal = node.log().stream().filter(it -> it.contains(REFUSED)).findFirst();
       if (refusal.isPresent()) {
         throw new AssertionError("%s has logged: %s".formatted(node, refusal.get()));
       }

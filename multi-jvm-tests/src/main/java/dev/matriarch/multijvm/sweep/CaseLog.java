@@ -3,7 +3,6 @@ package dev.matriarch.multijvm.sweep;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.report.MergedLog;
-import dev.matriarch.protocol.gate.SafetyGate;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -74,7 +73,7 @@ final class CaseLog {
   }
 
   Optional<Line> refusal() {
-    return first(SafetyGate.REFUSED);
+    return first(TestCluster.REFUSED);
   }
 
   boolean hasBegunCopy() {

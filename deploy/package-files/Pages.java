@@ -1,6 +1,6 @@
 import dev.matriarch.app.HelpLayout;
 import dev.matriarch.app.Matriarch;
-import dev.matriarch.app.cli.Version;
+import dev.matriarch.app.version.BuildVersion;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -55,7 +55,7 @@ final class Pages {
 
   private static String manual(CommandLine program) {
     var page = new ArrayList<String>();
-    page.add(".TH MATRIARCH 1 \"\" \"Matriarch " + Version.current() + "\" \"User Commands\"");
+    page.add(".TH MATRIARCH 1 \"\" \"Matriarch " + BuildVersion.current() + "\" \"User Commands\"");
     page.add(".SH NAME");
     page.add("matriarch \\- " + sentence(program.getCommandSpec()).replaceAll("[.]$", ""));
     page.add(".SH SYNOPSIS");

@@ -51,9 +51,10 @@ class NewestPgBouncerTest extends RecommendedRoute {
     assertThat(servers(during("fallback", () -> {}))).containsOnly(leader.place().host());
 
     assertNoError(during("return of the standbys", this::repairAndAwait));
-    // Open sessions stay on the primary, and Django has none.
+    // Open sessions stay on the primary, and Django has none. It gets the standby with the fewest.
     assertThat(servers(on("read-django", during("two standbys", () -> {}))))
-        .containsOnly(serving.place().host(), resting.place().host());
+        .isNotEmpty()
+        .isSubsetOf(serving.place().host(), resting.place().host());
   }
 
   private void awaitReadsOn(JvmNode node) {

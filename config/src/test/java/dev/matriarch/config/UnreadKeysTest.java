@@ -13,6 +13,7 @@ import dev.matriarch.config.yaml.Origins;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlDocument;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HandBack;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,6 +110,7 @@ class UnreadKeysTest {
         .filteredOn(key -> !key.startsWith("ctl.")) // the commands read these
         .filteredOn(key -> !key.endsWith(DynamicSettingsReader.ACKNOWLEDGED)) // and this
         .filteredOn(key -> !key.endsWith(ClusterRecord.STOPPED_LEADER)) // the record reads it
+        .filteredOn(key -> !key.endsWith(HandBack.KEY)) // and this
         .filteredOn(key -> files.stream().noneMatch(it -> isRead(it, key)))
         .isEmpty();
   }

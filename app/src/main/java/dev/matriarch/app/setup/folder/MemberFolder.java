@@ -110,6 +110,8 @@ public record MemberFolder(Path path) {
   }
 
   /**
+   * Checks the TLS files.
+   *
    * @throws CliFailure unless the certificate, its key and the CA belong together
    */
   public void requireConsistent() {

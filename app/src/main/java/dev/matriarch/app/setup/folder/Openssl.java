@@ -53,6 +53,8 @@ public final class Openssl {
   }
 
   /**
+   * Creates a member's key and certificate.
+   *
    * @param shared further names and addresses at which clients reach it, such as virtual IPs
    */
   public static Pair newMember(Member member, List<String> shared, int days, Pair ca) {

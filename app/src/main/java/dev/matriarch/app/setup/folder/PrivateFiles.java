@@ -61,6 +61,8 @@ public final class PrivateFiles {
   }
 
   /**
+   * Writes the files.
+   *
    * @param readers a group that may read the new files
    */
   public void write(Optional<GroupPrincipal> readers) {

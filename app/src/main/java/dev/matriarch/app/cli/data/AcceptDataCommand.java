@@ -60,8 +60,7 @@ public final class AcceptDataCommand extends ChangeCommand {
 
   @Option(
       names = "--ignore-unreachable",
-      description =
-          "Continue although members are unreachable. Their agents must be newer than 0.2.")
+      description = "Continue although members are unreachable.")
   private boolean ignoresUnreachable;
 
   @Override

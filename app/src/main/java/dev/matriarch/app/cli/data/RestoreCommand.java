@@ -94,8 +94,7 @@ public final class RestoreCommand extends ChangeCommand {
 
   @Option(
       names = "--ignore-unreachable",
-      description =
-          "Replace the data although members are unreachable. Their agents must be newer than 0.2.")
+      description = "Replace the data although members are unreachable.")
   private boolean ignoresUnreachable;
 
   @Override

@@ -2,7 +2,9 @@ package dev.matriarch.protocol.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeStep;
 import dev.matriarch.protocol.lifecycle.turn.GatedEffects;
@@ -41,6 +43,14 @@ class GatedEffectsTest {
     assertThat(GatedEffects.condition(node.state, node.now.plus(Duration.ofMinutes(9))))
         .hasValueSatisfying(it -> assertThat(it.has(ConditionCode.OPERATION_REFUSED)).isTrue());
     assertThat(GatedEffects.condition(node.state, node.now.plus(Duration.ofMinutes(10)))).isEmpty();
+  }
+
+  @Test
+  void aRefusalAloneDoesNotReportThatWritesFail() {
+    carryOut(new Decision.Clone(DrivenNode.B, "test"));
+
+    assertThat(GatedEffects.condition(node.state, node.now).map(Condition::severity))
+        .contains(Severity.WARNING);
   }
 
   @Test

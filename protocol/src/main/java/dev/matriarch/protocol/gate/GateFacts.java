@@ -55,6 +55,7 @@ public record GateFacts(
    * @param replicated the set that has all earlier WAL on as many members as it requires
    * @param proposed a change of the record's set whose outcome is not known yet
    * @param proven the standbys whose WAL is known not to have diverged from this timeline
+   * @param strict the operator requires that no commit is acknowledged without a standby
    * @param mayEnd the operator has turned synchronous mode off, or has demoted the cluster and the
    *     set has all of its WAL
    */
@@ -64,6 +65,7 @@ public record GateFacts(
       Optional<SyncSet> replicated,
       Optional<Intent.RecordSet> proposed,
       Set<Incarnation> proven,
+      boolean strict,
       boolean mayEnd) {}
 
   Optional<SyncSet> syncSet() {

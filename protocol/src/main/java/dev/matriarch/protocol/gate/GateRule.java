@@ -7,7 +7,7 @@ public enum GateRule {
   TIMELINE("the local data is not the data with which the cluster's timeline continues"),
   REQUIRED_WAL("the local WAL ends before the position that this leader has had"),
   REPLACEMENT("the local data is in use, or may be needed"),
-  SETTING("commits would have fewer copies than the cluster record requires"),
+  SETTING("commits would have fewer copies than the cluster record or strict mode requires"),
   PROOF("the WAL of a named standby may have diverged"),
   SET("an election with that set could miss acknowledged commits");
 

@@ -123,16 +123,24 @@ public record SafetyGate(Set<GateRule> rules) {
         || (facts.data().sourceCluster().equals(Optional.of(source)) && facts.syncSet().isEmpty());
   }
 
-  /** The next leader may adopt the record's set, or the one that has been proposed. */
+  /**
+   * The next leader may adopt the record's set, or the one that has been proposed. Strict mode
+   * requires a standby even if neither set has one.
+   */
   private static boolean coversRecord(SyncSetting setting, GateFacts facts) {
     var commits = facts.commits();
     if (commits.requested().isEmpty()) {
       return false;
     }
+    if (isUnchanged(setting, facts)) {
+      return true;
+    }
+    if (commits.strict() && setting instanceof SyncSetting.Unset) {
+      return false;
+    }
     var proposed = commits.proposed().flatMap(Intent.RecordSet::set);
-    return isUnchanged(setting, facts)
-        || (setting.guarantees(facts.self(), facts.syncSet())
-            && setting.guarantees(facts.self(), proposed));
+    return setting.guarantees(facts.self(), facts.syncSet())
+        && setting.guarantees(facts.self(), proposed);
   }
 
   /** PostgreSQL believes any position that a named standby reports. Timeline 1 has no fork. */

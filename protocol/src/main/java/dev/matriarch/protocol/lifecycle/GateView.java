@@ -74,13 +74,14 @@ final class GateView {
 
   private static GateFacts.Commits commits(NodeState node, Instance instance) {
     var primary = node.sync().waitsFor();
+    var policy = node.dynamic().synchronous();
     return new GateFacts.Commits(
         primary.map(SyncView.Postgres::requested),
         primary.map(SyncView.Postgres::inUse).orElse(Set.of()),
         primary.flatMap(SyncView.Postgres::proven),
         node.sync().proposal().map(it -> new Intent.RecordSet(it.set())),
         node.sync().proofs().proven(),
-        node.dynamic().synchronous().mode() == SyncMode.OFF
-            || DemotionRules.isComplete(node, instance));
+        policy.blocksWithoutStandby(),
+        policy.mode() == SyncMode.OFF || DemotionRules.isComplete(node, instance));
   }
 }

@@ -84,9 +84,14 @@ public record SyncPolicy(
     return new SyncPolicy(mode, strict, nodeCount, lagMaxBytes, gracePeriod, other, catchUpTimeout);
   }
 
+  /** Whether commits wait rather than be acknowledged by the primary alone. */
+  public boolean blocksWithoutStandby() {
+    return strict && mode != SyncMode.OFF;
+  }
+
   /** Whether commits wait rather than be acknowledged on one site alone. */
   public boolean requiresTwoSites() {
-    return strict && mode != SyncMode.OFF && placement.rule() == CrossSite.REMOTE_ONLY;
+    return blocksWithoutStandby() && placement.rule() == CrossSite.REMOTE_ONLY;
   }
 
   /**
@@ -100,7 +105,7 @@ public record SyncPolicy(
       return new SyncSetting.Members(
           set, mode == SyncMode.PRIORITY && set.copies() == set.members().size());
     }
-    return strict && mode != SyncMode.OFF ? new SyncSetting.Held() : new SyncSetting.Unset();
+    return blocksWithoutStandby() ? new SyncSetting.Held() : new SyncSetting.Unset();
   }
 
   /** As above, without the {@code omitted} members. Commits are held if too few remain. */

@@ -41,6 +41,7 @@ class SafetyGateTest {
   private Optional<SyncSet> replicated = Optional.empty();
   private Optional<Intent.RecordSet> proposed = Optional.empty();
   private Set<Incarnation> proven = twoOf(B, C).orElseThrow().members();
+  private boolean strict;
   private boolean mayEnd;
 
   @Test
@@ -182,6 +183,16 @@ class SafetyGateTest {
   }
 
   @Test
+  void strictModeRefusesAnEmptySettingEvenWithoutASet() {
+    var empty = new Intent.ApplySetting(new SyncSetting.Unset());
+    record = record.map(it -> it.withSync(Optional.empty()));
+    assertThat(refusal(empty)).isEmpty();
+    strict = true;
+    assertThat(refusal(empty)).contains(GateRule.SETTING);
+    assertThat(refusal(new Intent.ApplySetting(new SyncSetting.Held()))).isEmpty();
+  }
+
+  @Test
   void theRequestedSettingMayAlwaysBeAppliedAgain() {
     requested = waitingFor(A, C);
     proven = Set.of();
@@ -236,7 +247,8 @@ class SafetyGateTest {
             sourceCluster,
             upgradeChosen);
     var commits =
-        new GateFacts.Commits(Optional.of(requested), inUse, replicated, proposed, proven, mayEnd);
+        new GateFacts.Commits(
+            Optional.of(requested), inUse, replicated, proposed, proven, strict, mayEnd);
     return SafetyGate.COMPLETE.refusal(intent, new GateFacts(A, record, lease, data, commits));
   }
 

@@ -232,7 +232,7 @@ final class FenceWork {
     inUse.lock();
     try {
       // A fence that was only rehearsed has no sessions.
-      return fence.filter(_ -> settings.isPresent()).flatMap(StandbyFence::takeConnection);
+      return settings.isPresent() ? fence.flatMap(StandbyFence::takeConnection) : Optional.empty();
     } finally {
       inUse.unlock();
     }

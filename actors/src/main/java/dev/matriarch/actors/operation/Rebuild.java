@@ -288,12 +288,12 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                       // commits.
                       host.agent().name().value() + " copy",
                       // A standby advances its slots itself.
-                      Optional.of(SlotNames.of(host.agent().name()))
-                          .filter(_ ->
-                              dynamic.useSlots()
-                                  && from.equals(leader)
-                                  && from.streams()
-                                  && from.source().isEmpty())),
+                      dynamic.useSlots()
+                              && from.equals(leader)
+                              && from.streams()
+                              && from.source().isEmpty()
+                          ? Optional.of(SlotNames.of(host.agent().name()))
+                          : Optional.empty()),
                   watch);
       case ReplicaMethod.Script script ->
           new ReplicaScript(
@@ -326,7 +326,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       Supplier<Optional<NodeId>> leads,
       BooleanSupplier mayFollow,
       Consumer<Guardian> watching) {
-    var upstream = Optional.of(leader).filter(_ -> mayFollow.getAsBoolean());
+    var upstream = mayFollow.getAsBoolean() ? Optional.of(leader) : Optional.<Upstream>empty();
     var name = host.agent().name().value();
     var started =
         watch("start as a standby of", leader, leader, leads, Optional::empty)

@@ -71,11 +71,9 @@ record WalComparison(PostgresHost host) {
           var follows =
               result.learned() instanceof Learned.WalCompared walCompared
                   && walCompared.rejoin() == Rejoin.FOLLOW;
-          yield Optional.of(upstream)
-              .filter(_ -> follows)
-              .flatMap(it -> gap(it, node))
-              .map(it -> bridged(it, upstream, node, against))
-              .orElse(result);
+          yield follows
+              ? gap(upstream, node).map(it -> bridged(it, upstream, node, against)).orElse(result)
+              : result;
         }
       };
     };
@@ -212,7 +210,7 @@ record WalComparison(PostgresHost host) {
 
   private static OperationResult judged(
       String why, Rejoin rejoin, boolean isObstacle, OperationResult.Against against) {
-    var obstacle = Optional.of(why).filter(_ -> isObstacle);
+    var obstacle = isObstacle ? Optional.of(why) : Optional.<String>empty();
     return new OperationResult(
         Operation.COMPARE_WAL,
         new Outcome.Done(why),

@@ -339,8 +339,9 @@ public final class LocalServer {
     problems.report(
         ConditionCode.RESTORE_TEST_FAILED,
         "restore test",
-        BackupText.failedTest(tests)
-            .filter(_ -> node.holdsLease() && node.dynamic().backup().isPresent()));
+        node.holdsLease() && node.dynamic().backup().isPresent()
+            ? BackupText.failedTest(tests)
+            : Optional.empty());
     problems.report("restored copy", host.resources().restoredCopy().get());
     problems.report(
         ConditionCode.PROCEDURE_RUNNING,

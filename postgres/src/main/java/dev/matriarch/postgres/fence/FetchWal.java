@@ -69,7 +69,7 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
             return Optional.of("could not copy the WAL: " + e.getMessage());
           }
           var _ = new PgReload(dataDir).run(); // only wakes replay sooner
-          return Optional.of("canceled").filter(_ -> !allowed.getAsBoolean());
+          return allowed.getAsBoolean() ? Optional.empty() : Optional.of("canceled");
         });
   }
 

@@ -106,7 +106,9 @@ public final class GuardianLink {
             needsUpdate(until)
                 ? delivered(it.setDeadline(until.toMillis()), new Sent.Deadline(until))
                 : pingIfIdle(it);
-        watchdog.filter(_ -> alive).ifPresent(device -> device.arm(it, ttl, spare));
+        if (alive) {
+          watchdog.ifPresent(device -> device.arm(it, ttl, spare));
+        }
         yield alive;
       }
       case GuardianRules.Order.LetRun() ->

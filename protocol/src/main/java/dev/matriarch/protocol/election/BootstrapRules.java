@@ -96,7 +96,8 @@ final class BootstrapRules {
     var local = turn.local;
     var own = ExistingData.of(local.primaryOn().isPresent(), false, local.position());
     var other =
-        ExistingData.of(false, unmeasured, theirs.filter(_ -> !local.replication().receives()));
+        ExistingData.of(
+            false, unmeasured, local.replication().receives() ? Optional.empty() : theirs);
     return local.position().isPresent()
         && MajorityRecovery.count(turn.voter.record().map(ClusterRecord::term).orElse(0L)) == 0
         && own.mayDiscard(other);

@@ -71,7 +71,9 @@ final class ChangeRules {
       case RecordChange.SetMember it -> memberObstacle(turn, record, it);
       case RecordChange.Configure _ -> outdated(record, change);
       case RecordChange.Replace replace ->
-          Optional.of("the leader cannot replace the data").filter(_ -> !replace.isIn(record));
+          replace.isIn(record)
+              ? Optional.empty()
+              : Optional.of("the leader cannot replace the data");
       case RecordChange.Upgrade _ -> Optional.of("the leader must step down for an upgrade");
       case RecordChange.Confirm _,
           RecordChange.Identify _,

@@ -222,11 +222,13 @@ public record ElectionMachine(
         present.stream().map(Voter::node).collect(Collectors.toSet()),
         needsPosition(state, now),
         SuccessionRules.awaitsWal(turn),
-        state.leaderContact().leaderPosition().filter(_ -> lease instanceof LeaseView.Vacant),
+        lease instanceof LeaseView.Vacant
+            ? state.leaderContact().leaderPosition()
+            : Optional.empty(),
         DetectionRules.overdueSince(turn),
         lease instanceof LeaseView.Vacant ? departure(state, now) : Optional.empty(),
         false,
-        state.address().until().filter(_ -> lease instanceof LeaseView.Mine),
+        lease instanceof LeaseView.Mine ? state.address().until() : Optional.empty(),
         Duration.ZERO,
         Optional.of(state.voter().store()),
         Map.of(),

@@ -67,7 +67,7 @@ final class FenceRules {
   static Optional<Ballot> fenceFor(Transition turn) {
     return turn.fencing
         .map(ElectionState.Fencing::ballot)
-        .or(() -> Optional.of(turn.voter.promised()).filter(_ -> turn.voter.fenced()));
+        .or(() -> turn.voter.fenced() ? Optional.of(turn.voter.promised()) : Optional.empty());
   }
 
   /**

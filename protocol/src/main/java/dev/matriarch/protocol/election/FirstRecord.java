@@ -9,6 +9,7 @@ import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.MajorityRecovery;
+import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.TimelineReservation;
 import dev.matriarch.protocol.timeline.LastWritten;
 import dev.matriarch.protocol.timeline.WalLoss;
@@ -69,7 +70,7 @@ final class FirstRecord {
     }
     // New data has no commits yet that a winner could lack.
     var skipsComparison = purpose.acceptsLoss() || adopted.awaitsFirstLeader();
-    var sync = adopted.sync().filter(_ -> !skipsComparison);
+    var sync = skipsComparison ? Optional.<SyncSet>empty() : adopted.sync();
     if (sync.isPresent()) {
       var obstacle = SynchronousWinRules.obstacle(turn, adopted, sync.get(), promises);
       if (obstacle.isPresent()) {

@@ -270,7 +270,9 @@ final class LeaderRules {
             stepDown.failure(),
             stepDown.plannedReason(),
             stepDown.stopTook().map(Duration::toMillis),
-            Optional.of(leading.chosen().version()).filter(_ -> leading.proposal().isEmpty())));
+            leading.proposal().isEmpty()
+                ? Optional.of(leading.chosen().version())
+                : Optional.empty()));
   }
 
   /**

@@ -108,7 +108,7 @@ final class PauseRules {
               .filter(it -> isEndedBy(leading.chosen().record(), it.change()))
               .map(ElectionRole.Request::id);
       case ElectionRole.Preparing _, ElectionRole.Accepting _ ->
-          turn.local.guardedFor().filter(_ -> paused(turn).isEmpty());
+          paused(turn).isEmpty() ? turn.local.guardedFor() : Optional.empty();
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
           Optional.empty();
     };

@@ -124,7 +124,7 @@ public record SaveQueue(
             lastTook);
     return new Output(
         next,
-        voter.filter(_ -> writing.isEmpty()),
+        writing.isEmpty() ? voter : Optional.empty(),
         passed,
         isFree ? current : next.visible(shown, now));
   }

@@ -67,7 +67,8 @@ final class SuccessionRules {
     if (maySkipPrepare(turn, switchover) && hasFinalWal(turn, switchover)) {
       // This replaces the position in a promise: without it, a later loss of WAL would go
       // unnoticed.
-      turn.voter = turn.voter.reporting(switchover.walEnd().filter(_ -> turn.isSynchronous()));
+      turn.voter =
+          turn.voter.reporting(turn.isSynchronous() ? switchover.walEnd() : Optional.empty());
       WinRules.inherit(turn, switchover.from(), markStarted(turn, switchover));
     } else if (walWaitIsOver || !maySkipPrepare(turn, switchover)) {
       campaignOrDecline(turn, switchover, walWaitIsOver);

@@ -169,8 +169,10 @@ final class VoterRules {
   }
 
   private static void promise(Transition turn, Ballot ballot) {
-    // A sample may be inside a record. The next measurement would then look like a rollback.
-    var measured = turn.position().filter(_ -> FenceRules.isFencedFor(turn, ballot));
+    // Only a fenced position is saved. A sample may be inside a record, and the next measurement
+    // would then look like a rollback.
+    var measured =
+        FenceRules.isFencedFor(turn, ballot) ? turn.position() : Optional.<Position>empty();
     turn.voter = turn.voter.promising(ballot).reporting(measured);
     if (!ballot.candidate().equals(turn.self())) {
       stepAside(turn, SuccessionRules.voterBackOff(turn, ballot, turn.timing().rankStep()));
@@ -379,7 +381,7 @@ final class VoterRules {
             ballot,
             turn.voter.incarnation(),
             turn.voter.accepted(),
-            turn.position().filter(_ -> !hasForeignData(turn)),
+            hasForeignData(turn) ? Optional.empty() : turn.position(),
             CandidateRules.canCampaign(turn),
             FenceRules.hasNoOtherWalSource(turn, ballot),
             IncarnationRules.mayHaveLostRecord(turn),

@@ -54,7 +54,7 @@ final class CandidateCheck {
     this.view = view;
     keys = view.memory().keys();
     request = keys.failover().value().filter(it -> it.scheduledAt().isEmpty());
-    acknowledged = Acknowledged.of(view).filter(_ -> !isForced());
+    acknowledged = isForced() ? Optional.empty() : Acknowledged.of(view);
   }
 
   static RaceVerdict judge(RaceView view) {

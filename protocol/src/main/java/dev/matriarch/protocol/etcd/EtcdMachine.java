@@ -158,7 +158,7 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
   public ElectionView electionView(EtcdMachineState state, Duration now) {
     var lease = view(state, now);
     var members = state.memory().map(it -> it.keys().members().keySet()).orElse(Set.of());
-    var vacant = state.memory().filter(_ -> lease instanceof LeaseView.Vacant);
+    var vacant = lease instanceof LeaseView.Vacant ? state.memory() : Optional.<EtcdMemory>empty();
     return new ElectionView(
         lease,
         EtcdPauseRules.guarding(OrderRules.orders(this, state, lease, now), self, state),
@@ -268,9 +268,11 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
    * reported with {@link EtcdInput.FailoverRequestEnded}.
    */
   public Optional<Entry<FailoverKey>> failoverRequest(EtcdMachineState state, Duration now) {
+    if (!(state.role() instanceof EtcdRole.Leading leading && leading.isLive(now))) {
+      return Optional.empty();
+    }
     return state
         .memory()
-        .filter(_ -> state.role() instanceof EtcdRole.Leading it && it.isLive(now))
         .flatMap(it -> FailoverKeyRules.of(it.keys(), self))
         .filter(it -> it.modified() != state.endedRequest());
   }

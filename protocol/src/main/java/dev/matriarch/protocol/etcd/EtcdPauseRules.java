@@ -120,7 +120,9 @@ final class EtcdPauseRules {
         orders.fenceFor(),
         orders.fetch(),
         orders.incarnation(),
-        matters.filter(_ -> !isFree).map(_ -> state.pause().unboundPeriods()));
+        matters.isPresent() && !isFree
+            ? Optional.of(state.pause().unboundPeriods())
+            : Optional.empty());
   }
 
   /**

@@ -57,7 +57,10 @@ record EtcdRecord(EtcdMachine machine, EtcdMemory memory) {
         Optional.ofNullable(memory.keys().members().get(leader))
             .filter(MemberKey::runsMatriarch)
             .isPresent();
-    var announced = memory.keys().status().value().filter(_ -> isOurs).flatMap(StatusKey::timeline);
+    var announced =
+        isOurs
+            ? memory.keys().status().value().flatMap(StatusKey::timeline)
+            : Optional.<Integer>empty();
     var timeline =
         announced
             .or(() ->
@@ -118,13 +121,9 @@ record EtcdRecord(EtcdMachine machine, EtcdMemory memory) {
   /** The status that the leader writes with each renewal. */
   static StatusKey report(EtcdTurn turn, EtcdRole.Tenure tenure, Optional<Lsn> upTo) {
     var before = turn.keys().flatMap(it -> it.status().value()).orElse(StatusKey.NOTHING);
-    var end =
-        upTo.or(() ->
-                turn.local
-                    .position()
-                    .filter(_ -> turn.local.primaryOn().isPresent())
-                    .map(Position::lsn))
-            .orElse(before.end());
+    var written =
+        turn.local.primaryOn().isPresent() ? turn.local.position() : Optional.<Position>empty();
+    var end = upTo.or(() -> written.map(Position::lsn)).orElse(before.end());
     return new StatusKey(
         end,
         Map.of(),

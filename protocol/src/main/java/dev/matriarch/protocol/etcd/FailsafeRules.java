@@ -68,7 +68,8 @@ final class FailsafeRules {
     // No list before the bootstrap has finished. If it failed, Patroni members that are not listed
     // would never campaign.
     var isBootstrapped = keys.initialize().value().isPresent();
-    var wanted = Optional.of(members(turn, keys)).filter(_ -> isBootstrapped && isOn(keys));
+    Optional<Map<NodeId, String>> wanted =
+        isBootstrapped && isOn(keys) ? Optional.of(members(turn, keys)) : Optional.empty();
     var known = keys.failsafe();
     var isCurrent = wanted.isPresent() ? wanted.equals(known.value()) : known.modified() == 0;
     // A write that timed out may still be applied, unless a later one changes the key's revision.

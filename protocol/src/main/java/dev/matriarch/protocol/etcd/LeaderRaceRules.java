@@ -5,6 +5,7 @@ import dev.matriarch.protocol.etcd.key.EtcdKey;
 import dev.matriarch.protocol.etcd.key.EtcdKeys;
 import dev.matriarch.protocol.etcd.key.EtcdWrite;
 import dev.matriarch.protocol.etcd.key.FailoverKey;
+import dev.matriarch.protocol.etcd.key.LeaderKey;
 import dev.matriarch.protocol.etcd.state.EtcdCall;
 import dev.matriarch.protocol.etcd.state.EtcdEffect;
 import dev.matriarch.protocol.etcd.state.EtcdRole;
@@ -81,7 +82,7 @@ final class LeaderRaceRules {
       // If a leader was active after the query was sent, the answers miss its commits. Ask again.
       var isStale =
           turn.memory.orElseThrow().leaderSeenAt().compareTo(turn.dueAt(EtcdCall.ASK)) > 0;
-      compete(turn, Optional.of(answers).filter(_ -> !isStale));
+      compete(turn, isStale ? Optional.empty() : Optional.of(answers));
     }
   }
 
@@ -91,11 +92,12 @@ final class LeaderRaceRules {
     var write = acquisition(turn, tenure);
     var changes = new ArrayList<>(write.changes());
     // A standby claims the sync key before it is promoted. A running primary keeps its set.
-    turn.keys()
-        .flatMap(it -> it.sync().value())
-        .filter(_ -> turn.local.primaryOn().isEmpty() && !turn.local.hasNoData())
-        .map(it -> SyncKeys.ledBy(view(turn, Optional.empty()), it))
-        .ifPresent(it -> changes.add(new EtcdChange.PutSync(it)));
+    if (turn.local.primaryOn().isEmpty() && !turn.local.hasNoData()) {
+      turn.keys()
+          .flatMap(it -> it.sync().value())
+          .map(it -> SyncKeys.ledBy(view(turn, Optional.empty()), it))
+          .ifPresent(it -> changes.add(new EtcdChange.PutSync(it)));
+    }
     turn.write(EtcdCall.LEAD, new EtcdWrite(write.conditions(), changes));
   }
 
@@ -153,7 +155,8 @@ final class LeaderRaceRules {
   /** An earlier agent's key with this member's name is no leader, and is left to expire. */
   static void force(EtcdTurn turn, boolean fetches) {
     var keys = turn.keys();
-    var leftOver = turn.ownKey().filter(_ -> turn.role instanceof EtcdRole.Following);
+    var leftOver =
+        turn.role instanceof EtcdRole.Following ? turn.ownKey() : Optional.<LeaderKey>empty();
     if (keys.isEmpty()
         || !keys.get().leader().equals(leftOver)
         || turn.calls.contains(EtcdCall.LEAD)

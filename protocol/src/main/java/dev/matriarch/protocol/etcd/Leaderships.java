@@ -47,6 +47,6 @@ final class Leaderships {
             Optional.empty(),
             because,
             Optional.of(own).filter(it -> it > 0));
-    return new EtcdRole.Tenure(0, lease, timeline, Optional.of(entry).filter(_ -> own > 0));
+    return new EtcdRole.Tenure(0, lease, timeline, own > 0 ? Optional.of(entry) : Optional.empty());
   }
 }

@@ -66,9 +66,11 @@ public final class WalFenceRules {
 
   /** Assigns an ID to the data directory, unless it is being created or replaced. */
   static Optional<Decision> incarnation(HaView view) {
+    if (!holdsData(view.instance())) {
+      return Optional.empty();
+    }
     return view.orders()
         .incarnation()
-        .filter(_ -> holdsData(view.instance()))
         .map(number ->
             new Decision.AssignDataId(number, "the data directory is new or has been replaced"));
   }

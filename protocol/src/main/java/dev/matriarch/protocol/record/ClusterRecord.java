@@ -160,9 +160,10 @@ public record ClusterRecord(
    * has settled the name for all members.
    */
   public Optional<NodeId> stoppedLeader() {
-    return config.get(STOPPED_LEADER) instanceof String name && !name.isBlank() && isPaused()
-        ? elected.filter(_ -> !isHandedBack()).or(() -> Optional.of(new NodeId(name)))
-        : Optional.empty();
+    if (config.get(STOPPED_LEADER) instanceof String name && !name.isBlank() && isPaused()) {
+      return elected.isPresent() && !isHandedBack() ? elected : Optional.of(new NodeId(name));
+    }
+    return Optional.empty();
   }
 
   /** Whether the last leader may be running as a primary of the distribution's service. */

@@ -91,7 +91,7 @@ public sealed interface RecordChange {
       var old = record.history().size() - SUMMARIES_MAX;
       for (var it : record.history()) {
         var its = it.term() == term ? Optional.of(summary) : it.course();
-        entries.add(it.withSummary(its.filter(_ -> entries.size() >= old)));
+        entries.add(it.withSummary(entries.size() >= old ? its : Optional.empty()));
       }
       return record.withHistory(entries);
     }
@@ -250,7 +250,7 @@ public sealed interface RecordChange {
       if (record.term() != term || record.leader().isEmpty()) {
         return Optional.of("an election has taken place since the primary was stopped");
       }
-      return Optional.of("the cluster was paused").filter(_ -> record.isPaused());
+      return record.isPaused() ? Optional.of("the cluster was paused") : Optional.empty();
     }
 
     @Override

@@ -133,6 +133,6 @@ public record VoterState(
         incarnation,
         reported,
         fenced,
-        Optional.of(number).filter(_ -> accepted.isEmpty()));
+        accepted.isEmpty() ? Optional.of(number) : Optional.empty());
   }
 }

@@ -145,7 +145,7 @@ public record RevertSteps(UpgradeState state, Phase phase, Optional<Cutover> cut
 
   @Override
   public Optional<Procedure> procedure() {
-    return Optional.of(Procedure.REVERT).filter(_ -> isRunning());
+    return isRunning() ? Optional.of(Procedure.REVERT) : Optional.empty();
   }
 
   @Override

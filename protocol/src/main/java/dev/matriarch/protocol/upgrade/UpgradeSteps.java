@@ -187,10 +187,11 @@ public record UpgradeSteps(UpgradeState state, Phase phase)
     if (Action.isPrimary(view)) {
       return new Action.Proceed<>(at(new BackingUp()));
     }
-    return view.leader()
-        .filter(_ -> !view.holdsLease())
-        .map(leader -> perform(new UpgradeWork.AskLeader(leader, it -> afterAnswer(leader, it))))
-        .orElseGet(() -> new Action.Wait<>("the cluster has no primary", false));
+    if (view.leader().isEmpty() || view.holdsLease()) {
+      return new Action.Wait<>("the cluster has no primary", false);
+    }
+    var leader = view.leader().get();
+    return perform(new UpgradeWork.AskLeader(leader, it -> afterAnswer(leader, it)));
   }
 
   private UpgradeSteps afterAnswer(NodeId leader, Optional<String> step) {
@@ -289,8 +290,9 @@ public record UpgradeSteps(UpgradeState state, Phase phase)
   /** A member that only waits may do so forever, and must not be in the way of a restore. */
   @Override
   public Optional<Procedure> procedure() {
-    return Optional.of(Procedure.UPGRADE)
-        .filter(_ -> isAbortable() || phase instanceof Announcing || phase instanceof Leading);
+    return isAbortable() || phase instanceof Announcing || phase instanceof Leading
+        ? Optional.of(Procedure.UPGRADE)
+        : Optional.empty();
   }
 
   @Override

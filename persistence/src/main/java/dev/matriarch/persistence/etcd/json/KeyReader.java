@@ -148,7 +148,7 @@ public final class KeyReader {
               LenientJson.text(row.path(3)),
               LenientJson.name(row.path(4))));
     }
-    return Optional.of(List.<HistoryRow>copyOf(result)).filter(_ -> rows.isArray());
+    return rows.isArray() ? Optional.of(List.copyOf(result)) : Optional.empty();
   }
 
   /** A bare number is the WAL position, as in Patroni's older key {@code optime/leader}. */
@@ -199,7 +199,7 @@ public final class KeyReader {
         return Optional.empty();
       }
     }
-    return Optional.of(new LeavingKey(members)).filter(_ -> !members.isEmpty());
+    return members.isEmpty() ? Optional.empty() : Optional.of(new LeavingKey(members));
   }
 
   private static Map<String, Object> config(JsonNode json) {

@@ -31,10 +31,10 @@ final class InvitationRules {
   /** The current leader's invitation, or the one with which the cluster left etcd. */
   static Optional<LeavingNote> invitation(EtcdKeys keys) {
     var key = keys.leaving();
-    return key.value()
-        .filter(
-            _ -> isMarked(keys) || keys.leader().filter(it -> isOf(it, key.modified())).isPresent())
-        .map(it -> new LeavingNote(key.modified(), it.members(), isMarked(keys)));
+    if (!isMarked(keys) && keys.leader().filter(it -> isOf(it, key.modified())).isEmpty()) {
+      return Optional.empty();
+    }
+    return key.value().map(it -> new LeavingNote(key.modified(), it.members(), isMarked(keys)));
   }
 
   static boolean isOf(LeaderKey leader, long modified) {

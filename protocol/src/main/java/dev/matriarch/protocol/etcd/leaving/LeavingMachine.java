@@ -123,9 +123,8 @@ public record LeavingMachine(NodeId self) {
       turn.restart(invitation, "starting the built-in election alongside etcd");
     } else if (turn.note.isPresent() && keys.leaving().modified() != turn.note.get().attempt()) {
       turn.restart(Optional.empty(), "leaving etcd was canceled");
-    } else if (keys.leaving().modified() > 0) {
+    } else if (keys.leaving().modified() > 0 && turn.mayWrite()) {
       turn.leading()
-          .filter(_ -> turn.mayWrite())
           .ifPresent(leading -> {
             if (turn.note.isEmpty() || invitation.isEmpty()) {
               turn.log("leaving etcd was canceled: the leader has changed");
@@ -161,15 +160,13 @@ public record LeavingMachine(NodeId self) {
     }
     var invitation =
         turn.keys().filter(it -> !InvitationRules.isMarked(it)).map(it -> it.leaving().modified());
-    turn.leading()
-        .filter(_ -> invitation.filter(it -> it > 0).isPresent())
-        .ifPresentOrElse(
-            leading -> {
-              turn.log("leaving etcd was canceled: this agent could not save the progress on disk");
-              turn.write(
-                  LeavingLeaderRules.cancel(self, leading.tenure(), invitation.orElseThrow()));
-            },
-            () -> turn.restarting = false);
+    var leading = turn.leading();
+    if (leading.isPresent() && invitation.filter(it -> it > 0).isPresent()) {
+      turn.log("leaving etcd was canceled: this agent could not save the progress on disk");
+      turn.write(LeavingLeaderRules.cancel(self, leading.get().tenure(), invitation.orElseThrow()));
+    } else {
+      turn.restarting = false;
+    }
   }
 
   private static void leave(LeavingTurn turn, LeavingNote invitation) {
@@ -188,14 +185,14 @@ public record LeavingMachine(NodeId self) {
    * since.
    */
   private static void adviseIfEtcdIsGone(LeavingTurn turn) {
-    turn.note
-        .filter(_ -> turn.now.compareTo(turn.since.plus(UNREACHABLE_ADVICE_AFTER)) >= 0)
-        .ifPresent(it ->
-            turn.log(
-                "etcd is unavailable, and the cluster was about to leave it. If it has left, add"
-                    + " '%s' to the 'cluster' section of the configuration file, remove the 'etcd3' section,"
-                        .formatted(it.section())
-                    + " and restart the agent."));
+    if (turn.note.isPresent()
+        && turn.now.compareTo(turn.since.plus(UNREACHABLE_ADVICE_AFTER)) >= 0) {
+      turn.log(
+          "etcd is unavailable, and the cluster was about to leave it. If it has left, add"
+              + " '%s' to the 'cluster' section of the configuration file, remove the 'etcd3' section,"
+                  .formatted(turn.note.get().section())
+              + " and restart the agent.");
+    }
   }
 
   /**

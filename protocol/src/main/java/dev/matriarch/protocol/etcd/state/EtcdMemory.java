@@ -96,7 +96,7 @@ public record EtcdMemory(
 
   /** Why the last leader stepped down. Patroni and older agents give no reason. */
   public Optional<String> releaseReason() {
-    return keys.status().value().flatMap(StatusKey::reason).filter(_ -> released);
+    return released ? keys.status().value().flatMap(StatusKey::reason) : Optional.empty();
   }
 
   public EtcdMemory filled() {

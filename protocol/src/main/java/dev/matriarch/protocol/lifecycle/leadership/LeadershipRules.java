@@ -62,7 +62,9 @@ public final class LeadershipRules {
         || (before.isLeftToOperator() && !turn.node().isLeftToOperator())) {
       ObservationRules.observeAgain(turn);
     }
-    turn.handover = turn.handover.filter(_ -> node.holdsLease());
+    if (!node.holdsLease()) {
+      turn.handover = Optional.empty();
+    }
     if (!before.leader().equals(node.leader())) {
       turn.eligibility = turn.eligibility.withCrashes(0);
       turn.retries = turn.retries.allow(Operation.FOLLOW).allowCopy();
@@ -120,7 +122,10 @@ public final class LeadershipRules {
             decision.successor(),
             turn.postgres
                 .shutDownAt()
-                .or(() -> turn.postgres.data().measured().filter(_ -> turn.node().followsSource())),
+                .or(() ->
+                    turn.node().followsSource()
+                        ? turn.postgres.data().measured()
+                        : Optional.empty()),
             failure.map(DisplayText::stored),
             Optional.of(requested ? Departure.REQUESTED : decision.because()),
             turn.work.stopBegan().map(turn.now::minus)));

@@ -79,7 +79,7 @@ public record ElectionReport(
         // What a standby leader lacks, it gets from the source.
         node.followsSource() ? Long.MAX_VALUE : node.dynamic().maximumLagOnFailoverBytes(),
         replication(),
-        node.orders().guardFor().filter(_ -> primaryOn.isEmpty() || endsWithLease()),
+        primaryOn.isEmpty() || endsWithLease() ? node.orders().guardFor() : Optional.empty(),
         node.isOnLeadersSite(),
         node.postgres().generation(),
         node.data() instanceof KnownData.Disowned,
@@ -110,7 +110,10 @@ public record ElectionReport(
 
   private LocalPostgres.Replication replication() {
     var work = node.work();
-    var waitsFor = node.sync().waitsFor().filter(_ -> instance instanceof Instance.Primary);
+    var waitsFor =
+        instance instanceof Instance.Primary
+            ? node.sync().waitsFor()
+            : Optional.<SyncView.Postgres>empty();
     var settings = new HashSet<Optional<SyncSet>>();
     waitsFor
         .filter(it -> !it.inUse().isEmpty())
@@ -118,14 +121,10 @@ public record ElectionReport(
           it.inUse().forEach(setting -> settings.add(setting.asSet(node.syncSet())));
           settings.add(it.requested().asSet(node.syncSet()));
         });
+    var fenceFor = node.orders().fenceFor();
     return new LocalPostgres.Replication(
         work.rebuildsData() ? Optional.empty() : node.postgres().incarnation(),
-        node.orders()
-            .fenceFor()
-            .filter(_ ->
-                node.isForeign(instance)
-                    || FeedRules.skipsFence(node, instance)
-                    || WalFenceRules.isFenced(instance, node.fenceState(), work.busy())),
+        fenceFor.isPresent() && mayPromise() ? fenceFor : Optional.empty(),
         work.isIdle() && instance instanceof Instance.Standby standby
             ? standby.source()
             : Optional.empty(),
@@ -135,6 +134,13 @@ public record ElectionReport(
         node.data() instanceof KnownData.Measured it ? it.covers() : Optional.empty(),
         node.data() instanceof KnownData.Sampled sampled && !sampled.coversDisk(),
         work.is(Operation.FETCH));
+  }
+
+  /** Whether the requested fence is in effect, or this server needs none. */
+  private boolean mayPromise() {
+    return node.isForeign(instance)
+        || FeedRules.skipsFence(node, instance)
+        || WalFenceRules.isFenced(instance, node.fenceState(), node.work().busy());
   }
 
   /** Messages from the leader's PostgreSQL distinguish a dead agent from a dead host. */
@@ -163,9 +169,9 @@ public record ElectionReport(
               case Instance.Primary(_, var position) -> Optional.of(position.timeline());
               case Instance.Promoting(var timeline) -> Optional.of(timeline);
               case Instance.Starting _, Instance.Unresponsive _ ->
-                  lastTimeline().filter(_ -> instance.runsAsPrimary());
+                  instance.runsAsPrimary() ? lastTimeline() : Optional.empty();
               case Instance.Unobserved _ ->
-                  lastTimeline().filter(_ -> node.postgres().wasPrimary());
+                  node.postgres().wasPrimary() ? lastTimeline() : Optional.empty();
             });
   }
 
@@ -185,13 +191,14 @@ public record ElectionReport(
       case KnownData.Uninspected _, KnownData.Empty _, KnownData.Disowned _, KnownData.Unknown _ ->
           Optional.empty();
       case KnownData.Measured(_, var end, _) -> Optional.of(end);
-      case KnownData.ShutDown(_, var end) -> Optional.of(end).filter(_ -> synchronous);
+      case KnownData.ShutDown(_, var end) -> synchronous ? Optional.of(end) : Optional.empty();
       case KnownData.Sampled(_, var position, _) when instance instanceof Instance.Primary ->
           Optional.of(position);
       // Behind a fence only the measured position counts: a lower one would hide WAL.
       case KnownData.Sampled(_, var position, var coversDisk) ->
-          Optional.of(fence.position(position))
-              .filter(_ -> !synchronous || (coversDisk && !fence.isClosed()));
+          !synchronous || (coversDisk && !fence.isClosed())
+              ? Optional.of(fence.position(position))
+              : Optional.empty();
     };
   }
 }

@@ -55,7 +55,10 @@ public final class GuardianWatchRules {
         !readings.guardian().protects()
             && isLeadersPrimary(node, turn.now)
             && !delaysAdoption(node);
-    var since = Optional.of(watch.unguardedSince().orElse(turn.now)).filter(_ -> unguarded);
+    var since =
+        unguarded
+            ? Optional.of(watch.unguardedSince().orElse(turn.now))
+            : Optional.<Duration>empty();
     var stopping = since.filter(it -> turn.hasCome(it.plus(UNGUARDED_AT_MOST))).isPresent();
     if (stopping && !watch.stopping()) {
       turn.emit(

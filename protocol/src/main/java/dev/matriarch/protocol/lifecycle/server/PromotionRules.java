@@ -42,9 +42,11 @@ public final class PromotionRules {
    * never reaches. A forced election has accepted a loss.
    */
   private static Optional<Position> elected(ClusterRecord record) {
+    if (record.sync().isEmpty() || !record.fetchesWal()) {
+      return Optional.empty();
+    }
     return record.history().stream()
         .filter(it -> it.timeline() == record.timeline() && !it.acceptsLoss())
-        .filter(_ -> record.sync().isPresent() && record.fetchesWal())
         .findFirst()
         .flatMap(it -> it.parent().map(parent -> new Position(parent, it.fork())));
   }

@@ -57,8 +57,8 @@ public final class FeedRules {
 
   public static void advance(NodeTurn turn) {
     var tags = turn.readings.tags();
-    var tagged = tags.replicateFrom().filter(_ -> !tags.noStream());
-    if (tagged.isEmpty()) {
+    var tagged = tags.replicateFrom();
+    if (tagged.isEmpty() || tags.noStream()) {
       turn.cascade = Cascade.NONE;
       return;
     }
@@ -90,7 +90,9 @@ public final class FeedRules {
             && standby.upstream().equals(Optional.of(parent))
             && standby.notStreamingFor().isZero();
     var brokenSince =
-        turn.cascade.brokenSince().or(() -> Optional.of(turn.now)).filter(_ -> !isFed);
+        isFed
+            ? Optional.<Duration>empty()
+            : turn.cascade.brokenSince().or(() -> Optional.of(turn.now));
     // A restarted agent has not heard from the synchronous standbys yet either.
     var isNeeded = isNeeded(node) && (isFed || node.walFence().upstream().isPresent());
     if (isNeeded || brokenSince.filter(it -> turn.hasCome(it.plus(LEAVE_AFTER))).isPresent()) {
@@ -106,7 +108,7 @@ public final class FeedRules {
 
   private static Cascade withoutParent(NodeTurn turn, NodeId parent, Instance.Standby standby) {
     var node = turn.node();
-    var status = usable(node, parent).filter(_ -> !isNeeded(node));
+    var status = isNeeded(node) ? Optional.<MemberStatus>empty() : usable(node, parent);
     var returnAt = turn.cascade.returnAt().filter(it -> !turn.hasCome(it));
     if (returnAt.isPresent()) {
       return Cascade.direct(status.isPresent() ? returnAt : Optional.of(turn.after(RETURN_AFTER)));
@@ -135,11 +137,12 @@ public final class FeedRules {
   /** For operators: why this standby does not follow its {@code replicatefrom} tag. */
   public static Optional<String> problem(NodeState node) {
     var tags = node.readings().tags();
+    if (tags.noStream()
+        || node.cascade().parent().isPresent()
+        || node.postgres().standby().isEmpty()) {
+      return Optional.empty();
+    }
     return tags.replicateFrom()
-        .filter(_ ->
-            !tags.noStream()
-                && node.cascade().parent().isEmpty()
-                && node.postgres().standby().isPresent())
         .filter(it -> !node.leader().equals(Optional.of(it)) && !node.holdsLease())
         .flatMap(it ->
             obstacle(node, it)
@@ -147,9 +150,10 @@ public final class FeedRules {
   }
 
   private static Optional<MemberStatus> usable(NodeState node, NodeId parent) {
-    return node.members()
-        .of(parent)
-        .filter(_ -> node.leader().isPresent() && obstacle(node, parent).isEmpty());
+    var status = node.members().of(parent);
+    return status.isPresent() && node.leader().isPresent() && obstacle(node, parent).isEmpty()
+        ? status
+        : Optional.empty();
   }
 
   private static Optional<String> obstacle(NodeState node, NodeId parent) {

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state;
 
 import dev.matriarch.protocol.lifecycle.state.server.Logins;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.node.state.Operation;
@@ -77,13 +78,11 @@ record LocalInstance(NodeState node, Duration now) {
         !seen.asPrimary()
             && id.isPresent()
             && node.postgres().observed().filter(Observation::shuttingDown).isEmpty();
-    return node.data()
-        .measured()
-        .filter(_ -> isStandby)
-        .<Instance>map(end ->
-            new Instance.Standby(
-                id.orElseThrow(), end, true, Optional.empty(), Optional.empty(), Duration.ZERO))
-        .orElseGet(() -> new Instance.Starting(id, seen.asPrimary(), seen.awaitsWal()));
+    var end = node.data().measured();
+    return isStandby && end.isPresent()
+        ? new Instance.Standby(
+            id.orElseThrow(), end.get(), true, Optional.empty(), Optional.empty(), Duration.ZERO)
+        : new Instance.Starting(id, seen.asPrimary(), seen.awaitsWal());
   }
 
   private Instance promoting() {
@@ -92,21 +91,21 @@ record LocalInstance(NodeState node, Duration now) {
 
   private Instance standby(String systemIdentifier, InstanceStatus.Standby standby) {
     var upstream = standby.upstream().endpoint().flatMap(node.members()::nodeAt);
+    var sourceId = node.dynamic().standbyCluster().map(StandbyCluster::id);
     var source =
-        node.dynamic()
-            .standbyCluster()
-            .map(StandbyCluster::id)
-            .filter(_ -> isNamedAsLeader(standby));
-    var receiver = standby.walReceiver().filter(_ -> standby.isStreaming());
+        sourceId.isPresent() && isNamedAsLeader(standby) ? sourceId : Optional.<NodeId>empty();
+    // A standby that connects under an outdated name has to follow again.
+    var isFollowing =
+        upstream.isPresent() && standby.upstream().applicationName().equals(Optional.of(name()));
     return new Instance.Standby(
         systemIdentifier,
         node.data().measured().orElse(node.walFence().position(standby.position())),
         standby.received().isPresent(),
-        // A standby that connects under an outdated name has to follow again.
-        upstream
-            .filter(_ -> standby.upstream().applicationName().equals(Optional.of(name())))
-            .or(() -> source),
-        upstream.flatMap(from -> receiver.map(it -> new WalSource(from, it.timeline()))),
+        isFollowing ? upstream : source,
+        standby.isStreaming()
+            ? upstream.flatMap(
+                from -> standby.walReceiver().map(it -> new WalSource(from, it.timeline())))
+            : Optional.empty(),
         now.minus(node.postgres().notStreamingSince().orElse(now)));
   }
 

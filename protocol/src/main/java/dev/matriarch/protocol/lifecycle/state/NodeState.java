@@ -163,9 +163,9 @@ public record NodeState(
       return reserved;
     }
     var own = postgres.standby().map(InstanceStatus.Standby::timeline);
-    var leaders = leaderStatus().filter(_ -> !holdsLease());
+    var leaders = holdsLease() ? Optional.<MemberStatus>empty() : leaderStatus();
     // A standby may be ahead of a new leader that has not reached the source yet.
-    var ahead = own.filter(_ -> leaders.filter(MemberStatus::streams).isEmpty());
+    var ahead = leaders.filter(MemberStatus::streams).isEmpty() ? own : Optional.<Integer>empty();
     return Stream.of(ahead, leaders.flatMap(MemberStatus::timeline))
         .flatMap(Optional::stream)
         .max(Integer::compare)
@@ -178,7 +178,7 @@ public record NodeState(
 
   /** The source, if this node leads a standby cluster. */
   public Optional<StandbyCluster> ownSource() {
-    return dynamic.standbyCluster().filter(_ -> holdsLease());
+    return holdsLease() ? dynamic.standbyCluster() : Optional.empty();
   }
 
   /** What the local WAL has to match: the leader's, or on a standby leader the source's. */

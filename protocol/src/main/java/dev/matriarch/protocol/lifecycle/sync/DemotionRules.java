@@ -25,8 +25,8 @@ public final class DemotionRules {
    * afterwards, those that have all of its WAL.
    */
   public static int missingCopies(NodeState node, Instance instance) {
-    var set = node.syncSet().filter(_ -> node.dynamic().synchronous().mode() != SyncMode.OFF);
-    if (set.isEmpty()) {
+    var set = node.syncSet();
+    if (set.isEmpty() || node.dynamic().synchronous().mode() == SyncMode.OFF) {
       return 0;
     }
     var end = node.data().measured();

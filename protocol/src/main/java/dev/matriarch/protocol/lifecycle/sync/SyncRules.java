@@ -58,7 +58,9 @@ public final class SyncRules {
 
   /** If synchronous mode was never used, the setting belongs to the operator. */
   private static Optional<LeaseView.Mine> managed(NodeState node) {
-    return leasedPrimary(node).filter(_ -> isConfigured(node) || node.readings().sync().ours());
+    return isConfigured(node) || node.readings().sync().ours()
+        ? leasedPrimary(node)
+        : Optional.empty();
   }
 
   /** Empty until the data directory has its ID. */

@@ -10,6 +10,7 @@ import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.etcd.EtcdMachine;
@@ -179,7 +180,7 @@ public final class EtcdElection extends AbstractBehavior<EtcdElection.Command> {
     return new EtcdTiming(
         dynamic.ttl(),
         dynamic.loopWait(),
-        0.01,
+        ElectionTiming.DRIFT,
         dynamic.synchronous().mode(),
         dynamic.detection().raceBackoff().orElse(Duration.ZERO));
   }

@@ -1,6 +1,7 @@
 package dev.matriarch.config.dynamic;
 
 import dev.matriarch.config.yaml.Quantity;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import java.time.Duration;
 import java.util.List;
@@ -8,21 +9,17 @@ import java.util.Optional;
 
 /** Reads the timeouts of failure detection, whose defaults and limits depend on each other. */
 final class DetectionKeys {
-  private static final Duration HEARTBEAT_MIN = Duration.ofMillis(20);
-  private static final Duration SUSPICION_MIN = Duration.ofMillis(300);
-  private static final Duration FENCE_TIMEOUT_MIN = Duration.ofSeconds(2);
-
-  /** The lease must outlast four heartbeats by this much, to allow for a slow disk or network. */
-  private static final Duration LEASE_RESERVE = Duration.ofSeconds(1);
 
   private DetectionKeys() {}
 
   static DetectionSettings read(DynamicValues root, Duration ttl, List<String> warnings) {
-    var fenceTimeout = root.duration("fence_timeout", "the value of ttl", FENCE_TIMEOUT_MIN);
+    var fenceTimeout =
+        root.duration("fence_timeout", "the value of ttl", ElectionTiming.FENCE_TIMEOUT_MIN);
     var shorter = fenceTimeout.filter(it -> it.compareTo(ttl) < 0);
     var lease = shorter.orElse(ttl);
-    var longest = lease.minus(LEASE_RESERVE).dividedBy(4);
-    var heartbeat = root.duration("heartbeat", "a fifth of suspicion", HEARTBEAT_MIN);
+    var longest = lease.minus(ElectionTiming.LEASE_RESERVE).dividedBy(4);
+    var heartbeat =
+        root.duration("heartbeat", "a fifth of suspicion", ElectionTiming.HEARTBEAT_MIN);
     if (heartbeat.isPresent() && heartbeat.get().compareTo(longest) > 0) {
       warnings.add(
           ("heartbeat is %s, too long for %s %s, which must cover four heartbeats plus one"
@@ -34,7 +31,7 @@ final class DetectionKeys {
                   Quantity.shown(longest)));
       heartbeat = Optional.of(longest);
     }
-    var least = heartbeat.map(it -> it.multipliedBy(3)).orElse(SUSPICION_MIN);
+    var least = heartbeat.map(it -> it.multipliedBy(3)).orElse(ElectionTiming.SUSPICION_MIN);
     var usual = DetectionSettings.DEFAULT.suspicion();
     var suspicion = root.duration("suspicion", usual.compareTo(least) >= 0 ? usual : least, least);
     var fifth = suspicion.dividedBy(5);

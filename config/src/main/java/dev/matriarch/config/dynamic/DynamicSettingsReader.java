@@ -4,6 +4,7 @@ import dev.matriarch.config.yaml.IgnoredKeys;
 import dev.matriarch.config.yaml.NearestKey;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.callback.Hook;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -47,7 +48,6 @@ public final class DynamicSettingsReader {
 
   private static final String START_TIMEOUT = "3 s in synchronous mode, else 300 s";
   private static final Duration TTL = Duration.ofSeconds(5);
-  private static final Duration TTL_MIN = Duration.ofSeconds(2);
   private static final Duration LOOP_WAIT = Duration.ofSeconds(1);
   private static final Duration LOOP_WAIT_MIN = Duration.ofMillis(100);
   private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(10);
@@ -104,7 +104,7 @@ public final class DynamicSettingsReader {
 
   public static Reading read(DynamicValues root, List<String> warnings) {
     var unused = new LinkedHashMap<String, String>();
-    var ttl = root.duration("ttl", TTL, TTL_MIN);
+    var ttl = root.duration("ttl", TTL, ElectionTiming.TTL_MIN);
     var loopWait = root.duration("loop_wait", LOOP_WAIT, LOOP_WAIT_MIN);
     var detection = DetectionKeys.read(root, ttl, warnings);
     // The old name first, so that it is a known key even beside the new one.

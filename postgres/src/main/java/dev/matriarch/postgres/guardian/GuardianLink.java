@@ -1,6 +1,7 @@
 package dev.matriarch.postgres.guardian;
 
 import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.HaView;
 import java.time.Duration;
@@ -15,12 +16,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class GuardianLink {
   private static final Logger LOG = LoggerFactory.getLogger(GuardianLink.class);
-
-  /** The guardian begins to stop PostgreSQL this long before the deadline. */
-  private static final Duration MARGIN = Duration.ofMillis(500);
-
-  /** A deadline is sent again only if it has advanced by this much, or has moved back. */
-  private static final Duration STEP = Duration.ofMillis(250);
 
   /** After this long without a command, a ping checks that the guardian still reads its pipe. */
   private static final Duration PING_AFTER = Duration.ofSeconds(1);
@@ -124,7 +119,7 @@ public final class GuardianLink {
     // replaced.
     var ending =
         lastOrder instanceof Sent.Deadline(var until)
-            && HostClock.now().compareTo(until.minus(MARGIN)) >= 0;
+            && HostClock.now().compareTo(until.minus(ElectionTiming.GUARDIAN_MARGIN)) >= 0;
     if (!ending && it.isUnresponsive()) {
       LOG.warn("the guardian (process {}) is not reading its input", it.process().pid());
       return false;
@@ -144,7 +139,7 @@ public final class GuardianLink {
 
   private boolean needsUpdate(Duration until) {
     return !(lastOrder instanceof Sent.Deadline(var old))
-        || until.minus(old).compareTo(STEP) >= 0
+        || until.minus(old).compareTo(ElectionTiming.DEADLINE_STEP) >= 0
         || until.compareTo(old) < 0;
   }
 
@@ -171,7 +166,7 @@ public final class GuardianLink {
       case Sent.Deadline _ when watchdog.filter(it -> !it.allowsPrimary()).isPresent() ->
           new HaView.GuardianDeadline.None();
       case Sent.Deadline(var until) ->
-          new HaView.GuardianDeadline.In(until.minus(MARGIN).minus(now));
+          new HaView.GuardianDeadline.In(until.minus(ElectionTiming.GUARDIAN_MARGIN).minus(now));
     };
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.election;
 
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.Grant;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -18,8 +19,6 @@ import java.util.Optional;
  * member counts on it, so no two members have it from a majority at once.
  */
 final class AddressLeaseRules {
-  /** Covers the time that the keeper needs to remove an address on an overloaded host. */
-  private static final Duration MARGIN = Duration.ofMillis(250);
 
   private AddressLeaseRules() {}
 
@@ -35,7 +34,7 @@ final class AddressLeaseRules {
   }
 
   private static Duration length(Transition turn) {
-    return turn.timing().suspicion().plus(MARGIN);
+    return turn.timing().suspicion().plus(ElectionTiming.ADDRESS_MARGIN);
   }
 
   private static void renew(Transition turn, NodeId leader) {

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.election;
 
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.Evidence;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -11,17 +12,10 @@ import java.util.Optional;
 
 /**
  * Failure detection: when a member counts its leader as lost. No safety argument depends on these
- * rules. Every wait is over before the leader's lease ends, because the primary stops then anyway.
+ * rules. Every wait beyond {@code suspicion} is over before the leader's lease ends, because the
+ * primary stops then anyway.
  */
 final class DetectionRules {
-  /** The overload that caused a failover usually moves to the new primary. */
-  private static final Duration CAUTION = Duration.ofMinutes(1);
-
-  /**
-   * A member whose inquiry has no reply for this long was partitioned. With a longer limit, a short
-   * outage would go unnoticed, and the leader's connections would have too little time to recover.
-   */
-  private static final Duration ANSWER_MAX = Duration.ofMillis(250);
 
   private DetectionRules() {}
 
@@ -166,7 +160,12 @@ final class DetectionRules {
     var timing = turn.timing();
     var dueAt = turn.suspicion.quorumAt().plus(timing.overdue());
     var half = timing.suspicion().dividedBy(2);
-    var wasCutOff = turn.reached(dueAt.plus(half.compareTo(ANSWER_MAX) < 0 ? half : ANSWER_MAX));
+    var wasCutOff =
+        turn.reached(
+            dueAt.plus(
+                half.compareTo(ElectionTiming.INQUIRY_TIMEOUT_MAX) < 0
+                    ? half
+                    : ElectionTiming.INQUIRY_TIMEOUT_MAX));
     turn.suspicion = turn.suspicion.withQuorum(turn.now, wasCutOff);
   }
 
@@ -202,7 +201,7 @@ final class DetectionRules {
             && !turn.leaderContact.released()
             && turn.suspicion.evidence() != Evidence.PROCESSES_GONE;
     if (onSilence) {
-      turn.suspicion = turn.suspicion.cautiousUntil(turn.now.plus(CAUTION));
+      turn.suspicion = turn.suspicion.cautiousUntil(turn.now.plus(ElectionTiming.CAUTION));
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.election;
 
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.Latency;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
@@ -20,7 +21,6 @@ import java.util.Set;
  * the candidates.
  */
 final class PreVoteRules {
-  private static final Duration LATE_REPLIES = Duration.ofMillis(100);
 
   private PreVoteRules() {}
 
@@ -122,7 +122,7 @@ final class PreVoteRules {
       return Duration.ofMillis(turn.machine.bootstrap().ttlMs());
     }
     return turn.voter.record().isPresent()
-        ? Collections.max(List.of(LATE_REPLIES, turn.timing().heartbeat()))
+        ? Collections.max(List.of(ElectionTiming.LATE_REPLIES_MIN, turn.timing().heartbeat()))
         : turn.timing().roundTimeout();
   }
 

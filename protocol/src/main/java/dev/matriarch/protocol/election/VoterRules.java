@@ -3,6 +3,7 @@ package dev.matriarch.protocol.election;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.Evidence;
 import dev.matriarch.protocol.election.state.Grant;
 import dev.matriarch.protocol.election.state.LeaderContact;
@@ -32,7 +33,6 @@ import java.util.Optional;
  * promise at 3 s, it does not get one; after 5.1 s it does, and a is no longer a primary.
  */
 final class VoterRules {
-  private static final Duration PRIMARY_STOPS_SOON = Duration.ofMillis(100);
 
   private VoterRules() {}
 
@@ -74,7 +74,7 @@ final class VoterRules {
       // candidate retries shortly. The agent never stops the primary of another cluster, or one
       // that was promoted manually during a pause; waiting for those would withhold this vote
       // forever.
-      refuse(turn, ballot, PRIMARY_STOPS_SOON);
+      refuse(turn, ballot, ElectionTiming.PRIMARY_STOP_RETRY);
     } else {
       promise(turn, ballot);
     }

@@ -1,13 +1,13 @@
 package dev.matriarch.protocol.etcd;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.etcd.key.SyncKey;
 import dev.matriarch.protocol.etcd.state.Continuity;
 import dev.matriarch.protocol.etcd.state.PeerAnswer;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.sync.SyncMode;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -26,8 +26,6 @@ import java.util.function.Predicate;
  * 120, c has all commits. If b has 130, c yields or fetches from b.
  */
 record Acknowledged(RaceView view, SyncKey sync) {
-  /** How long members that need no other's WAL have to win, after the last lease has ended. */
-  private static final Duration HEAD_START = Duration.ofSeconds(5);
 
   /** Empty if the sync key names no leader, as in asynchronous mode. */
   static Optional<Acknowledged> of(RaceView view) {
@@ -121,7 +119,7 @@ record Acknowledged(RaceView view, SyncKey sync) {
   }
 
   private boolean yieldsTo(Map<NodeId, PeerAnswer> better) {
-    var until = view.memory().leaseExpiry(view.timing().ttl()).plus(HEAD_START);
+    var until = view.memory().leaseExpiry(view.timing().ttl()).plus(ElectionTiming.ETCD_HEAD_START);
     return view.now().compareTo(until) < 0
         && better.values().stream().anyMatch(it -> it.tags().mayLead());
   }

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.etcd;
 
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.etcd.key.EtcdKeys;
 import dev.matriarch.protocol.etcd.key.FailoverKey;
@@ -25,19 +26,16 @@ import java.util.Optional;
  * <p>The rules are those of Patroni's leader race, so that both kinds of agent agree in a mixed
  * cluster. In addition, Matriarch waits until the last leader's lease has expired by the local
  * clock, because etcd can revoke a lease early.
+ *
+ * <p>For example, in asynchronous mode with a {@code ttl} of 30 s, the key of the leader a vanishes
+ * 10 s after b last saw it. Then b waits for another 20 s, because a may still count on its lease.
+ * If b is within {@code maximum_lag_on_failover}, it next queries the members. It defers to c if c
+ * may lead and has WAL up to 120 while b has 100. If c has the tag {@code nofailover} instead, b
+ * campaigns.
  */
 final class CandidateCheck {
   /** How soon to check again while waiting for standbys to stop receiving WAL. */
   private static final Duration RECHECK_INTERVAL = Duration.ofMillis(200);
-
-  /**
-   * How long the site and the name break a tie: members with different views would wait for each
-   * other. It covers several queries, each of which waits for the dead leader.
-   */
-  private static final Duration TIE_TIMEOUT = Duration.ofSeconds(5);
-
-  /** A successor has no position while it is being fenced, and cannot lead until then. */
-  private static final Duration SUCCESSOR_TIMEOUT = Duration.ofSeconds(2);
 
   private static final Position NOTHING = new Position(0, Lsn.ZERO);
 
@@ -315,11 +313,16 @@ final class CandidateCheck {
 
   private boolean wasJustReleased() {
     return view.memory().released()
-        && view.now().compareTo(view.memory().leaderSeenAt().plus(SUCCESSOR_TIMEOUT)) < 0;
+        && view.now()
+                .compareTo(view.memory().leaderSeenAt().plus(ElectionTiming.ETCD_SUCCESSOR_TIMEOUT))
+            < 0;
   }
 
   private boolean breaksTies() {
-    return view.now().compareTo(view.memory().leaseExpiry(Duration.ZERO).plus(TIE_TIMEOUT)) < 0;
+    return view.now()
+            .compareTo(
+                view.memory().leaseExpiry(Duration.ZERO).plus(ElectionTiming.ETCD_TIE_TIMEOUT))
+        < 0;
   }
 
   private boolean isNearerToLastLeader(NodeId one, NodeId other) {

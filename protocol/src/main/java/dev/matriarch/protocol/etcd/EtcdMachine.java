@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.etcd;
 
 import dev.matriarch.protocol.election.state.Departure;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.etcd.key.Entry;
@@ -39,11 +40,6 @@ import java.util.Set;
  * @param bootstrap the initial configuration of a new cluster
  */
 public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootstrap) {
-  /**
-   * A virtual IP address is removed this long before the lease ends, when the guardian stops
-   * PostgreSQL.
-   */
-  private static final Duration ADDRESS_MARGIN = Duration.ofMillis(500);
 
   public EtcdStep step(EtcdMachineState state, EtcdInput input) {
     var turn = new EtcdTurn(this, state, input.now());
@@ -170,8 +166,9 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
         Optional.empty(),
         vacant.map(EtcdMachine::departure),
         state.memory().filter(EtcdMemory::full).isPresent(),
+        // A virtual IP address is removed when the guardian stops PostgreSQL.
         lease instanceof LeaseView.Mine mine
-            ? Optional.of(mine.until().minus(ADDRESS_MARGIN))
+            ? Optional.of(mine.until().minus(ElectionTiming.GUARDIAN_MARGIN))
             : Optional.empty(),
         Duration.ZERO,
         Optional.empty(),

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.etcd;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.etcd.state.EtcdCall;
 import dev.matriarch.protocol.etcd.state.EtcdRole;
@@ -23,10 +24,6 @@ import java.util.Optional;
  * fetches from the member with the most WAL, for as long as that makes progress.
  */
 final class FetchRules {
-  private static final Duration STANDSTILL = Duration.ofSeconds(10);
-
-  /** A member has no position while it is being started or fenced. */
-  private static final Duration POSITION_TIMEOUT = Duration.ofSeconds(5);
 
   private static final Duration RECHECK_INTERVAL = Duration.ofMillis(200);
 
@@ -85,7 +82,7 @@ final class FetchRules {
     var until =
         before instanceof WalFetch.AwaitingPositions(var end)
             ? end
-            : view.now().plus(POSITION_TIMEOUT);
+            : view.now().plus(ElectionTiming.ETCD_POSITION_TIMEOUT);
     var isUnmeasured =
         answers.values().stream()
             .anyMatch(it ->
@@ -96,7 +93,9 @@ final class FetchRules {
     }
     return fromBest(answers)
         .filter(it -> !has(view.local(), it))
-        .<WalFetch>map(it -> new WalFetch.Forced(it, Optional.empty(), view.now().plus(STANDSTILL)))
+        .<WalFetch>map(it ->
+            new WalFetch.Forced(
+                it, Optional.empty(), view.now().plus(ElectionTiming.ETCD_FETCH_TIMEOUT)))
         .orElseGet(WalFetch.Finished::new);
   }
 
@@ -150,7 +149,9 @@ final class FetchRules {
     if (has(turn.local, forced.order()) || (!hasAdvanced && turn.reached(forced.until()))) {
       end(turn, new WalFetch.Finished());
     } else if (hasAdvanced) {
-      turn.fetch = new WalFetch.Forced(forced.order(), position, turn.now.plus(STANDSTILL));
+      turn.fetch =
+          new WalFetch.Forced(
+              forced.order(), position, turn.now.plus(ElectionTiming.ETCD_FETCH_TIMEOUT));
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.etcd;
 
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.etcd.key.EtcdChange;
 import dev.matriarch.protocol.etcd.key.EtcdKey;
 import dev.matriarch.protocol.etcd.key.EtcdKeys;
@@ -18,8 +19,6 @@ import java.util.Optional;
 
 /** How a member holds and releases the leader key; {@link LeaderRaceRules} competes for it. */
 final class LeaderKeyRules {
-  /** After stepping down, this member leaves the leader key to the others for this time. */
-  private static final Duration STEP_DOWN_BACKOFF = Duration.ofSeconds(3);
 
   private static final String STEPPED_DOWN = "this member has stepped down";
 
@@ -171,7 +170,7 @@ final class LeaderKeyRules {
             outcome instanceof EtcdWrite.Outcome.Done
                 || outcome instanceof EtcdWrite.Outcome.Refused;
         if (sent && isDecided) {
-          turn.follow(turn.now.plus(STEP_DOWN_BACKOFF), STEPPED_DOWN);
+          turn.follow(turn.now.plus(ElectionTiming.ETCD_STEP_DOWN_BACKOFF), STEPPED_DOWN);
         } else {
           turn.role = new EtcdRole.Releasing(successor, walEnd, reason, false);
           turn.retryLater(EtcdCall.LEAD);
@@ -245,7 +244,7 @@ final class LeaderKeyRules {
       }
       case EtcdRole.Releasing(_, _, _, var sent) -> {
         if (!sent && own.isEmpty()) {
-          turn.follow(turn.now.plus(STEP_DOWN_BACKOFF), STEPPED_DOWN);
+          turn.follow(turn.now.plus(ElectionTiming.ETCD_STEP_DOWN_BACKOFF), STEPPED_DOWN);
         }
       }
       case EtcdRole.Forcing _ when !turn.calls.contains(EtcdCall.LEAD) ->
@@ -279,7 +278,7 @@ final class LeaderKeyRules {
   private static void release(EtcdTurn turn, EtcdRole.Releasing releasing) {
     var key = turn.ownKey();
     if (key.isEmpty()) {
-      turn.follow(turn.now.plus(STEP_DOWN_BACKOFF), STEPPED_DOWN);
+      turn.follow(turn.now.plus(ElectionTiming.ETCD_STEP_DOWN_BACKOFF), STEPPED_DOWN);
       return;
     }
     var changes = new ArrayList<EtcdChange>();

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.report.ElectionReport;
 import dev.matriarch.protocol.lifecycle.request.AgentStopRules;
@@ -29,9 +30,6 @@ import java.util.Set;
 /** Reduces the node's state to what {@link HaPolicy} decides on. */
 final class PolicyView {
   private static final Duration BROKEN_STREAM = Duration.ofSeconds(3);
-
-  /** A promotion begins only if the guardian lets PostgreSQL run for at least this long. */
-  private static final Duration PROMOTION_NEEDS = Duration.ofSeconds(1);
 
   private PolicyView() {}
 
@@ -78,7 +76,9 @@ final class PolicyView {
         node.tasks().next(node.dynamic(), isStuck(node, instance)),
         node.writes().verdict(),
         WritePathRules.timeLimits(
-            node.dynamic(), turn.scaled(BROKEN_STREAM), turn.scaled(PROMOTION_NEEDS)),
+            node.dynamic(),
+            turn.scaled(BROKEN_STREAM),
+            turn.scaled(ElectionTiming.PROMOTION_NEEDS)),
         node.isLeftToOperator()
             ? Optional.of(new HaView.Pause(node.isPaused(), node.work().stoppedByAgent()))
             : Optional.empty(),

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle.leadership;
 import dev.matriarch.protocol.candidate.Candidate;
 import dev.matriarch.protocol.candidate.Preference;
 import dev.matriarch.protocol.election.state.Departure;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.lifecycle.health.LoginRules;
 import dev.matriarch.protocol.lifecycle.health.ReachRules;
 import dev.matriarch.protocol.lifecycle.report.MemberReport;
@@ -33,12 +34,6 @@ import java.util.stream.Stream;
  */
 public final class YieldRules {
 
-  /** A preferred member usually wins in this time, and all have reported their last WAL. */
-  private static final Duration HEAD_START = Duration.ofSeconds(2);
-
-  /** The deadline after the head start. It allows for a slow fence, a fetch and a split vote. */
-  private static final Duration PATIENCE = Duration.ofSeconds(15);
-
   private record Rival(NodeId node, Preference preference) {}
 
   private YieldRules() {}
@@ -64,7 +59,9 @@ public final class YieldRules {
             ? Optional.<Duration>empty()
             : before.headStartEnd().or(() -> Optional.of(endOfHeadStart(turn, node)));
     var isOver =
-        headStartEnd.filter(it -> turn.hasCome(it.plus(turn.scaled(PATIENCE)))).isPresent();
+        headStartEnd
+            .filter(it -> turn.hasCome(it.plus(turn.scaled(ElectionTiming.PREFERRED_TIMEOUT))))
+            .isPresent();
     var isCalm = !stepsDown && isCalm(node);
     var outage = LoginRules.outage(node).or(() -> ReachRules.obstacle(node, turn.now));
     turn.yielding = before.withOutage(isCalm || isOver ? outage : outage.or(before::outage));
@@ -124,7 +121,7 @@ public final class YieldRules {
    * expired; with etcd each member waits for that by its own last read.
    */
   private static Duration endOfHeadStart(NodeTurn turn, NodeState node) {
-    var end = turn.after(HEAD_START);
+    var end = turn.after(ElectionTiming.PREFERRED_HEAD_START);
     if (node.record().filter(ClusterRecord::hasHeartbeats).isEmpty()) {
       return end.plus(node.dynamic().loopWait());
     }

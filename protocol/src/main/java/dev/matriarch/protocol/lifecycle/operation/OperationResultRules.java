@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle.operation;
 
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.procedure.ProcedureRules;
 import dev.matriarch.protocol.lifecycle.server.ObservationRules;
@@ -22,16 +23,10 @@ import java.util.Optional;
 public final class OperationResultRules {
   private static final Duration RETRY = Duration.ofSeconds(2);
 
-  /** An election waits for the fence. */
-  private static final Duration RETRY_FENCE = Duration.ofMillis(200);
-
   /** Observing a hung server takes seconds, and the failed stop must be remembered that long. */
   private static final Duration RETRY_STOP = Duration.ofSeconds(10);
 
   private static final Duration RETRY_COPY_MAX = Duration.ofMinutes(10);
-
-  /** This close to the end of the lease the guardian lets no primary start, which is no crash. */
-  private static final Duration GUARDIAN_STOPS = Duration.ofMillis(500);
 
   /** A reload takes effect a moment after its signal. */
   private static final Duration FOLLOWED = Duration.ofMillis(500);
@@ -96,14 +91,14 @@ public final class OperationResultRules {
         turn.restart.map(it -> operation.state().isPresent() ? it.failed(operation) : it);
     var leads =
         turn.node().lease() instanceof LeaseView.Mine(_, var until, _)
-            && until.compareTo(turn.after(GUARDIAN_STOPS)) > 0;
+            && until.compareTo(turn.after(ElectionTiming.GUARDIAN_MARGIN)) > 0;
     if (leads && WritePathRules.isCrash(operation, true, postmasterRuns)) {
       ObservationRules.countCrash(turn);
     }
     var wait =
         switch (operation) {
           case STOP -> RETRY_STOP;
-          case FENCE, FETCH -> RETRY_FENCE;
+          case FENCE, FETCH -> ElectionTiming.FENCE_RETRY;
           case CLONE, CUSTOM_BOOTSTRAP -> copyFailed(turn);
           default -> RETRY;
         };

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle.server;
 
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
@@ -18,7 +19,6 @@ import java.util.Optional;
  * primary that cannot be protected is stopped.
  */
 public final class GuardianWatchRules {
-  private static final Duration UNGUARDED_AT_MOST = Duration.ofSeconds(2);
 
   private GuardianWatchRules() {}
 
@@ -59,7 +59,8 @@ public final class GuardianWatchRules {
         unguarded
             ? Optional.of(watch.unguardedSince().orElse(turn.now))
             : Optional.<Duration>empty();
-    var stopping = since.filter(it -> turn.hasCome(it.plus(UNGUARDED_AT_MOST))).isPresent();
+    var stopping =
+        since.filter(it -> turn.hasCome(it.plus(ElectionTiming.UNGUARDED_MAX))).isPresent();
     if (stopping && !watch.stopping()) {
       turn.emit(
           new NodeEffect.Log(
@@ -71,8 +72,9 @@ public final class GuardianWatchRules {
   }
 
   /**
-   * A guardian may start slowly on a busy server. No member copies the pinned data before the
-   * record has its identifier, so that step waits, and the server keeps running.
+   * Whether the adoption of pinned data waits for the guardian. A guardian may start slowly on a
+   * busy server. No member copies the pinned data before the record has its identifier, so that
+   * step waits, and the server keeps running.
    */
   public static boolean delaysAdoption(NodeState node) {
     return new PinnedData(node).awaited().isPresent()

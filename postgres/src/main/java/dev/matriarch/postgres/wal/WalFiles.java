@@ -35,8 +35,9 @@ public record WalFiles(Path dataDir) {
   }
 
   /**
-   * Whether a stopped primary is known to have lost WAL that it had flushed. Only a doubt costs a
-   * scan.
+   * Whether a stopped primary is known to have lost WAL that it had flushed. The WAL is scanned
+   * only if neither the control file nor the page at {@code flushed} shows that it reaches that
+   * far.
    */
   public boolean endsBefore(Position flushed) {
     try {

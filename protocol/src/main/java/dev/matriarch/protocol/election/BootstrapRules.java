@@ -12,7 +12,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Decides which node may bootstrap the cluster, so that no member's data is left out. */
+/**
+ * Decides which node may bootstrap the cluster, so that no member's data is left out.
+ *
+ * <p>For example, no member has a record, a is empty, and b and c are standbys without a primary,
+ * whose WAL ends at 100 and 120. If the others answer, a does not bootstrap because they have data,
+ * and b does not because c has more WAL. So the cluster begins with the data of c.
+ */
 final class BootstrapRules {
   private BootstrapRules() {}
 
@@ -80,7 +86,10 @@ final class BootstrapRules {
                     mayDiscardWal(turn, isUnmeasured(it.hasData(), it.position()), it.position())));
   }
 
-  /** The promises are checked too, because a member may have come up since the pre-vote. */
+  /**
+   * Whether a bootstrap could discard the WAL of a member that has promised. The pre-vote's check
+   * is not enough, because a member may have come up since.
+   */
   static boolean mayDiscardWal(Transition turn, Collection<ElectionMessage.Promise> promises) {
     return promises.stream()
         .filter(it -> !it.from().equals(turn.self()))
@@ -88,8 +97,9 @@ final class BootstrapRules {
   }
 
   /**
-   * A majority recovery gives up the others' WAL. While this standby is receiving WAL, its position
-   * is only a sample, and is not compared.
+   * Whether a bootstrap could discard this member's WAL, unless a majority recovery has given it
+   * up. While the local standby is receiving WAL, its position is only a sample, and is not
+   * compared.
    */
   private static boolean mayDiscardWal(
       Transition turn, boolean unmeasured, Optional<Position> theirs) {

@@ -9,7 +9,14 @@ import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.sync.SyncGuarantee;
 import java.util.Optional;
 
-/** The preconditions for proposing a change of the cluster record. */
+/**
+ * The preconditions for proposing a change of the cluster record.
+ *
+ * <p>For example, the record has two copies on {a, b, c}, and the leader a wants to drop c. That is
+ * refused while a process of the primary may use {@code ANY 1 (b, c)}, because c alone could
+ * confirm a commit. With {@code ANY 1 (b)} in effect from position 120 on, it is still refused
+ * until b is known to have the WAL up to there: a commit at 110 may be only on a and c.
+ */
 final class ChangeRules {
   private ChangeRules() {}
 

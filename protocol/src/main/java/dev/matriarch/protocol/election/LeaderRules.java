@@ -15,7 +15,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** How a leader renews its lease with heartbeats, and how it steps down. */
+/**
+ * How a leader renews its lease with heartbeats, and how it steps down.
+ *
+ * <p>For example, with a {@code ttl} of 5 s the leader a of {a, b, c} sends a heartbeat at 10 s.
+ * Its own reply and that of b at 10.3 s are a quorum, so the lease lasts until 14.95 s, not 15.25
+ * s. If the next three heartbeats get no quorum, the following ones request no lease, and so renew
+ * no grant. Unless replies return, a is a follower from 14.95 s on.
+ */
 final class LeaderRules {
   private static final int HEARTBEATS_MAX = 128;
   private static final int UNANSWERED_MAX = 3; // a busy host is sometimes late

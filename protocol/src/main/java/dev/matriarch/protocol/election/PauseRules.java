@@ -17,6 +17,11 @@ import java.util.Set;
  *
  * <p>The pause ends only when no primary can outlive a lease. A leader first gives its guardian the
  * deadline again. Without a leader, the last leader must confirm that it runs no primary.
+ *
+ * <p>For example, the agent of the leader a is stopped in a pause, and its primary keeps running.
+ * The grants of b and c expire, but neither campaigns. An operator's resume at b fails although b
+ * and c are a majority, because a has not promised. The operator has to start the agent of a, or
+ * force a failover.
  */
 final class PauseRules {
   private PauseRules() {}

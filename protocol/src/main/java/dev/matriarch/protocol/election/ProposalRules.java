@@ -14,7 +14,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** How a leader changes the cluster record, one proposal at a time. */
+/**
+ * How a leader changes the cluster record, one proposal at a time.
+ *
+ * <p>For example, the leader a of the voters {a, b, c} gives d a vote in term 4. It first proposes
+ * a record with both sets, which is chosen once two of {a, b, c} and three of {a, b, c, d} have
+ * stored it. It then proposes one with the new set alone. A change that an operator requests
+ * meanwhile waits in the queue, and is checked against the record that is chosen by then.
+ */
 final class ProposalRules {
   private static final int QUEUE_MAX = 16;
 

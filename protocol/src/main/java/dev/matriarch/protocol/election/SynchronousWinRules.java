@@ -66,7 +66,7 @@ final class SynchronousWinRules {
         .orElse(mine);
   }
 
-  /** A running primary may be re-elected even if it is not promotable. */
+  /** Whether this node is promotable, or runs a primary, which may be re-elected in any case. */
   private static boolean mayLead(Transition turn) {
     return turn.local.promotable() || turn.local.primaryOn().isPresent();
   }

@@ -161,7 +161,10 @@ final class Transition {
             .isPresent();
   }
 
-  /** A major upgrade keeps the data's ID, but its WAL begins on the first timeline again. */
+  /**
+   * Whether the data was upgraded after {@code reported}, so that a lower position is no loss. A
+   * major upgrade keeps the data's ID, but its WAL begins on the first timeline again.
+   */
   private boolean isConvertedSince(Position reported, Position position) {
     return position.timeline() < reported.timeline()
         && voter

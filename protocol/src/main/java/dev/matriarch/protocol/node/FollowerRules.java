@@ -108,7 +108,10 @@ final class FollowerRules {
         .orElseGet(() -> new Decision.CompareWal(source, whoLeads(goal)));
   }
 
-  /** A standby's control file gives only a lower bound for the end of its WAL. */
+  /**
+   * Whether the control file's position can be taken as the end of the WAL. For a standby it is
+   * only a lower bound, which is not enough in synchronous mode.
+   */
   private static boolean endIsKnown(Stopped stopped, ClusterRecord record) {
     return stopped.history() != Shutdown.STANDBY || record.sync().isEmpty();
   }
@@ -133,8 +136,8 @@ final class FollowerRules {
   }
 
   /**
-   * A standby that gets no WAL may never accept connections, and so never show that it has
-   * diverged.
+   * Compares the WAL of a standby that accepts no connections, and then follows or stops. A standby
+   * that gets no WAL may never accept connections, and so never show that it has diverged.
    */
   private static Decision withoutConnections(HaView view, Goal.Standby goal) {
     var source = goal.source().member();

@@ -189,7 +189,8 @@ public final class HaPolicy {
   }
 
   /**
-   * Clients can block a smart shutdown indefinitely, and the standby cannot be promoted meanwhile.
+   * Stops a standby whose shutdown has outlasted its time limit. Clients can block a smart shutdown
+   * indefinitely, and the standby cannot be promoted meanwhile.
    */
   private static Optional<Decision> endingStandby(HaView view) {
     var standby =
@@ -264,8 +265,9 @@ public final class HaPolicy {
   }
 
   /**
-   * A restore ends on a new timeline, which the record adopts. A record in etcd cannot adopt it:
-   * there, another election follows, as for a data directory that was found stopped.
+   * Whether the data was restored for the bootstrap, and is beyond the record's timeline. A restore
+   * ends on a new timeline, which the record adopts. A record in etcd cannot adopt it: there,
+   * another election follows, as for a data directory that was found stopped.
    */
   private static boolean isRestored(ClusterRecord record, Position position) {
     return record.reservesTimelines()
@@ -290,7 +292,10 @@ public final class HaPolicy {
             Optional.empty(), "this member was elected and will be promoted");
   }
 
-  /** Applies even while the last processes exit: after a clean shutdown, no more WAL is written. */
+  /**
+   * The requested handover, once the primary has shut down cleanly. Its last processes may still be
+   * exiting, but they write no more WAL.
+   */
   private static Optional<Decision> handedOver(HaView view) {
     return view.instance() instanceof Stopped(_, _, var how) && how == Shutdown.PRIMARY_CLEAN
         ? view.goal().handover().map(HaPolicy::handOver)
@@ -367,7 +372,10 @@ public final class HaPolicy {
     };
   }
 
-  /** Only a fence can read the position of a standby that accepts no connections. */
+  /**
+   * Whether the standby waits for WAL and has not been measured. Only a fence can read the position
+   * of a standby that accepts no connections.
+   */
   private static boolean needsMeasuring(HaView view, Starting starting) {
     return starting.awaitsWal() && view.fenceState() != HaView.FenceState.MEASURED;
   }
@@ -438,7 +446,7 @@ public final class HaPolicy {
         : new Stop(true, "this member does not hold the leader lease");
   }
 
-  /** A primary that an agent has started or adopted has a guardian with a deadline. */
+  /** Whether an agent has started or adopted the primary, as its guardian's deadline shows. */
   static boolean wasManaged(HaView view) {
     return view.guardianDeadline() instanceof GuardianDeadline.In;
   }

@@ -78,7 +78,10 @@ public final class MaintenanceRules {
     return view.task().equals(Optional.of(task));
   }
 
-  /** An operator has since made another member the leader. */
+  /**
+   * Whether the local primary is on an earlier timeline than the record, because an operator has
+   * made another member the leader.
+   */
   private static boolean isSuperseded(HaView view) {
     return view.instance() instanceof Instance.Primary(_, var position)
         && view.lease()

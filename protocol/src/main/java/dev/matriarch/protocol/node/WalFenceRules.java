@@ -117,7 +117,10 @@ public final class WalFenceRules {
         .orElseGet(() -> isFenced(instance, fenceState));
   }
 
-  /** An unusable data directory does not count as fenced: a server may be running in it. */
+  /**
+   * Whether PostgreSQL can neither write nor receive WAL, also during the running operation. An
+   * unusable data directory does not count as fenced: a server may be running in it.
+   */
   private static boolean isFenced(Instance instance, FenceState fenceState) {
     return switch (instance) {
       case Absent _, Empty _, Stopped _, Killed _ -> true;

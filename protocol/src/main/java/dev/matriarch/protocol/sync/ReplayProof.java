@@ -16,6 +16,11 @@ import java.util.Set;
  * <p>A position alone proves nothing: a diverged standby reports the end of its own WAL, and may
  * even stream and flush this timeline. But its replay cannot advance.
  *
+ * <p>For example, timeline 8 begins at 500, and {@code onTimeline} is 520. In two observations b
+ * has replayed up to 510 and then 530, so it is proven. The standby c reports 600 both times, which
+ * is the end of its diverged WAL on timeline 7. It is not proven, even after the primary has passed
+ * 600.
+ *
  * @param onTimeline a flush position of this primary, which therefore lies beyond the fork
  * @param replayed the replay positions of the standbys that stream this timeline
  */

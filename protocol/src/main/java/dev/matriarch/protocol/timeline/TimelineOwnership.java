@@ -90,7 +90,10 @@ public final class TimelineOwnership {
     return !record.history().isEmpty() && record.history().getFirst().timeline() <= timeline;
   }
 
-  /** A Patroni member may have held the key in etcd last, and failed before its promotion. */
+  /**
+   * Whether the record names the leader of this timeline. With etcd, only a current leader counts:
+   * a Patroni member may have held the key last, and failed before its promotion.
+   */
   private static boolean namesLeader(int timeline, ClusterRecord record) {
     return timeline == record.timeline()
         && (record.reservesTimelines() ? record.elected() : record.leader()).isPresent();

@@ -155,7 +155,10 @@ public final class LeadershipRules {
     }
   }
 
-  /** The election records where a timeline is to begin; the promotion shows where it did. */
+  /**
+   * Adds the actual fork to the history after the promotion. The election has only recorded where
+   * the timeline was to begin.
+   */
   public static void recordFork(NodeTurn turn) {
     if (!turn.hasCome(turn.requests.forkAfter())
         || !(turn.node().lease() instanceof LeaseView.Mine(_, _, var record))

@@ -74,7 +74,10 @@ public final class OperationRules {
             });
   }
 
-  /** Not the stop for an upgrade or a demotion, after which standbys need all WAL. */
+  /**
+   * Whether the leader stops its primary for a requested stop or restart. The stop for an upgrade
+   * or a demotion does not count, because standbys need all WAL after it.
+   */
   private static boolean isPlannedOnPrimary(NodeTurn turn) {
     return turn.node().holdsLease()
         && turn.instance() instanceof Instance.Primary
@@ -105,7 +108,10 @@ public final class OperationRules {
     };
   }
 
-  /** Only once, because a second interrupt would hit the operation's cleanup. */
+  /**
+   * Cancels the running operation, and returns whether it did. It is canceled only once, because a
+   * second interrupt would hit its cleanup.
+   */
   public static boolean cancel(NodeTurn turn) {
     if (turn.work.isIdle() || turn.work.canceled()) {
       return false;

@@ -88,7 +88,8 @@ public record ElectionReport(
   }
 
   /**
-   * A passive standby has promised without a fence, which a removed tag does not change at once.
+   * Whether the position is withheld because a requested fence was skipped, as a passive standby
+   * does. If its tag is then removed, the position stays withheld until the fence closes.
    */
   private boolean isUnfenced() {
     return FeedRules.skipsFence(node, instance)
@@ -100,7 +101,8 @@ public record ElectionReport(
   }
 
   /**
-   * Only a leader has given the deadline itself. A restarted agent assumes one, also in a pause.
+   * Whether this member holds the lease, and the guardian's deadline lies ahead. A deadline without
+   * the lease proves nothing: a restarted agent assumes one, also in a pause.
    */
   private boolean endsWithLease() {
     return node.holdsLease()
@@ -143,7 +145,10 @@ public record ElectionReport(
         || WalFenceRules.isFenced(instance, node.fenceState(), node.work().busy());
   }
 
-  /** Messages from the leader's PostgreSQL distinguish a dead agent from a dead host. */
+  /**
+   * Whether the WAL receiver has had a message within a quarter of {@code suspicion}. Messages from
+   * the leader's PostgreSQL distinguish a dead agent from a dead host.
+   */
   private boolean receives() {
     var recently = Duration.ofNanos(node.dynamic().detection().suspicion().toNanos() / 4);
     return node.postgres()

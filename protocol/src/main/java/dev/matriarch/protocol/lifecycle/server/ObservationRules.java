@@ -125,7 +125,10 @@ public final class ObservationRules {
     };
   }
 
-  /** A diverged standby streams an earlier timeline up to the fork each time that it retries. */
+  /**
+   * Whether the standby streams {@code timeline} or a later one. A diverged standby streams an
+   * earlier timeline up to the fork each time that it retries.
+   */
   private static boolean streams(Observation observation, int timeline) {
     return observation.seen() instanceof Observation.Seen.Up(var status, _)
         && status.role() instanceof InstanceStatus.Standby standby

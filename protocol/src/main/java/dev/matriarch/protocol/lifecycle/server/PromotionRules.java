@@ -38,7 +38,8 @@ public final class PromotionRules {
   }
 
   /**
-   * An asynchronous election, or one in etcd, may record a sample inside a WAL record, which replay
+   * The position with which the leader won a synchronous, built-in election; otherwise empty. An
+   * asynchronous election, or one in etcd, may record a sample inside a WAL record, which replay
    * never reaches. A forced election has accepted a loss.
    */
   private static Optional<Position> elected(ClusterRecord record) {
@@ -95,7 +96,8 @@ public final class PromotionRules {
   }
 
   /**
-   * The refusal releases the lease. Without its ID, the data no longer counts as a copy of commits.
+   * Bars this member, which releases the lease, and gives its data a new ID, so that it no longer
+   * counts as a copy of commits.
    */
   private static Decision disqualify(NodeTurn turn) {
     turn.eligibility = turn.eligibility.refused(LOST_WAL, turn.endOfBackOff());

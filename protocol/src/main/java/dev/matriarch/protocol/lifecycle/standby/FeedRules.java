@@ -43,7 +43,10 @@ public final class FeedRules {
         && node.syncSet().filter(it -> it.names(node.self())).isEmpty();
   }
 
-  /** Its voter then promises without a position, which counts for the majority only. */
+  /**
+   * Whether this is a passive standby that keeps running although a fence is requested. Its voter
+   * then promises without a position, which counts for the majority only.
+   */
   public static boolean skipsFence(NodeState node, Instance instance) {
     return node.orders().fenceFor().isPresent()
         && isPassive(node)
@@ -125,7 +128,10 @@ public final class FeedRules {
         : Cascade.NONE;
   }
 
-  /** A restarted agent recognizes the upstream only once that member has reported its address. */
+  /**
+   * Whether the standby's upstream is {@code parent}, or it streams from an unknown one. A
+   * restarted agent recognizes the upstream only once that member has reported its address.
+   */
   private static boolean mayStreamFrom(NodeId parent, NodeState node, Instance.Standby standby) {
     var isUnknown =
         standby.upstream().isEmpty()

@@ -55,7 +55,8 @@ record LocalInstance(NodeState node, Duration now) {
   }
 
   /**
-   * A primary that answers a login, even with an error, is not silent, and is not stopped for that.
+   * How long the server has not answered. A primary that answers a login, even with an error, is
+   * not silent, and is not stopped for that.
    */
   private Duration silentFor(boolean asPrimary) {
     var since = node.postgres().silentSince().orElse(now);

@@ -81,7 +81,10 @@ public final class StandbyProvisions {
             .orElse(otherwise);
   }
 
-  /** An agent whose data has an ID names standbys by ID, so a plain name is the operator's. */
+  /**
+   * Whether an operator has written the setting. An agent whose data has an ID names standbys by
+   * ID, so a plain name is the operator's.
+   */
   private static boolean isOperators(SyncSetting setting, Incarnation me) {
     return !me.isOfMember()
         && setting
@@ -154,7 +157,10 @@ public final class StandbyProvisions {
     return peers;
   }
 
-  /** Positions on another timeline may lie beyond the fork. */
+  /**
+   * Whether the member is on the cluster's timeline. Positions on another timeline may lie beyond
+   * the fork.
+   */
   private static boolean isCurrent(NodeState node, MemberStatus member) {
     return member.timeline().equals(Optional.of(node.timeline()));
   }

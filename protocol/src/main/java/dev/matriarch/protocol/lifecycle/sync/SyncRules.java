@@ -56,7 +56,10 @@ public final class SyncRules {
         : Optional.empty();
   }
 
-  /** If synchronous mode was never used, the setting belongs to the operator. */
+  /**
+   * The lease, if the agent manages the primary's {@code synchronous_standby_names}. If synchronous
+   * mode was never used, the setting belongs to the operator.
+   */
   private static Optional<LeaseView.Mine> managed(NodeState node) {
     return isConfigured(node) || node.readings().sync().ours()
         ? leasedPrimary(node)
@@ -93,7 +96,7 @@ public final class SyncRules {
             .isPresent();
   }
 
-  /** Takes in for whom the commits of the local primary wait, and for whom they may. */
+  /** Notes which standbys the local primary's commits wait for, and which are proven. */
   public static void read(NodeTurn turn) {
     var node = turn.node();
     var sync = node.readings().sync();

@@ -10,8 +10,8 @@ import java.util.Optional;
  * because a disk that has just filled may be the cause.
  *
  * @param downSince since when PostgreSQL has been down or unobserved
- * @param beganWhileDown whether the last measurement began while it was
- * @param measuredWhileDown whether such a measurement has ended
+ * @param beganWhileDown whether the last measurement began while PostgreSQL was down or unobserved
+ * @param measuredWhileDown whether a measurement that began then has ended
  */
 public record DiskWatch(
     Optional<WalSpace> space,

@@ -21,6 +21,7 @@ import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.MajorityRecovery;
 import dev.matriarch.protocol.record.VoterState;
 import java.io.IOException;
@@ -103,6 +104,10 @@ public final class RecoverMajorityCommand extends ClusterCommand {
         MajorityRecovery.usableRecord(survivor, hasData)
             .orElseThrow(() ->
                 new CliFailure(path + " contains no cluster state. Recover from another member."));
+    // The recovery would end the stop, and elect this member.
+    if (!shows && HandBack.in(record.config()).isPresent()) {
+      throw new CliFailure("could not recover the cluster: " + HandBack.REFUSAL);
+    }
     show(out(), survivor, record);
     var dynamic = DynamicSettingsReader.read(record.config()).settings();
     if (hasData && !EffectiveTags.of(settings, dynamic).tags().mayLead()) {

@@ -904,6 +904,15 @@ class SetupCommandsTest {
     changesNothing("install --force --to ./etc ./c/node3", "already member node2 of cluster main");
   }
 
+  @Test
+  void aMemberThatWasHandedBackIsNotInstalledAgain() throws IOException {
+    initWithOwnDirectories();
+    succeeds("install --force --to ./etc ./c/node2");
+    Files.move(folder.resolve("etc/matriarch.yml"), folder.resolve("etc/matriarch.yml.handed-back"));
+
+    changesNothing("install --force --to ./etc ./c/node2", "this member was handed back");
+  }
+
   private void initWithOwnDirectories() throws IOException {
     init();
     for (var node : NODES) {

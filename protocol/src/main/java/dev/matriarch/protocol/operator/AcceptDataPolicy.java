@@ -5,6 +5,7 @@ import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.MajorityRecovery;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -119,6 +120,10 @@ public final class AcceptDataPolicy {
     var record = view.record().filter(it -> it.systemIdentifier().isPresent());
     if (record.isEmpty()) {
       return Optional.of("the cluster has not been initialized");
+    }
+    // New data ends the pause, and would get a primary beside the one that was handed back.
+    if (HandBack.in(record.get().config()).isPresent()) {
+      return Optional.of(HandBack.REFUSAL);
     }
     return Optional.of(
             RecordChange.Replace.NOT_WITH_ETCD

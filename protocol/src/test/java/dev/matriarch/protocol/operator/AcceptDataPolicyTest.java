@@ -12,6 +12,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
@@ -69,6 +70,25 @@ class AcceptDataPolicyTest {
 
     record = record.withVoters(VoterSet.withUnknownStores(Set.of()), Optional.empty());
     assertThat(problems(false)).singleElement().asString().contains("etcd");
+  }
+
+  @Test
+  void nothingReplacesTheDataOnceAHandBackHasBegun() {
+    var stopped = Map.<String, Object>of("pause", true, "stopped_leader", "a");
+    record = record.withConfig(stopped, 5_000);
+    assertThat(problems(false)).isEmpty();
+
+    for (var step : HandBack.values()) {
+      var marked = new TreeMap<>(stopped);
+      marked.put(HandBack.KEY, step.text());
+      record = record.withConfig(marked, 5_000);
+      var view = view(Optional.empty());
+
+      assertThat(problems(true)).containsExactly(HandBack.REFUSAL);
+      assertThat(AcceptDataPolicy.beforePause(view, true)).containsExactly(HandBack.REFUSAL);
+      assertThat(AcceptDataPolicy.pauseObstacle(view, true)).contains(HandBack.REFUSAL);
+      assertThat(AcceptDataPolicy.ofHolder(view)).containsExactly(HandBack.REFUSAL);
+    }
   }
 
   @Test

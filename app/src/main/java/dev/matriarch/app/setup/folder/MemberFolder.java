@@ -24,6 +24,10 @@ import java.util.stream.Stream;
 /** The files of one member, as {@code init} writes them and as they are installed. */
 public record MemberFolder(Path path) {
   public static final String CONFIGURATION = "matriarch.yml";
+
+  /** The name that {@code hand-back} gives the configuration file. */
+  public static final String HANDED_BACK = CONFIGURATION + ".handed-back";
+
   public static final String CA = "ca.crt";
   public static final String KEY = "member.key";
   public static final String CERTIFICATE = "member.crt";

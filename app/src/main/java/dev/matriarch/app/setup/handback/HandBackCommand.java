@@ -52,7 +52,7 @@ public final class HandBackCommand implements Callable<Integer> {
 
   private final HostPlan plan = new HostPlan(Path.of("/"));
   private final Path file = plan.etc("matriarch/" + MemberFolder.CONFIGURATION);
-  private final Path retired = Path.of(file + ".handed-back");
+  private final Path retired = file.resolveSibling(MemberFolder.HANDED_BACK);
 
   @Override
   public Integer call() {
@@ -111,6 +111,7 @@ public final class HandBackCommand implements Callable<Integer> {
       if (cluster.stoppedLeader().isEmpty()) {
         throw new CliFailure("the cluster is not stopped. Run `matriarch stop-cluster` first.");
       }
+      cluster.members().forEach(HandBackCommand::requireIdle);
       var config = TargetCluster.settings(agents, scopes);
       var dynamic = DynamicSettingsReader.read(config).settings();
       var mark = HandBack.in(config);
@@ -122,6 +123,15 @@ public final class HandBackCommand implements Callable<Integer> {
     plan.announce("The agent can no longer start: its file becomes %s.".formatted(retired));
     plan.run("mv", "-T", "--backup=numbered", file.toString(), retired.toString());
     plan.run("sync", plan.etc("matriarch").toString());
+  }
+
+  /** A restore that is already replacing the data would end the stop. */
+  private static void requireIdle(ClusterReport.Member member) {
+    if (member.procedure().isPresent()) {
+      throw new CliFailure(
+          "%s is running `matriarch %s`. Wait until it has ended."
+              .formatted(member.name(), member.procedure().get()));
+    }
   }
 
   private AgentClient agents() {

@@ -34,6 +34,9 @@ final class EarlierInstall {
 
   private final boolean isHostsOwn;
 
+  /** The folder is the one that this host had until {@code hand-back}. */
+  private final boolean wasHandedBack;
+
   /**
    * @param texts the files of the member with these settings, by their paths in {@code target}
    * @param isHostsOwn false for another directory than the service's: its member may be one of
@@ -45,6 +48,9 @@ final class EarlierInstall {
     state = AgentState.of(settings);
     differing = differing(texts);
     this.isHostsOwn = isHostsOwn;
+    wasHandedBack =
+        HostPlan.textOf(target.file(MemberFolder.HANDED_BACK))
+            .equals(texts.get(target.file(CONFIGURATION)));
     voter =
         VoterFile.in(state.directory())
             .filter(it -> isReplaced() || !it.belongsTo(settings.scope(), settings.name()))
@@ -70,9 +76,14 @@ final class EarlierInstall {
   /**
    * Adds to the plan.
    *
-   * @throws CliFailure if the member in the way has joined a cluster
+   * @throws CliFailure if the member in the way has joined a cluster, or this one was handed back
    */
   void prepare(HostPlan plan) {
+    if (wasHandedBack) {
+      throw new CliFailure(
+          "this member was handed back, and its data belongs to the distribution's service; nothing was changed. For a new cluster with that data, run `matriarch init --adopt`. If the data is no longer in use, move %s away, and repeat the command."
+              .formatted(target.file(MemberFolder.HANDED_BACK)));
+    }
     requireReplaceable();
     if (hasAgent() || !differing.isEmpty()) {
       plan.announce(

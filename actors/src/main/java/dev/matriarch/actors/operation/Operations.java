@@ -9,6 +9,7 @@ import dev.matriarch.postgres.Upstream;
 import dev.matriarch.postgres.data.Promote;
 import dev.matriarch.postgres.data.Rewind;
 import dev.matriarch.postgres.data.RewindLogin;
+import dev.matriarch.postgres.data.UnfinishedCopy;
 import dev.matriarch.postgres.fence.StandbyFence;
 import dev.matriarch.postgres.guardian.Guardian;
 import dev.matriarch.postgres.os.BackgroundTask;
@@ -41,6 +42,7 @@ import dev.matriarch.protocol.status.server.Rebuilding;
 import dev.matriarch.protocol.timeline.Rejoin;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Optional;
@@ -134,18 +136,30 @@ public final class Operations {
     var work = inCluster(decision, node, backlog, unarchived);
     return switch (decision) {
       case Decision.Follow _ -> () -> notingStandby(fence.following(node, work));
-      case Decision.StartStandby _,
-          Decision.Clone _,
-          Decision.CloneFromBackup _,
-          Decision.Rewind _,
-          Decision.Configure _ ->
+      case Decision.StartStandby _, Decision.Rewind _, Decision.Configure _ ->
           () -> notingStandby(work.get());
+      case Decision.Clone _, Decision.CloneFromBackup _ ->
+          () -> notingStandby(filling(Operation.CLONE, work));
+      case Decision.Initialise _ -> () -> filling(Operation.INITDB, work);
+      case Decision.Restore _ -> () -> filling(Operation.CUSTOM_BOOTSTRAP, work);
       case Decision.CompareWal _ -> () -> fence.afterComparison(node, work.get());
       case Decision.Promote it -> () -> fence.promoting(node.dynamic(), it.from(), work);
       case Decision.RecoverCrash _ ->
           () -> rebuild().recovering(() -> fence.recovering(node, work));
       default -> work;
     };
+  }
+
+  /** Runs work that creates the member's data, and keeps it away from the files of other data. */
+  private OperationResult filling(Operation operation, Supplier<OperationResult> work) {
+    Function<String, OperationResult> failure =
+        it -> OperationResult.of(operation, new Outcome.Failed(it));
+    try {
+      new UnfinishedCopy(host.dataDir(), host.agentDir(), host.resources().mark()).unlinkForeign();
+    } catch (IOException e) {
+      return failure.apply("could not check the unfinished copy: " + e);
+    }
+    return host.walLocation().exclusively(work, failure);
   }
 
   /**

@@ -6,6 +6,7 @@ import dev.matriarch.config.settings.ReplicaMethod;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Upstream;
 import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.data.FillPeriod;
 import dev.matriarch.postgres.data.SourceWatch;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.guardian.Guardian;
@@ -244,7 +245,17 @@ final class RepositoryRebuild {
   }
 
   private Function<Supplier<Optional<String>>, SourceWatch> watch(String work, Upstream leader) {
-    return obstacle -> rebuild.watch(work, leader, leader, leads, obstacle);
+    var period = FillPeriod.ofRestore(host.resources().mark().controlDir());
+    return obstacle ->
+        rebuild.watch(
+            work,
+            leader,
+            leader,
+            leads,
+            () -> {
+              period.extend();
+              return obstacle.get();
+            });
   }
 
   /** Empty without the binaries or the directories: the clone then fails with that reason. */

@@ -4,6 +4,7 @@ import dev.matriarch.postgres.CloneSpace;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Remains;
 import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.data.FillPeriod;
 import dev.matriarch.postgres.data.KeptConfiguration;
 import dev.matriarch.postgres.data.LeaderFiles;
 import dev.matriarch.postgres.data.LinkedDirectory;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -174,6 +176,7 @@ sealed interface RestoreDestination {
       StepFailure.ifAny(directories.taken().map(it -> it + " is not empty").stream().toList());
       create(host, tools);
       LOG.info("restoring backup {} into {}", label, dataDir);
+      FillPeriod.ofRestore(host.resources().mark().controlDir()).begin(Instant.now());
       host.resources().mark().set(RebuildMark.Work.DELTA_FROM_EMPTY, dataDir);
       return true;
     }

@@ -5,6 +5,7 @@ import dev.matriarch.postgres.os.PgCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -12,8 +13,8 @@ import java.util.regex.Pattern;
  * Removes what an aborted base backup has left in tablespace directories. pg_basebackup neither
  * removes those files nor accepts a nonempty directory, so every later attempt would fail.
  *
- * <p>A marker file exists from the moment when pg_basebackup has found all directories empty until
- * a copy is complete. Meanwhile their content is known to come from a base backup.
+ * <p>A {@link FillPeriod} is kept from the moment when pg_basebackup has found all directories
+ * empty until a copy is complete. It shows which content comes from the base backup.
  *
  * @param agentDir the agent's own directory
  */
@@ -27,17 +28,23 @@ public record PartialTablespaces(Path agentDir) {
   /** The one directory that a tablespace has for each version of PostgreSQL. */
   private static final Pattern CONTENT = Pattern.compile("PG_\\d+_\\d+");
 
-  private Path note() {
-    return agentDir.resolve("half-copy");
+  private FillPeriod period() {
+    return FillPeriod.ofClone(agentDir);
   }
 
-  /** Wraps a listener, and writes the marker when pg_basebackup begins to copy. */
+  /** Wraps the listener of a pg_basebackup that is about to start, and records when it copies. */
   PgCommand.Listener noting(PgCommand.Listener next) {
+    var started = Instant.now();
     return new PgCommand.Listener() {
+      private volatile boolean isCopying;
+
       @Override
       public boolean consumeProgress(String line) {
         if (line.contains(BEGINS)) {
-          begins();
+          isCopying = begin(started);
+        }
+        if (isCopying) {
+          period().extend();
         }
         return next.consumeProgress(line);
       }
@@ -49,17 +56,19 @@ public record PartialTablespaces(Path agentDir) {
     };
   }
 
-  private void begins() {
+  private boolean begin(Instant time) {
     try {
-      Files.writeString(note(), "");
+      period().begin(time);
+      return true;
     } catch (IOException e) {
       // The copy can continue. If it is aborted, an operator has to empty the tablespaces.
+      return false;
     }
   }
 
   /** Removes the marker once the data is complete, by whichever method. */
   public void markComplete() throws IOException {
-    Files.deleteIfExists(note());
+    Files.deleteIfExists(period().file());
   }
 
   /**
@@ -70,7 +79,7 @@ public record PartialTablespaces(Path agentDir) {
    */
   Optional<Path> clear(String failure) throws IOException {
     var taken = TAKEN.matcher(failure);
-    if (!Files.exists(note()) || !taken.find()) {
+    if (!taken.find() || !period().covers(Path.of(taken.group(1)))) {
       return Optional.empty();
     }
     var place = Path.of(taken.group(1));

@@ -3,10 +3,15 @@ package dev.matriarch.postgres.data;
 import dev.matriarch.postgres.file.DataVolume;
 import dev.matriarch.postgres.file.DurableFiles;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Where a member's WAL is, and where that of its next data goes. An empty result stands for a plain
@@ -107,6 +112,60 @@ public record WalLocation(Path dataDir, Optional<Path> configured, Path controlD
       throw new IOException(obstacle.get());
     }
     return next();
+  }
+
+  /**
+   * Runs work that fills the {@link #next} directory, unless another agent is doing so. Both would
+   * find it empty, because pg_basebackup writes nothing there until its checkpoint has ended.
+   *
+   * @param refusal gets the reason
+   */
+  public <T> T exclusively(Supplier<T> work, Function<String, T> refusal) {
+    Path directory;
+    Path file;
+    FileChannel channel;
+    try {
+      var next = next();
+      if (next.isEmpty()) {
+        return work.get();
+      }
+      directory = real(next.get());
+      // Beside it, because the directory has to be empty, and may be renamed meanwhile.
+      file = Path.of(directory + ".lock");
+      channel =
+          FileChannel.open(
+              file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
+    } catch (IOException _) {
+      // Its parent is missing or read-only. The work reports that if it is an obstacle.
+      return work.get();
+    }
+    var isLocked = false;
+    try {
+      isLocked = tryLock(channel) && Files.exists(file);
+      return isLocked
+          ? work.get()
+          : refusal.apply(
+              "another agent is filling the WAL directory %s. Give each member its own postgresql.wal_dir."
+                  .formatted(directory));
+    } finally {
+      try (channel) {
+        if (isLocked) {
+          Files.deleteIfExists(file);
+        }
+      } catch (IOException _) {
+        // A file that is not locked keeps no agent out.
+      }
+    }
+  }
+
+  private static boolean tryLock(FileChannel channel) {
+    try {
+      return channel.tryLock() != null;
+    } catch (OverlappingFileLockException _) {
+      return false;
+    } catch (IOException _) {
+      return true; // the file system has no locks
+    }
   }
 
   /** Call it while PostgreSQL is running. */

@@ -44,7 +44,7 @@ groups:
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.scope }}: no primary is accepting writes"
+          summary: '{{ $labels.scope }}: no primary is accepting writes{{ if printf "matriarch_condition{scope=%q,code=%q}" $labels.scope "cluster_stopped" | query }}; the cluster was stopped with matriarch stop-cluster{{ end }}'
           manual: operation/troubleshooting.md#no-leader
       - alert: MatriarchCommitsFail
         expr: max by (scope) (matriarch_commits_failing_seconds) > 2
@@ -78,7 +78,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.scope }}: no leader is known to {{ $labels.name }}"
+          summary: '{{ $labels.scope }}: no leader is known to {{ $labels.name }}{{ if printf "matriarch_condition{scope=%q,code=%q}" $labels.scope "cluster_stopped" | query }}; the cluster was stopped with matriarch stop-cluster{{ end }}'
           manual: operation/troubleshooting.md#no-leader
       - alert: MatriarchReplicaDoesNotStream
         expr: patroni_replica == 1 and patroni_postgres_streaming == 0 unless matriarch_replicating == 1
@@ -209,7 +209,7 @@ groups:
         for: 1h
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.scope }}: the cluster has been paused for an hour; automatic failover is disabled"
+          summary: '{{ $labels.scope }}: the cluster has been paused for an hour; automatic failover is disabled{{ if printf "matriarch_condition{scope=%q,code=%q}" $labels.scope "cluster_stopped" | query }}; the cluster was stopped with matriarch stop-cluster{{ end }}'
           manual: operation/maintenance-mode.md#resuming
       - alert: MatriarchRestartPending
         expr: patroni_pending_restart > 0

@@ -36,6 +36,20 @@ tests:
         exp_alerts:
           - exp_labels: {job: matriarch, severity: critical}
             exp_annotations: {summary: 'matriarch: no agent answers', manual: 'operation/troubleshooting.md#member-unreachable'}
+  # A planned stop is named, and only for its own cluster.
+  - interval: 10s
+    input_series:
+      - {series: 'patroni_primary{scope="stopped", name="a"}', values: '0x9'}
+      - {series: 'patroni_primary{scope="lost", name="a"}', values: '0x9'}
+      - {series: 'matriarch_condition{scope="stopped", name="a", code="cluster_stopped", severity="warning", member="a"}', values: '1x9'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: MatriarchNoPrimary
+        exp_alerts:
+          - exp_labels: {scope: stopped, severity: critical}
+            exp_annotations: {summary: 'stopped: no primary is accepting writes; the cluster was stopped with matriarch stop-cluster', manual: 'operation/troubleshooting.md#no-leader'}
+          - exp_labels: {scope: lost, severity: critical}
+            exp_annotations: {summary: 'lost: no primary is accepting writes', manual: 'operation/troubleshooting.md#no-leader'}
   # In "cut", only c has lost the leader.
   - interval: 10s
     input_series:

@@ -107,6 +107,10 @@ public final class ClusterChecks {
                 "the versions of the agents differ: " + listed(versions),
                 "Install the same version everywhere, then run `matriarch restart-agent`.")
             : VERSIONS.ok("the agents have the same version: " + listed(versions)));
+    // A stopped cluster has no failover. Its condition names the cause and the cure.
+    if (agents.cluster().stoppedLeader().isPresent()) {
+      return findings;
+    }
     try {
       var explanation = agents.client().explanation();
       agents.cluster().members().stream()

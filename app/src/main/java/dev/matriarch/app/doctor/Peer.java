@@ -33,6 +33,8 @@ record Peer(String name, Service service, Endpoint address, State state) {
   enum State {
     RUNNING,
     NOT_RUNNING,
+    /** The member's agent reports that its PostgreSQL is not running. */
+    STOPPED,
     /** The member has not reported the port: it is taken to be the same as on this host. */
     ASSUMED
   }
@@ -78,7 +80,8 @@ record Peer(String name, Service service, Endpoint address, State state) {
     if (member.postgres().isPresent()) {
       var address = member.postgres().orElseThrow();
       var runs = RUNNING.contains(member.state());
-      peers.add(new Peer(member.name(), Service.POSTGRESQL, address, state(runs)));
+      var state = runs || member.isUnreachable() ? state(runs) : State.STOPPED;
+      peers.add(new Peer(member.name(), Service.POSTGRESQL, address, state));
     }
     return peers;
   }

@@ -180,6 +180,10 @@ final class PortChecks {
           "could not resolve the host name of " + peer,
           "Correct the address, or add the name to DNS or /etc/hosts.");
     } catch (IOException e) {
+      if (e instanceof ConnectException && peer.state() == Peer.State.STOPPED) {
+        return PORTS.unknown(
+            peer + " was not checked: PostgreSQL is not running", HostChecks.AFTER_START);
+      }
       if (e instanceof ConnectException && peer.state() != Peer.State.RUNNING) {
         return PORTS.unknown(
             "%s refuses connections: the service is not running, or a firewall rejects them"

@@ -35,6 +35,7 @@ class ClusterStopTest {
     stop(other);
     assertThatThrownBy(() -> other.operate("restart", "--force", other.name()))
         .hasMessageContaining("start-cluster");
+    assertDoctorNamesTheStop(other);
     System.out.println(other.operate("start-cluster", "--force"));
     assertThat(cluster.awaitHealthy()).isEqualTo(leader);
     if (!usesEtcd) {
@@ -49,6 +50,7 @@ class ClusterStopTest {
         TestCluster.TIMEOUT,
         () -> cluster.nodes().stream().allMatch(this::knowsStop));
     assertThat(other.operate("list")).contains("cluster_stopped").doesNotContain("ALARM");
+    assertDoctorNamesTheStop(other);
     assertThat(cluster.nodes()).noneMatch(JvmNode::isPostgresRunning);
     System.out.println(other.operate("start-cluster", "--force"));
     assertThat(cluster.awaitHealthy()).isEqualTo(leader);
@@ -126,6 +128,13 @@ class ClusterStopTest {
   private void stop(JvmNode from) {
     System.out.println(from.operate("stop-cluster", "--force"));
     assertThat(cluster.nodes()).noneMatch(JvmNode::isPostgresRunning);
+  }
+
+  private static void assertDoctorNamesTheStop(JvmNode node) {
+    assertThatThrownBy(() -> node.operate("doctor", "--strict"))
+        .satisfies(it -> System.out.println(it.getMessage()))
+        .hasMessageContainingAll("(cluster_stopped)", "run: matriarch start-cluster")
+        .hasMessageNotContainingAny("failover candidate", "firewall", "matriarch resume");
   }
 
   private boolean knowsStop(JvmNode node) {

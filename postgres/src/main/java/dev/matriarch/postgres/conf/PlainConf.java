@@ -6,7 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.protocol.model.Endpoint;
-import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -20,9 +19,10 @@ import java.util.regex.Pattern;
  * operator's files are named by absolute paths, so their own relative paths keep their meaning.
  * Texts have one character for each byte.
  *
+ * @param applicationName under which a standby connects to its source
  * @param restoreCommand as configured; the generated one is limited to the timelines known so far
  */
-public record PlainConf(ConfLocation place, NodeId member, Optional<String> restoreCommand) {
+public record PlainConf(ConfLocation place, String applicationName, Optional<String> restoreCommand) {
 
   /** What only an agent would change again, or needs. */
   private static final Pattern MANAGED =
@@ -47,6 +47,21 @@ public record PlainConf(ConfLocation place, NodeId member, Optional<String> rest
         .map(it -> new Endpoint(it.group(1), Integer.parseInt(it.group(2))));
   }
 
+  /** Whether a generated file makes a standby connect under this name. */
+  public static boolean connectsAs(String generated, String applicationName) {
+    return generated
+        .lines()
+        .filter(it -> it.startsWith("primary_conninfo = "))
+        .anyMatch(it ->
+            it.contains(inFile(applicationName, true))
+                || it.contains(inFile(applicationName, false)));
+  }
+
+  private static String inFile(String applicationName, boolean byService) {
+    var quoted = ParameterText.quote(" " + Conninfo.namePair(applicationName, byService) + " ");
+    return quoted.substring(2, quoted.length() - 2);
+  }
+
   /** The file, in which {@code more} overrides all other settings. */
   public byte[] read(Map<String, String> more) throws IOException {
     var generated = new String(RootAccess.read(place.main()), ISO_8859_1);
@@ -56,12 +71,10 @@ public record PlainConf(ConfLocation place, NodeId member, Optional<String> rest
         generated.contains(include)
             ? bytewise("include %s\n".formatted(ParameterText.quote(base.toString())))
             : "";
-    var name = ParameterText.quote(" " + Conninfo.namePair(member.value(), false) + " ");
     var settings =
         SERVICE
             .matcher(MANAGED.matcher(generated).replaceAll(""))
-            .replaceFirst(
-                "$1" + Matcher.quoteReplacement(bytewise(name.substring(2, name.length() - 2))))
+            .replaceFirst("$1" + Matcher.quoteReplacement(bytewise(inFile(applicationName, false))))
             .replace(PgConf.HEADER, "")
             .replace(include, "");
     var last = new TreeMap<>(more);

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.model.Endpoint;
-import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -36,7 +36,7 @@ class PlainConfTest {
             new PgConf.ServerRole.StandbyOf(
                 Optional.of(source), Optional.of("db2"), RestoreLimit.NONE));
 
-    var plain = new PlainConf(conf.place(), new NodeId("db2"), Optional.of("fetch %f"));
+    var plain = new PlainConf(conf.place(), "db2", Optional.of("fetch %f"));
 
     assertThat(new String(plain.read(Map.of("data_directory", "/data")), ISO_8859_1))
         .contains(
@@ -51,5 +51,31 @@ class PlainConfTest {
         .doesNotContain("Büro", "Do not edit", "db3", "limited", "synchronized_", "service=");
     assertThat(PlainConf.source(Files.readString(conf.place().main())))
         .contains(new Endpoint("db1", 5432));
+  }
+
+  @Test
+  void aStandbyLeaderKeepsAllHostsOfItsSourceAndItsNameThere(@TempDir Path data)
+      throws IOException {
+    var conf = new PgConf(data, PgVersion.parse("postgres (PostgreSQL) 17.2").orElseThrow());
+    var hosts = List.of(new Endpoint("s1", 5432), new Endpoint("s2", 5432));
+    var source =
+        new Conninfo(hosts.getFirst(), "copy", "db1@dr", data, new TreeMap<>())
+            .toPrimaryAmong(hosts)
+            .byService();
+    var _ =
+        conf.write(
+            new TreeMap<>(),
+            new PgConf.ServerRole.StandbyOf(
+                Optional.of(source), Optional.of("dr"), RestoreLimit.NONE));
+
+    var plain = new PlainConf(conf.place(), "db1@dr", Optional.empty());
+
+    assertThat(new String(plain.read(Map.of()), ISO_8859_1))
+        .contains(" application_name=''db1@dr'' ", "host=''s1,s2''", "primary_slot_name = 'dr'\n")
+        .doesNotContain("service=");
+    assertThat(PlainConf.connectsAs(Files.readString(conf.place().main()), "db1@dr")).isTrue();
+
+    var _ = conf.redirect("");
+    assertThat(PlainConf.connectsAs(Files.readString(conf.place().main()), "db1@dr")).isFalse();
   }
 }

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -62,6 +63,26 @@ sealed interface DistributionService {
             .orElseThrow(() -> missing);
       }
     };
+  }
+
+  /**
+   * Checks that a unit can take over the data. The RPMs have one for all servers of a version.
+   *
+   * @param shown its properties {@code LoadState} and {@code MainPID}
+   * @param ownPid the postmaster of the member's data, if an earlier attempt has started it
+   * @throws CliFailure if it is masked, or runs another server
+   */
+  static void requireFree(String unit, String shown, Optional<String> ownPid) {
+    for (var line : shown.lines().toList()) {
+      if (line.equals("LoadState=masked")) {
+        throw new CliFailure("%1$s is masked. Run `systemctl unmask %1$s` first.".formatted(unit));
+      }
+      if (line.matches("MainPID=[1-9]\\d*") && !line.equals("MainPID=" + ownPid.orElse(""))) {
+        throw new CliFailure(
+            "%s is running another server. Stop it, or give that server its own unit."
+                .formatted(unit));
+      }
+    }
   }
 
   /**

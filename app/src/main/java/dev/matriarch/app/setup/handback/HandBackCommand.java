@@ -119,6 +119,11 @@ public final class HandBackCommand implements Callable<Integer> {
       if (!mark.equals(Optional.of(HandBack.CONFIRMED))) {
         planMark(cluster);
       }
+      if (dynamic.standbyCluster().isPresent()) {
+        plan.announce(
+            "This is a standby cluster: %s keeps following the source until you promote it with pg_promote()."
+                .formatted(cluster.stoppedLeader().orElseThrow()));
+      }
     }
     plan.announce("The agent can no longer start: its file becomes %s.".formatted(retired));
     plan.run("mv", "-T", "--backup=numbered", file.toString(), retired.toString());

@@ -16,6 +16,7 @@ import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -85,6 +86,11 @@ final class ReturnedServer {
                 new CliFailure(
                     "%s has no data. Check that its volume is mounted.".formatted(dataDir)));
     service = DistributionService.of(plan, place, major, settings.scope(), postgres.port());
+    var ownPid = RunningPostmaster.find(dataDir).map(it -> "" + it.process().pid());
+    for (var unit : List.of(service.unit(), service.atBoot())) {
+      var shown = HostPlan.ask("systemctl", "show", "--property=LoadState,MainPID", unit);
+      DistributionService.requireFree(unit, shown.orElse(""), ownPid);
+    }
     plan.announce(
         "%s runs the data in %s as %s on port %d, also at boot."
             .formatted(service.unit(), dataDir, role(), postgres.port()));
@@ -107,7 +113,14 @@ final class ReturnedServer {
     }
     var isLeader = leader.equals(name.value());
     var mustBePrimary = isLeader && dynamic.standbyCluster().isEmpty();
-    if (isStandby == mustBePrimary || (!isLeader && !hasSource(cluster, leader))) {
+    // The source must not count a standby leader as its own member of the same name.
+    var source = dynamic.standbyCluster().filter(it -> isLeader && !it.hosts().isEmpty());
+    var applicationName =
+        source.map(_ -> StandbyCluster.applicationName(name, settings.scope())).orElse(name.value());
+    if (isStandby == mustBePrimary
+        || (!isLeader && !hasSource(cluster, leader))
+        || (source.isPresent()
+            && !PlainConf.connectsAs(PrivateFiles.read(place.main()), applicationName))) {
       throw new CliFailure(
           "the last leader is %s, and %s was not %s when it stopped. %s"
               .formatted(
@@ -124,7 +137,7 @@ final class ReturnedServer {
         EffectiveParameters.of(dynamic, postgres, settings.scope()).get(PgConf.RESTORE_COMMAND);
     try {
       var text =
-          new PlainConf(place, name, Optional.ofNullable(restoreCommand))
+          new PlainConf(place, applicationName, Optional.ofNullable(restoreCommand))
               .read(service.parameters());
       var encoded = Base64.getEncoder().encodeToString(text);
       plan.add(() -> PostgresShell.run("write " + staged, STAGE, encoded, List.of("" + staged)));

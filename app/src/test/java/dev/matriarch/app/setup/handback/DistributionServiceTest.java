@@ -1,9 +1,11 @@
 package dev.matriarch.app.setup.handback;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.app.setup.host.HostPlan;
 import java.nio.file.Path;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +35,19 @@ class DistributionServiceTest {
     assertThat(service.unit()).isEqualTo("postgresql@%s.service".formatted(instance));
     assertThat(service.rivals()).hasSize(rivals);
     assertThat(service.freePort()).isEqualTo(5434);
+  }
+
+  @Test
+  void aUnitThatIsMaskedOrRunsAnotherServerIsRefused() {
+    var unit = "postgresql-17.service";
+    DistributionService.requireFree(unit, "MainPID=0\nLoadState=loaded", Optional.empty());
+    DistributionService.requireFree(unit, "MainPID=7\nLoadState=loaded", Optional.of("7"));
+
+    assertThatThrownBy(() -> DistributionService.requireFree(unit, "MainPID=7", Optional.empty()))
+        .hasMessageContaining("is running another server");
+    assertThatThrownBy(
+            () -> DistributionService.requireFree(unit, "LoadState=masked", Optional.empty()))
+        .hasMessageContaining("systemctl unmask " + unit);
   }
 
   @Test

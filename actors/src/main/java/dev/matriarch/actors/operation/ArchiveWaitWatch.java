@@ -9,6 +9,7 @@ import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.text.DisplayText;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -135,8 +136,8 @@ final class ArchiveWaitWatch {
 
   private static void warn(Duration timeout, String next) {
     LOG.warn(
-        "canceled restore_command after {} ms; {}. Check the WAL archive.",
-        timeout.toMillis(),
+        "canceled restore_command after {}; {}. Check the WAL archive.",
+        DisplayText.duration(timeout),
         next);
   }
 

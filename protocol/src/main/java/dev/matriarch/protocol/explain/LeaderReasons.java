@@ -6,6 +6,7 @@ import dev.matriarch.protocol.explain.Explanation.Verdict;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.text.DisplayText;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -23,8 +24,8 @@ final class LeaderReasons {
     var term = cluster.record().map(ClusterRecord::term).orElse(0L);
     var how =
         cluster.isSelf(node)
-            ? "it holds the lease for term %d (%d ms remaining)"
-                .formatted(term, cluster.view().leaseUntil().minus(cluster.now()).toMillis())
+            ? "it holds the lease for term %d (%s remaining)"
+                .formatted(term, DisplayText.duration(cluster.view().leaseUntil().minus(cluster.now())))
             : "it was elected in term %d and is sending heartbeats".formatted(term);
     var postgres =
         cluster

@@ -78,7 +78,7 @@ class ExplanationTest {
   @Test
   void theLeaderTellsHowLongItsLeaseLasts() {
     assertThat(leader(healthy(), A))
-        .isEqualTo(Verdict.yes("it holds the lease for term 7 (2000 ms remaining)"));
+        .isEqualTo(Verdict.yes("it holds the lease for term 7 (2 s remaining)"));
     assertThat(leader(healthy(), B)).isEqualTo(Verdict.no("a is the leader"));
   }
 
@@ -87,7 +87,7 @@ class ExplanationTest {
     var trouble = "no commit has succeeded for 10 s: it hangs";
     var here = healthy().hears(new One(A).primary().trouble(trouble));
     assertThat(leader(here, A))
-        .isEqualTo(Verdict.yes("it holds the lease for term 7 (2000 ms remaining); " + trouble));
+        .isEqualTo(Verdict.yes("it holds the lease for term 7 (2 s remaining); " + trouble));
     assertThat(leader(here, B)).isEqualTo(Verdict.no("a is the leader"));
     var there = healthy().leader(Optional.of(B)).hears(new One(B).primary().trouble(trouble));
     assertThat(leader(there, B))

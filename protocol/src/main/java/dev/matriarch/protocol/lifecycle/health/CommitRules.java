@@ -8,6 +8,7 @@ import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.status.text.DisplayText;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -85,8 +86,8 @@ public final class CommitRules {
     turn.commits = turn.commits.with(health);
     if (!wasLate && health.notCommittedFor().compareTo(half) >= 0) {
       turn.warn(
-          "no commit has succeeded for %d ms: %s"
-              .formatted(health.notCommittedFor().toMillis(), cause(turn.node()).why()));
+          "no commit has succeeded for %s: %s"
+              .formatted(DisplayText.duration(health.notCommittedFor()), cause(turn.node()).why()));
     } else if (wasLate
         && half.isPositive()
         && health.wasHealthy()

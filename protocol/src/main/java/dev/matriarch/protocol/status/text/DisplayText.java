@@ -2,6 +2,7 @@ package dev.matriarch.protocol.status.text;
 
 import static java.util.Map.entry;
 
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -71,6 +72,15 @@ public final class DisplayText {
     return text.codePointCount(0, text.length()) > LENGTH_MAX
         ? text.substring(0, text.offsetByCodePoints(0, LENGTH_MAX)) + "..."
         : text;
+  }
+
+  /** A measured time, such as {@code 350 ms}, {@code 3 s} or {@code 14.7 s}. */
+  public static String duration(Duration time) {
+    if (time.toMillis() < 1000) {
+      return time.toMillis() + " ms";
+    }
+    var tenths = (time.toMillis() + 50) / 100;
+    return tenths / 10 + (tenths % 10 == 0 ? "" : "." + tenths % 10) + " s";
   }
 
   /** For a member's {@code state}. */

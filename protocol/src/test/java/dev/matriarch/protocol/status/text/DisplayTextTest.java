@@ -5,9 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.record.FailoverSummary;
 import dev.matriarch.protocol.status.failover.Failover;
 import dev.matriarch.protocol.status.failover.FailoverPhase;
+import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class DisplayTextTest {
+  @Test
+  void aDurationOfASecondOrMoreIsShownInSeconds() {
+    assertThat(Stream.of(350, 1000, 2960, 14_662))
+        .map(it -> DisplayText.duration(Duration.ofMillis(it)))
+        .containsExactly("350 ms", "1 s", "3 s", "14.7 s");
+  }
+
   @Test
   void releasedValuesAreShownInTheWordsOfTheField() {
     assertThat(DisplayText.memberState("not heard")).isEqualTo("unreachable");

@@ -75,7 +75,9 @@ final class LeaderLines {
         .formatted(
             leader,
             departure.because().map(it -> ": " + DisplayText.cause(it)).orElse(""),
-            silence.map(it -> " (no heartbeat for %s)".formatted(DisplayText.duration(it))).orElse(""));
+            silence
+                .map(it -> " (no heartbeat for %s)".formatted(DisplayText.duration(it)))
+                .orElse(""));
   }
 
   /** They explain who wins, and how much an asynchronous failover may lose. */

@@ -908,7 +908,8 @@ class SetupCommandsTest {
   void aMemberThatWasHandedBackIsNotInstalledAgain() throws IOException {
     initWithOwnDirectories();
     succeeds("install --force --to ./etc ./c/node2");
-    Files.move(folder.resolve("etc/matriarch.yml"), folder.resolve("etc/matriarch.yml.handed-back"));
+    Files.move(
+        folder.resolve("etc/matriarch.yml"), folder.resolve("etc/matriarch.yml.handed-back"));
 
     changesNothing("install --force --to ./etc ./c/node2", "this member was handed back");
   }

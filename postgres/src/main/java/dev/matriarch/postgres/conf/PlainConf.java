@@ -22,7 +22,8 @@ import java.util.regex.Pattern;
  * @param applicationName under which a standby connects to its source
  * @param restoreCommand as configured; the generated one is limited to the timelines known so far
  */
-public record PlainConf(ConfLocation place, String applicationName, Optional<String> restoreCommand) {
+public record PlainConf(
+    ConfLocation place, String applicationName, Optional<String> restoreCommand) {
 
   /** What only an agent would change again, or needs. */
   private static final Pattern MANAGED =

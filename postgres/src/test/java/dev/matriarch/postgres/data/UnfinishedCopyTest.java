@@ -80,6 +80,19 @@ class UnfinishedCopyTest {
   }
 
   @Test
+  void aCloneClaimsATablespaceOnlyOnceItHasFoundAllDirectoriesEmpty() throws IOException {
+    var output = new PartialTablespaces(root).noting(_ -> false);
+    var table = fill("space/PG_17_202406281/5/16385");
+
+    var _ = output.consumeProgress("pg_basebackup: checkpoint completed");
+    assertThat(clearTablespace()).isEmpty();
+
+    var _ = output.consumeProgress("pg_basebackup: starting background WAL receiver");
+    assertThat(clearTablespace()).isPresent();
+    assertThat(table).doesNotExist();
+  }
+
+  @Test
   void theEmptyMarkerOfAnEarlierReleaseProvesNothing() throws IOException {
     fill("half-copy");
     var table = fill("space/PG_17_202406281/5/16385");

@@ -25,7 +25,8 @@ final class LeaderReasons {
     var how =
         cluster.isSelf(node)
             ? "it holds the lease for term %d (%s remaining)"
-                .formatted(term, DisplayText.duration(cluster.view().leaseUntil().minus(cluster.now())))
+                .formatted(
+                    term, DisplayText.duration(cluster.view().leaseUntil().minus(cluster.now())))
             : "it was elected in term %d and is sending heartbeats".formatted(term);
     var postgres =
         cluster

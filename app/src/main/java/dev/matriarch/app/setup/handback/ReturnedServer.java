@@ -116,7 +116,9 @@ final class ReturnedServer {
     // The source must not count a standby leader as its own member of the same name.
     var source = dynamic.standbyCluster().filter(it -> isLeader && !it.hosts().isEmpty());
     var applicationName =
-        source.map(_ -> StandbyCluster.applicationName(name, settings.scope())).orElse(name.value());
+        source
+            .map(_ -> StandbyCluster.applicationName(name, settings.scope()))
+            .orElse(name.value());
     if (isStandby == mustBePrimary
         || (!isLeader && !hasSource(cluster, leader))
         || (source.isPresent()

@@ -165,6 +165,13 @@
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
+      <!-- For @GuardedBy, which only the compiler reads. It is not shipped. -->
+      <groupId>com.google.errorprone</groupId>
+      <artifactId>error_prone_annotations</artifactId>
+      <version>${errorprone.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>

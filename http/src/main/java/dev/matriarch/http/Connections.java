@@ -1,6 +1,8 @@
 package dev.matriarch.http;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
@@ -15,9 +17,11 @@ final class Connections {
   private static final Duration IDLE_FOR = Duration.ofSeconds(10);
 
   /** When each connection became idle, oldest first. */
+  @GuardedBy("this")
   private final SequencedMap<ClientSocket, Long> idleSinceNanos = new LinkedHashMap<>();
 
   /** Weak, so that a closed connection needs no removal. */
+  @GuardedBy("this")
   private final Set<ClientSocket> withTls = Collections.newSetFromMap(new WeakHashMap<>());
 
   private final int idleMax;
@@ -36,7 +40,8 @@ final class Connections {
 
   /** Applies a lower limit to a connection that uses TLS, which takes about 100 kB. */
   synchronized void encrypted(ClientSocket connection) {
-    var others = idleSinceNanos.keySet().stream().filter(withTls::contains).toList();
+    var others = new ArrayList<>(idleSinceNanos.keySet());
+    others.retainAll(withTls);
     for (var oldest :
         others.subList(0, Math.max(0, others.size() + 1 - Math.max(1, idleMax / 4)))) {
       idleSinceNanos.remove(oldest);
@@ -45,6 +50,7 @@ final class Connections {
     withTls.add(connection);
   }
 
+  @GuardedBy("this")
   private boolean isTooOld(long now) {
     return !idleSinceNanos.isEmpty()
         && now - idleSinceNanos.firstEntry().getValue() > IDLE_FOR.toNanos();

@@ -1,5 +1,6 @@
 package dev.matriarch.http;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.protocol.model.Endpoint;
@@ -40,6 +41,8 @@ public final class RestServer implements AutoCloseable {
   private final AsynchronousChannelGroup sockets;
   private final AsynchronousServerSocketChannel listener;
   private final InetSocketAddress address;
+
+  @GuardedBy("this")
   private Optional<HttpStreams> streams = Optional.empty();
 
   private RestServer(ActorSystem system, Supplier<RestPort> port, AgentAccess sources)

@@ -1,5 +1,6 @@
 package dev.matriarch.replacement;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
@@ -59,7 +60,10 @@ public final class StepRunner<S extends Steps<S, W>, W, T> {
   private volatile S steps;
   private volatile String activity = "starting";
   private volatile boolean isClosed;
+
+  @GuardedBy("this")
   private Optional<String> aborted = Optional.empty();
+
   private Duration stepBegan = HostClock.now();
 
   public StepRunner(

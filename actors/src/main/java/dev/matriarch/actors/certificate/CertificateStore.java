@@ -2,6 +2,7 @@ package dev.matriarch.actors.certificate;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.os.BackgroundTask;
@@ -45,7 +46,11 @@ public final class CertificateStore {
   private volatile Optional<HeldCertificate> inUse = Optional.empty();
   private volatile Optional<String> problem = Optional.empty();
   private volatile Runnable listener = () -> {};
+
+  @GuardedBy("this")
   private Optional<BackgroundTask> writer = Optional.empty();
+
+  @GuardedBy("this")
   private CertificateLedger applied;
 
   /** Reads the file. */

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.event;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.ScriptSettings;
 import dev.matriarch.config.source.Secrets;
@@ -44,10 +45,20 @@ final class EventCommand {
   private static final Pattern URL_PATH = Pattern.compile("(://[^/?\\s]++[/?])\\S+");
 
   private final Supplier<AgentSettings> settings;
+
+  @GuardedBy("this")
   private final ArrayDeque<Event> queue = new ArrayDeque<>();
+
+  @GuardedBy("this")
   private boolean isRunning;
+
+  @GuardedBy("this")
   private boolean hasOverflowed;
+
+  @GuardedBy("this")
   private Optional<String> failure = Optional.empty();
+
+  @GuardedBy("this")
   private ScriptSettings.OnEvent lastRun = ScriptSettings.OnEvent.NONE;
 
   EventCommand(Supplier<AgentSettings> settings) {

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.event;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -16,10 +17,18 @@ public final class EventLog {
   /** Any client can cause a refusal, and each event costs a write and a run of the command. */
   private static final int REFUSALS_PER_MINUTE = 5;
 
+  @GuardedBy("this")
   private final Map<String, Event> byId = new LinkedHashMap<>();
+
+  @GuardedBy("this")
   private final Map<Event.Group, ArrayDeque<String>> idsByGroup = new EnumMap<>(Event.Group.class);
+
   private final Consumer<Event> onRecorded;
+
+  @GuardedBy("this")
   private Instant refusalsSince = Instant.EPOCH;
+
+  @GuardedBy("this")
   private int refusals;
 
   /**

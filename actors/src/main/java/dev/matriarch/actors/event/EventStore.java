@@ -1,5 +1,6 @@
 package dev.matriarch.actors.event;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
@@ -14,9 +15,17 @@ final class EventStore {
   private static final Duration HUNG_AFTER = Duration.ofSeconds(30);
 
   private final EventFile file;
+
+  @GuardedBy("this")
   private boolean isOutdated = true;
+
+  @GuardedBy("this")
   private boolean isWriting;
+
+  @GuardedBy("this")
   private Duration attemptedAt = Duration.ZERO;
+
+  @GuardedBy("this")
   private Optional<String> failure = Optional.empty();
 
   EventStore(EventFile file) {
@@ -38,6 +47,7 @@ final class EventStore {
     }
   }
 
+  @GuardedBy("this")
   private void startIfDue(Duration now) {
     if (isOutdated
         && !isWriting

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.link;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.typesafe.config.Config;
 import java.io.Closeable;
 import java.util.List;
@@ -91,7 +92,9 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
     /** 0 if the timer fires only once. */
     private final long intervalNanos;
 
+    @GuardedBy("this")
     private Optional<Future<?>> next = Optional.empty();
+
     private volatile boolean isCanceled;
 
     Timer(Runnable task, ExecutionContext executor, long intervalNanos) {

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.operation;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Upstream;
 import dev.matriarch.postgres.UpstreamConnection;
@@ -45,12 +46,16 @@ final class FenceWork {
   private final PostgresHost host;
   private final Consumer<Guardian> watching;
   private final ReentrantLock inUse = new ReentrantLock();
+
+  @GuardedBy("inUse")
   private Optional<StandbyFence> fence = Optional.empty();
 
   /** The binaries with which the fence starts PostgreSQL. A major upgrade changes them. */
+  @GuardedBy("inUse")
   private Optional<PgBinaries> binaries = Optional.empty();
 
-  private Optional<DynamicSettings> settings = Optional.empty();
+  /** The fence reads it on a thread of its own, while its caller holds the lock. */
+  private volatile Optional<DynamicSettings> settings = Optional.empty();
 
   FenceWork(PostgresHost host, Consumer<Guardian> watching) {
     this.host = host;
@@ -244,6 +249,7 @@ final class FenceWork {
     record Missing(String reason) implements Made {}
   }
 
+  @GuardedBy("inUse")
   private Made of(DynamicSettings dynamic) {
     settings = Optional.of(dynamic);
     return switch (host.resources().tools().find()) {

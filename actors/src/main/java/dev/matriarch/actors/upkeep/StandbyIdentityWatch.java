@@ -1,5 +1,6 @@
 package dev.matriarch.actors.upkeep;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StandbyIdentity;
 import dev.matriarch.postgres.condition.Problems;
@@ -31,6 +32,7 @@ public final class StandbyIdentityWatch {
   private boolean isLeftToOperator;
 
   /** Guarded by {@code this}, so that no check undoes the work of {@link #close}. */
+  @GuardedBy("this")
   private boolean closed;
 
   public StandbyIdentityWatch(PostgresHost host, Problems problems) {

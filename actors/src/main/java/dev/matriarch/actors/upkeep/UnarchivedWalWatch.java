@@ -1,5 +1,6 @@
 package dev.matriarch.actors.upkeep;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.condition.RepeatedCheck;
@@ -169,6 +170,7 @@ public final class UnarchivedWalWatch {
   }
 
   /** Not during an election, which an operation could delay. */
+  @GuardedBy("round")
   private void configureRecycling(UnarchivedWalArchiver.View view) {
     var hasLinks = host.unarchivedWal().mayHaveLinks();
     if (hasLinks != hadLinks && view.timeline().isPresent()) {

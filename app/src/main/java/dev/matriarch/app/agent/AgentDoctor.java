@@ -2,6 +2,7 @@ package dev.matriarch.app.agent;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.app.configuration.AgentFile;
 import dev.matriarch.app.doctor.BackupEncryptionChecks;
 import dev.matriarch.app.doctor.Check;
@@ -61,6 +62,8 @@ final class AgentDoctor {
   private final Supplier<Optional<NodeView>> view;
   private final Supplier<DynamicSettings> dynamic;
   private final Path guardian;
+
+  @GuardedBy("this")
   private Optional<CompletableFuture<Answer>> last = Optional.empty();
 
   AgentDoctor(

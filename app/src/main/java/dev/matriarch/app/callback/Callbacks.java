@@ -1,5 +1,6 @@
 package dev.matriarch.app.callback;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.ScriptSettings;
 import dev.matriarch.postgres.condition.Problems;
@@ -40,8 +41,14 @@ public final class Callbacks implements AutoCloseable {
   private final Supplier<Optional<NodeView>> view;
   private final ScriptLane lane;
   private final ScriptLane reloads;
+
+  @GuardedBy("this")
   private CallbackState reported = CallbackState.UNKNOWN;
+
+  @GuardedBy("this")
   private Optional<DynamicSettings> dynamic = Optional.empty();
+
+  @GuardedBy("this")
   private boolean closed;
 
   public Callbacks(
@@ -76,6 +83,7 @@ public final class Callbacks implements AutoCloseable {
     return !closed;
   }
 
+  @GuardedBy("this")
   private void runCallbacks(NodeView now, boolean ends) {
     var life = reported.after(now, ends);
     var call = life.since(reported);

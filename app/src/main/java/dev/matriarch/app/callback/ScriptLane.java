@@ -1,5 +1,6 @@
 package dev.matriarch.app.callback;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.PgCommand;
@@ -21,7 +22,10 @@ final class ScriptLane {
   private static final Duration NO_LIMIT = Duration.ofDays(1);
 
   private final Semaphore running = new Semaphore(1);
+
+  @GuardedBy("this")
   private Optional<BackgroundTask> latest = Optional.empty();
+
   private final Problems problems;
 
   ScriptLane(Problems problems) {

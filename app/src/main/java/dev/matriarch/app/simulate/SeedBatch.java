@@ -1,5 +1,6 @@
 package dev.matriarch.app.simulate;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.simulator.mark.Marks;
 import dev.matriarch.simulator.mark.RunReport;
 import dev.matriarch.simulator.mark.Situation;
@@ -101,13 +102,29 @@ final class SeedBatch {
   private final Consumer<String> progress;
   private final LongSupplier clockNs;
   private final long beganNs;
+
+  @GuardedBy("this")
   private final Marks marks = new Marks();
+
+  @GuardedBy("this")
   private int started;
+
+  @GuardedBy("this")
   private int completed;
+
+  @GuardedBy("this")
   private int notRecovered;
+
+  @GuardedBy("this")
   private long virtualMs;
+
+  @GuardedBy("this")
   private Share small = new Share(0, 0);
+
+  @GuardedBy("this")
   private long progressNs;
+
+  @GuardedBy("this")
   private final SortedMap<Long, RunReport> failures = new TreeMap<>();
 
   /**

@@ -1,5 +1,6 @@
 package dev.matriarch.app.tls;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.config.settings.ClusterSettings;
 import dev.matriarch.postgres.os.BackgroundTask;
@@ -35,7 +36,10 @@ public final class AgentTls implements SSLEngineProvider {
   private final ReentrantLock reloading = new ReentrantLock();
   private volatile InForce inForce;
   private volatile Consumer<Credentials> follower = _ -> {};
+
+  @GuardedBy("reloading")
   private Credentials installed;
+
   private volatile Optional<String> warning;
 
   private record InForce(Credentials credentials, SSLContext context) {}
@@ -98,6 +102,7 @@ public final class AgentTls implements SSLEngineProvider {
   }
 
   /** Returns why the files were not taken. */
+  @GuardedBy("reloading")
   private Optional<String> readFiles() {
     return switch (Credentials.read(files.get())) {
       case Credentials.Usable(var found)

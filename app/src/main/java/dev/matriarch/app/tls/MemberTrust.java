@@ -1,5 +1,6 @@
 package dev.matriarch.app.tls;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
@@ -35,7 +36,11 @@ final class MemberTrust implements X509TrustManager {
   private final X509TrustManager authorities;
   private final List<String> names;
   private final Predicate<X509Certificate> isRevoked;
+
+  @GuardedBy("this")
   private final Set<String> logged = new HashSet<>();
+
+  @GuardedBy("this")
   private Instant loggedSince = Instant.EPOCH;
 
   /**

@@ -1,5 +1,6 @@
 package dev.matriarch.backup.job;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.backup.repository.BackupManifest;
 import dev.matriarch.backup.repository.ListedArchive;
 import dev.matriarch.backup.repository.PgBackRest;
@@ -124,6 +125,7 @@ final class RepositoryWatch {
     }
   }
 
+  @GuardedBy("checking")
   private Repository readOrKeep() {
     try {
       var result = read();
@@ -143,6 +145,7 @@ final class RepositoryWatch {
     }
   }
 
+  @GuardedBy("checking")
   private Repository read() throws IOException, SQLException {
     first = Optional.empty();
     var primary = lineage();

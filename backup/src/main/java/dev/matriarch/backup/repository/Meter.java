@@ -1,5 +1,6 @@
 package dev.matriarch.backup.repository;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.status.text.Pace;
 import dev.matriarch.protocol.status.text.ProgressText;
@@ -13,6 +14,7 @@ import java.util.function.IntConsumer;
  * report on, because a checkpoint or a listing precedes the copy. For any thread.
  */
 public final class Meter implements IntConsumer {
+  @GuardedBy("this")
   private Optional<Pace> pace = Optional.empty();
 
   /** Passes the {@link #text} on after each report. */

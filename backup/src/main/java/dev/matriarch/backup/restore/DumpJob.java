@@ -1,5 +1,6 @@
 package dev.matriarch.backup.restore;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.backup.dump.DumpFiles;
 import dev.matriarch.backup.dump.DumpRefusal;
 import dev.matriarch.backup.restore.DumpState.Step;
@@ -37,7 +38,11 @@ final class DumpJob {
   private volatile Optional<BackgroundTask> thread = Optional.empty();
   private volatile DumpState state;
   private volatile String activity = "starting";
+
+  @GuardedBy("this")
   private Optional<String> canceled = Optional.empty();
+
+  @GuardedBy("this")
   private boolean isEnding;
 
   /** {@code keepFor} is how long the copy waits for a request with other names. */

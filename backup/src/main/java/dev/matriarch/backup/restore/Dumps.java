@@ -1,5 +1,6 @@
 package dev.matriarch.backup.restore;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.backup.RecoveryRequest;
@@ -101,6 +102,7 @@ public final class Dumps {
     }
   }
 
+  @GuardedBy("changing")
   private void load() throws IOException {
     if (!isLoaded) {
       var stored = file.read();
@@ -113,6 +115,7 @@ public final class Dumps {
     }
   }
 
+  @GuardedBy("changing")
   private void begin(DumpRequest.Begin request) throws IOException {
     var current = unfinished();
     if (current.isPresent()) {
@@ -139,6 +142,7 @@ public final class Dumps {
     job = Optional.of(next);
   }
 
+  @GuardedBy("changing")
   private void abort() throws IOException, InterruptedException {
     var current = job.orElseThrow(() -> new StepFailure("no dump is in progress on this member"));
     current.cancel("it was aborted");

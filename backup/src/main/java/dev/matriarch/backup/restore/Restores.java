@@ -1,5 +1,6 @@
 package dev.matriarch.backup.restore;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.file.GenerationFile;
@@ -128,6 +129,7 @@ public final class Restores {
             record, control.get().systemIdentifier(), new GenerationFile(directory).read());
   }
 
+  @GuardedBy("changing")
   private void load() throws IOException {
     if (!isLoaded) {
       var stored = file.read();
@@ -138,12 +140,14 @@ public final class Restores {
     }
   }
 
+  @GuardedBy("changing")
   private void start(RestoreState state, boolean isRequested) throws IOException {
     var next = new RestoreJob(host, cluster, new MembersCheck(host, links), file, state);
     next.runner().start(isRequested);
     job = Optional.of(next);
   }
 
+  @GuardedBy("changing")
   private void begin(RestoreRequest.Begin request) throws IOException {
     if (job.filter(it -> it.state().step() != Step.DONE).isPresent()) {
       throw new StepFailure("a restore exists on this member. Confirm or abort it first.");
@@ -160,6 +164,7 @@ public final class Restores {
     start(RestoreState.begun(plan, Optional.of(consent).filter(_ -> request.isConfirmed())), true);
   }
 
+  @GuardedBy("changing")
   private void confirm(RestoreRequest.Confirm request) throws IOException {
     var current = current();
     var state = current.state();
@@ -174,6 +179,7 @@ public final class Restores {
     }
   }
 
+  @GuardedBy("changing")
   private void abort() throws IOException, InterruptedException {
     var current = current();
     current.discard();

@@ -1,5 +1,6 @@
 package dev.matriarch.http.client;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.http.exchange.TlsOffer;
 import dev.matriarch.postgres.os.BackgroundTask;
 import java.io.IOException;
@@ -24,7 +25,11 @@ public final class RestClient implements AutoCloseable {
   public static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(20);
 
   private final Supplier<Optional<SSLContext>> tls;
+
+  @GuardedBy("this")
   private final Map<Boolean, HttpClient> byHttps = new HashMap<>();
+
+  @GuardedBy("this")
   private Optional<SSLContext> inUse = Optional.empty();
 
   /**
@@ -65,6 +70,7 @@ public final class RestClient implements AutoCloseable {
     return byHttps.computeIfAbsent(isHttps, this::create);
   }
 
+  @GuardedBy("this")
   private HttpClient create(boolean isHttps) {
     var builder =
         HttpClient.newBuilder()

@@ -1,5 +1,6 @@
 package dev.matriarch.http.page;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.source.Secrets;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Json;
@@ -51,6 +52,8 @@ final class EventStreams {
   private final AgentAccess sources;
   private final Supplier<TlsOffer> tls;
   private final Set<SourceQueueWithComplete<ByteString>> readers = ConcurrentHashMap.newKeySet();
+
+  @GuardedBy("this")
   private boolean watching;
 
   /** An event from before TLS was required contains the configuration. */

@@ -4,6 +4,7 @@ import static dev.matriarch.config.dynamic.ManagedParameters.RECOVERY_TARGETS;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.SessionSettings;
 import dev.matriarch.postgres.file.OwnedFile;
@@ -342,6 +343,7 @@ public record PgConf(ConfLocation place, PgVersion version) {
   }
 
   /** Converts a file that the agent did not write. Patroni's differs only in its header. */
+  @GuardedBy("WRITING")
   private String takenOver(String text) throws IOException {
     keepBase();
     if (!isGenerated(text)) {
@@ -500,6 +502,7 @@ public record PgConf(ConfLocation place, PgVersion version) {
   }
 
   /** Makes the operator's file the base. An older base is put aside: it was not in force. */
+  @GuardedBy("WRITING")
   private void keepBase() throws IOException {
     var base = place.file(BASE);
     var main = place.file(MAIN);
@@ -515,6 +518,7 @@ public record PgConf(ConfLocation place, PgVersion version) {
     }
   }
 
+  @GuardedBy("WRITING")
   private boolean cleanAutoConf(Pattern settings) throws IOException {
     var file = place.dataDir().resolve(AUTO);
     if (!Files.exists(file)) {

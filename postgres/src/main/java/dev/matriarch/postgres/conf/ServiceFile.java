@@ -3,6 +3,7 @@ package dev.matriarch.postgres.conf;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
@@ -145,6 +146,7 @@ public record ServiceFile(Path file, Path dataDir) {
     }
   }
 
+  @GuardedBy("WRITING")
   private void write(String services, String copy) throws IOException {
     OwnedFile.replacePrivate(file, (services + END + copy).getBytes(ISO_8859_1), dataDir);
   }

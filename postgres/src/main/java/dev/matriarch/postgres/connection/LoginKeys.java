@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.connection;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.security.InvalidKeyException;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
@@ -72,6 +73,7 @@ final class LoginKeys extends Provider {
   }
 
   private static final class Factory extends SecretKeyFactorySpi {
+    @GuardedBy("KEYS")
     private static final Map<Asked, SecretKey> KEYS =
         new LinkedHashMap<>(REMEMBERED_MAX, 0.75f, true) {
           private static final long serialVersionUID = 1;
@@ -82,6 +84,7 @@ final class LoginKeys extends Provider {
           }
         };
 
+    @GuardedBy("KEYS")
     private static long made;
 
     @Override

@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.data;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.HostClock;
@@ -58,6 +59,8 @@ public final class SourceWatch implements PgCommand.Listener {
   private volatile long outputAt = heardAt;
   private volatile ProgressOutput progress = ProgressOutput.NONE;
   private volatile Optional<String> ended = Optional.empty();
+
+  @GuardedBy("this")
   private Optional<Pace> pace = Optional.empty();
 
   /**

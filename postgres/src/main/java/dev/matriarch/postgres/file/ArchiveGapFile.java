@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.file;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.protocol.status.backup.SegmentRange;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -139,6 +140,7 @@ public record ArchiveGapFile(Path controlDir) {
     }
   }
 
+  @GuardedBy("LOCK")
   private void write(List<String> lines) throws IOException {
     DurableFiles.replace(file(), String.join("\n", lines) + "\n");
   }

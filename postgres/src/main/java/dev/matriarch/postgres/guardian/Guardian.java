@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.guardian;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.file.LogOffset;
 import dev.matriarch.postgres.file.ServerLogTail;
 import dev.matriarch.postgres.os.HostClock;
@@ -128,7 +129,11 @@ public final class Guardian implements AutoCloseable {
   private final int protocol;
   private final Baseline baseline;
   private final int fd;
+
+  @GuardedBy("this")
   private final PipeBacklog backlog = new PipeBacklog();
+
+  @GuardedBy("this")
   private boolean closed;
 
   private Guardian(Processes processes, Baseline baseline, int fd) {

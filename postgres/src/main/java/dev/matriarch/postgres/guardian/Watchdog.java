@@ -2,6 +2,7 @@ package dev.matriarch.postgres.guardian;
 
 import static dev.matriarch.postgres.os.HostClock.now;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.settings.WatchdogSettings;
 import dev.matriarch.postgres.os.BackgroundTask;
 import java.io.IOException;
@@ -51,13 +52,18 @@ public final class Watchdog {
   }
 
   private final WatchdogSettings settings;
+
+  @GuardedBy("this")
   private State state = new State.Idle();
+
+  @GuardedBy("this")
   private String lastWarning = "";
 
   /**
    * The last call of {@link #arm}. A gap means that the guardian had no deadline, and closed the
    * device.
    */
+  @GuardedBy("this")
   private Duration calledAt = Duration.ZERO;
 
   public Watchdog(WatchdogSettings settings) {
@@ -118,6 +124,7 @@ public final class Watchdog {
         };
   }
 
+  @GuardedBy("this")
   private State checkOpen(State.Given given, Duration now) {
     var interval = given.held ? CHECK_EVERY : Duration.ZERO;
     if (now.minus(given.checkedAt).compareTo(interval) < 0) {
@@ -137,6 +144,7 @@ public final class Watchdog {
             "the guardian has not opened %s (see the guardian's log)".formatted(settings.device()));
   }
 
+  @GuardedBy("this")
   private State prepare(Terms terms) {
     var problem =
         problem(terms.ttl)
@@ -190,12 +198,14 @@ public final class Watchdog {
     };
   }
 
+  @GuardedBy("this")
   private State failed(Terms terms, String reason) {
     warn(reason + (isRequired() ? "" : "; continuing without a watchdog"));
     return new State.Failed(terms, now(), reason);
   }
 
   /** Logs a warning unless it repeats the last one, so that retries do not fill the log. */
+  @GuardedBy("this")
   private void warn(String what) {
     if (!lastWarning.equals(what)) {
       lastWarning = what;

@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.os;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -24,8 +25,13 @@ public final class BackgroundTask {
   private final String name;
   private final Runnable work;
   private final CountDownLatch ended = new CountDownLatch(1);
+
+  @GuardedBy("this")
   private Optional<Thread> thread = Optional.empty();
+
+  @GuardedBy("this")
   private boolean isInterrupted;
+
   private volatile boolean isStarted;
 
   /** A task that has not been started. What the work throws is logged. */

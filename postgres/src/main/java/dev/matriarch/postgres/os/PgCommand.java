@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.os;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.BufferedReader;
@@ -265,8 +266,12 @@ public record PgCommand(
 
   /** The newest lines of an output; the reader may still be adding when the caller gives up. */
   private static final class Lines {
+    @GuardedBy("this")
     private final ArrayDeque<String> lines = new ArrayDeque<>();
+
     private final int max;
+
+    @GuardedBy("this")
     private int chars;
 
     Lines(int max) {

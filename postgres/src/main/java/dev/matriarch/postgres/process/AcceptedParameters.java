@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.process;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.process.ParameterTrial.Refusal;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,6 +30,8 @@ public final class AcceptedParameters {
   private record Answer(Question question, List<Refusal> refused, Map<String, String> previous) {}
 
   private final ReentrantLock asking = new ReentrantLock();
+
+  @GuardedBy("asking")
   private Optional<Answer> last = Optional.empty();
 
   /** {@code written} supplies the values that the server's configuration has now. */

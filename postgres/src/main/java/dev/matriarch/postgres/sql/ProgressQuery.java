@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.sql;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.BackgroundTask;
@@ -35,8 +36,12 @@ public final class ProgressQuery {
       """;
 
   private final Supplier<PgConnection> server;
+
+  @GuardedBy("this")
   private CompletableFuture<Optional<Progress>> answer =
       CompletableFuture.completedFuture(Optional.empty());
+
+  @GuardedBy("this")
   private boolean underWay;
 
   /** Used only by the query thread, of which there is one at a time. */

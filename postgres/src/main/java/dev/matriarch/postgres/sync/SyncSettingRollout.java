@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.sync;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
@@ -159,6 +160,7 @@ public final class SyncSettingRollout {
     }
   }
 
+  @GuardedBy("this")
   private Result apply(StandbyNames goal, Connection control, SyncWaitProbe probe)
       throws SQLException, IOException, InterruptedException {
     var proofs = new ArrayList<Proof>();
@@ -322,6 +324,7 @@ public final class SyncSettingRollout {
   }
 
   /** Writes the value to the configuration file, and returns whether it was already there. */
+  @GuardedBy("this")
   private boolean isConfigured(StandbyNames goal) {
     return target.conf().set(SyncSettingFile.PARAMETER, goal.format())
             instanceof PgConf.Result.Written(var changed)
@@ -344,6 +347,7 @@ public final class SyncSettingRollout {
     };
   }
 
+  @GuardedBy("this")
   private ActiveStandbyNames persist(ActiveStandbyNames inUse) throws IOException {
     // Publish first: the value must be treated as possible even if the write then fails.
     state = new SyncState(inUse.values(), inUse.goal(), Optional.empty());

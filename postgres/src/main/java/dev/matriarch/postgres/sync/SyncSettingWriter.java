@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.sync;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
@@ -36,7 +37,11 @@ public final class SyncSettingWriter {
   private volatile StandbyWatch watch = new StandbyWatch(REPLY_TIMEOUT);
   private volatile Optional<SyncSettingRollout> rollout = Optional.empty();
   private volatile List<SyncView.Standby> standbys = List.of();
+
+  @GuardedBy("this")
   private @Nullable Connection connection;
+
+  @GuardedBy("this")
   private @Nullable ConfLocation rolloutFiles;
 
   public SyncSettingWriter(
@@ -96,6 +101,7 @@ public final class SyncSettingWriter {
     }
   }
 
+  @GuardedBy("this")
   private Connection connection() throws SQLException {
     var open = connection;
     if (open == null || open.isClosed()) {
@@ -113,6 +119,7 @@ public final class SyncSettingWriter {
     close();
   }
 
+  @GuardedBy("this")
   private void close() {
     Sql.discard(connection);
     connection = null;

@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.wal;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.FileOwner;
@@ -191,6 +192,7 @@ public record UnarchivedWal(Path dataDir, Path agentDir, Path controlDir) {
   }
 
   /** The list comes first, so that a crash leaves no directory that is not in it. */
+  @GuardedBy("LOCK")
   private void create(Path directory) throws IOException {
     var listed = new ArrayList<>(listed());
     if (!listed.contains(directory.toString())) {
@@ -263,6 +265,7 @@ public record UnarchivedWal(Path dataDir, Path agentDir, Path controlDir) {
     }
   }
 
+  @GuardedBy("LOCK")
   private void write(List<String> directories) throws IOException {
     if (directories.isEmpty()) {
       DurableFiles.delete(list());

@@ -1,5 +1,6 @@
 package dev.matriarch.routing.address;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.os.PosixCalls;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,10 +15,16 @@ public final class KeeperPipe implements AutoCloseable {
   private final Path path;
 
   /** Negative while it is not open: minus the {@code errno}. */
+  @GuardedBy("this")
   private int fd = -PosixCalls.EPIPE;
 
+  @GuardedBy("this")
   private String delivered = "";
+
+  @GuardedBy("this")
   private Duration deliveredAt = Duration.ZERO;
+
+  @GuardedBy("this")
   private boolean closed;
 
   public KeeperPipe(Path directory, String address) {
@@ -60,6 +67,7 @@ public final class KeeperPipe implements AutoCloseable {
     return fd >= 0 && PosixCalls.unread(fd) > 0;
   }
 
+  @GuardedBy("this")
   private boolean write(String line) {
     // The second attempt reaches a keeper that has restarted with a new pipe.
     for (var attempt = 0; attempt < 2 && !closed; attempt++) {
@@ -80,6 +88,7 @@ public final class KeeperPipe implements AutoCloseable {
     return false;
   }
 
+  @GuardedBy("this")
   private void disconnect() {
     if (fd >= 0) {
       PosixCalls.close(fd);

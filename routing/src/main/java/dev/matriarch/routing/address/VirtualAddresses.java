@@ -1,5 +1,6 @@
 package dev.matriarch.routing.address;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.guardian.GuardianClock;
@@ -44,10 +45,16 @@ public final class VirtualAddresses implements AutoCloseable {
   private final Path directory;
   private final NodeInbox inbox;
   private final Problems problems;
+
+  @GuardedBy("this")
   private final Map<KeeperPipe, BackgroundTask> watchers = new HashMap<>();
+
   private final CompletableFuture<GuardianClock> clock = new CompletableFuture<>();
   private volatile List<KeeperPipe> pipes = List.of();
+
+  @GuardedBy("this")
   private List<String> configured = List.of();
+
   private volatile boolean isPrimary;
   private volatile Duration heldUntil = Duration.ZERO;
 
@@ -83,7 +90,8 @@ public final class VirtualAddresses implements AutoCloseable {
   }
 
   private synchronized void dropUnwanted(boolean awaitsKeepers) {
-    var unwanted = pipes.stream().filter(it -> !configured.contains(it.address())).toList();
+    var wanted = configured;
+    var unwanted = pipes.stream().filter(it -> !wanted.contains(it.address())).toList();
     for (var pipe : unwanted) {
       var standsIn =
           awaitsKeepers

@@ -1,5 +1,6 @@
 package dev.matriarch.routing.pgbouncer;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.protocol.condition.ConditionCode;
@@ -21,8 +22,14 @@ final class DatabaseList {
   private final PostgresHost host;
   private final Problems problems;
   private final Supplier<SortedMap<String, String>> configured;
+
+  @GuardedBy("this")
   private Optional<SortedMap<String, String>> tried = Optional.empty();
+
+  @GuardedBy("this")
   private SortedMap<String, String> previous = new TreeMap<>();
+
+  @GuardedBy("this")
   private SortedMap<String, String> chosen = new TreeMap<>();
 
   DatabaseList(

@@ -1,5 +1,6 @@
 package dev.matriarch.routing.pgbouncer;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
@@ -59,6 +60,8 @@ public final class LoginUpkeep {
   private final Problems problems;
   private final Supplier<Optional<Cluster>> cluster;
   private final Map<Path, Seen> seen = new ConcurrentSkipListMap<>();
+
+  @GuardedBy("this")
   private List<PoolerHba.Gap> logged = List.of();
 
   LoginUpkeep(PostgresHost host, Problems problems, Supplier<Optional<Cluster>> cluster) {
@@ -132,7 +135,8 @@ public final class LoginUpkeep {
                   own.get().file(),
                   own.get().isolation(),
                   tools.user());
-      gaps.stream().filter(it -> !logged.contains(it)).forEach(it -> LOG.warn("{}", it.text()));
+      var before = logged;
+      gaps.stream().filter(it -> !before.contains(it)).forEach(it -> LOG.warn("{}", it.text()));
       logged = gaps;
       problems.report(SUBJECT, Optional.empty());
     } catch (IOException | RuntimeException e) {

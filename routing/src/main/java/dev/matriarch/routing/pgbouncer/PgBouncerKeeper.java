@@ -1,5 +1,6 @@
 package dev.matriarch.routing.pgbouncer;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.settings.PgBouncerSettings;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
@@ -46,8 +47,13 @@ public final class PgBouncerKeeper implements AutoCloseable {
   private final PostgresHost host;
   private final NodeInbox inbox;
   private final Problems problems;
+
+  @GuardedBy("this")
   private final List<BackgroundTask> threads = new ArrayList<>();
+
+  @GuardedBy("this")
   private final List<PoolerReport> reports = new ArrayList<>();
+
   private final Map<Path, Endpoint> targets = new ConcurrentHashMap<>();
   private final LoginUpkeep logins;
   private final RepeatedCheck admission;
@@ -100,7 +106,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
   }
 
   /** Called after each step of the node machine. */
-  public void look(NodeState node, boolean cutOff) {
+  public synchronized void look(NodeState node, boolean cutOff) {
     isCutOff = cutOff;
     latest = Optional.of(node);
     var next = threads.isEmpty() ? goal : PoolerView.of(node, host.settings().connectAddress());
@@ -134,6 +140,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
     }
   }
 
+  @GuardedBy("this")
   private void checkAdmission(NodeState node) {
     var primary = goal.primary().filter(_ -> !threads.isEmpty());
     if (primary.isEmpty()) {
@@ -272,7 +279,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
 
   /** A pause is left to the next agent, or to the script. */
   @Override
-  public void close() {
+  public synchronized void close() {
     threads.forEach(BackgroundTask::interrupt);
     refreshing.ifPresent(BackgroundTask::interrupt);
   }

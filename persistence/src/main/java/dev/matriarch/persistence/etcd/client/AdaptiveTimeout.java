@@ -1,5 +1,6 @@
 package dev.matriarch.persistence.etcd.client;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 
 /**
@@ -11,6 +12,7 @@ public final class AdaptiveTimeout {
   /** Patroni's default {@code retry_timeout}, and longer than etcd's own default timeout. */
   public static final Duration MAX = Duration.ofSeconds(10);
 
+  @GuardedBy("this")
   private long responseNanos;
 
   public synchronized Duration atLeast(Duration minimum) {

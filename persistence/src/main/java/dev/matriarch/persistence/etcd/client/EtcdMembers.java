@@ -1,6 +1,7 @@
 package dev.matriarch.persistence.etcd.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.config.yaml.ListenAddress;
 import java.net.URI;
@@ -24,6 +25,8 @@ final class EtcdMembers {
   private final EtcdSettings settings;
   private final Gateway gateway;
   private final ServiceRecords records;
+
+  @GuardedBy("this")
   private List<URI> order;
 
   EtcdMembers(EtcdSettings settings, Gateway gateway, ServiceRecords records) {

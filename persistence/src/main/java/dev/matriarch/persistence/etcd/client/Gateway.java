@@ -1,5 +1,6 @@
 package dev.matriarch.persistence.etcd.client;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.settings.EtcdSettings;
 import java.io.IOException;
@@ -46,6 +47,8 @@ final class Gateway implements AutoCloseable {
   private final Executor threads;
   private final Map<URI, AdaptiveTimeout> timeouts = new ConcurrentHashMap<>();
   private volatile Optional<Client> client = Optional.empty();
+
+  @GuardedBy("this")
   private boolean isClosed;
 
   /** An HTTP client, with the modification times of the TLS files that it has loaded. */

@@ -2,6 +2,7 @@ package dev.matriarch.persistence.etcd.client;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.databind.ObjectReader;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -35,8 +36,13 @@ final class KeyWatch implements AutoCloseable {
   private final Runnable onChange;
   private final Semaphore wakeUp = new Semaphore(0);
 
+  @GuardedBy("this")
   private boolean closed;
+
+  @GuardedBy("this")
   private Optional<Open> open = Optional.empty();
+
+  @GuardedBy("this")
   private Optional<Unreported> unreported = Optional.empty();
 
   /** An open stream, with the newest revision that it has reported. */
@@ -152,6 +158,7 @@ final class KeyWatch implements AutoCloseable {
     }
   }
 
+  @GuardedBy("this")
   private void reopen() {
     open.ifPresent(it -> {
       try {

@@ -1,6 +1,7 @@
 package dev.matriarch.persistence.etcd.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.Optional;
 
 /**
@@ -8,8 +9,13 @@ import java.util.Optional;
  * term. A partitioned etcd member keeps answering some requests as if nothing had happened.
  */
 final class RaftTerms {
+  @GuardedBy("this")
   private Optional<String> cluster = Optional.empty();
+
+  @GuardedBy("this")
   private long newest;
+
+  @GuardedBy("this")
   private boolean restored;
 
   /** The highest term that has been seen. */

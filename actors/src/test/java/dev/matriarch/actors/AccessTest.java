@@ -94,7 +94,7 @@ class AccessTest {
   }
 
   @Test
-  void whateverPgHbaSaysTheAgentsLogInAndNothingElseIsGranted() throws Exception {
+  void theAgentsCanLogInWithAnyPgHbaAndNothingElseIsGranted() throws Exception {
     for (var lines : List.of(REJECT_ALL, "host app app 192.0.2.0/24 scram-sha-256")) {
       configure(Map.of(), lines.split("\n", -1));
       assertAllLoginsWork();

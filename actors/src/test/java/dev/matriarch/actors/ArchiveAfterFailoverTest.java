@@ -147,7 +147,7 @@ class ArchiveAfterFailoverTest {
   }
 
   @Test
-  void theSuccessorWaitsForAPreviousPrimaryThatIsStoppingButNotForEver() throws Exception {
+  void theSuccessorWaitsALimitedTimeForAPreviousPrimaryThatIsStopping() throws Exception {
     var inherited = fillSegment();
     awaitBacklog(inherited);
     kit.stop(a.supervisor);

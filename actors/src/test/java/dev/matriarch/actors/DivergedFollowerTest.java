@@ -68,7 +68,7 @@ class DivergedFollowerTest {
   }
 
   @Test
-  void oneThatRunsIsMeasuredAndRewoundBeforeItFollows() throws Exception {
+  void aRunningDivergedStandbyIsMeasuredAndRewoundBeforeItFollows() throws Exception {
     var writer = write();
 
     c.hears(new LeaseView.Theirs(B, led(2, B, identifier)));
@@ -77,7 +77,8 @@ class DivergedFollowerTest {
   }
 
   @Test
-  void oneWhoseControlFileSaysTooLittleIsMeasuredAndRewoundBeforeItFollows() throws Exception {
+  void aDivergedStandbyWithAnOutdatedControlFileIsMeasuredAndRewoundBeforeItFollows()
+      throws Exception {
     kit.stop(c.supervisor);
     hostC.kill();
     var writer = write();
@@ -91,7 +92,7 @@ class DivergedFollowerTest {
 
   /** pg_rewind alone would refuse the directory, which would force a full clone. */
   @Test
-  void oneThatWasKilledIsRewoundAndNotCopied() throws Exception {
+  void aKilledDivergedStandbyIsRewoundAndNotCloned() throws Exception {
     hostA.execute("CHECKPOINT");
     var redo = "SELECT redo_lsn FROM pg_control_checkpoint()";
     var written = hostA.query(redo);

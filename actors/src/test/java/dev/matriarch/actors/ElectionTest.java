@@ -90,7 +90,7 @@ class ElectionTest {
   }
 
   @Test
-  void nobodyHearsOfAPromiseBeforeItIsOnDisk() {
+  void aPromiseIsSentOnlyAfterItIsOnDisk() {
     var election = loaded(List.of(A, B, C));
     election.tell(prepare(OTHERS));
     var save = save();
@@ -122,7 +122,7 @@ class ElectionTest {
   }
 
   @Test
-  void aBrokenStoreEndsTheVoteAndSaysSo() {
+  void aFailedSaveOfTheVoterStateEndsVotingAndIsReported() {
     var election = loaded(List.of(A, B, C));
     watcher.expectMessage(VACANT);
     election.tell(prepare(OTHERS));
@@ -138,7 +138,7 @@ class ElectionTest {
   }
 
   @Test
-  void whoWaitsForAnAnswerGetsOneFromABrokenStore() {
+  void aPendingRequestIsAnsweredAsUnknownWhenTheVoterStateCannotBeSaved() {
     var election = loaded(List.of(A, B, C));
     election.tell(new Election.Requested(new LeadershipRequest.Change(CHANGE, verdicts.ref())));
     // Without a leader, this node campaigns in order to apply the change itself.
@@ -147,7 +147,7 @@ class ElectionTest {
   }
 
   @Test
-  void aStoreThatCannotBeReadIsToldAtOnce() {
+  void unreadableVoterStateIsReportedAtOnceAndPreventsPromises() {
     var election = spawn(List.of(A, B, C));
     load().replyTo().tell(new VoterStore.Broken("damaged"));
     watcher.expectMessage(outlook(new LeaseView.Mute(Optional.empty())));
@@ -156,7 +156,7 @@ class ElectionTest {
   }
 
   @Test
-  void whatTheNodeSaysOfItselfFindsRoomAlsoWhenTheDiskIsSlow() {
+  void localRequestsSurviveAFloodOfMessagesDuringASlowSave() {
     var election = loaded(List.of(A, B, C));
     election.tell(prepare(OTHERS));
     var save = save();
@@ -170,7 +170,7 @@ class ElectionTest {
   }
 
   @Test
-  void theWatcherIsToldOfChangesOnly() {
+  void theWatcherIsNotifiedOnlyOfChanges() {
     loaded(List.of(A, B, C));
     watcher.expectMessage(VACANT);
     for (var i = 0; i < 5; i++) {

@@ -75,7 +75,7 @@ class InterruptedRotationTest {
   }
 
   @Test
-  void aRotationThatStandsStillIsACondition(@TempDir Path folder) throws IOException {
+  void aStalledRotationIsACondition(@TempDir Path folder) throws IOException {
     var problems = new Problems();
     var watch = new RotationWatch(problems);
     var begun =

@@ -92,7 +92,7 @@ class ManualStartTest {
   }
 
   @Test
-  void withEtcdTheDataDirectoryShowsWhoHasLedTheFirstTimeline() throws Exception {
+  void withEtcdTheDataDirectoryIdentifiesTheLeaderOfTheFirstTimeline() throws Exception {
     kit.stop(a.supervisor);
     hostA.postgres.stop(false);
     var withoutHistory =

@@ -71,7 +71,7 @@ class MembersTest {
   }
 
   @Test
-  void theOwnStatusIsToldOnChangeAndEachSecond() {
+  void theLocalStatusIsSentOnChangeAndEverySecond() {
     var first = Statuses.at(A, "0/1");
     members.tell(new Members.Publish(first));
     peer.expectMessage(told(first));
@@ -88,7 +88,7 @@ class MembersTest {
   }
 
   @Test
-  void changesThatFollowEachOtherAreToldInOne() {
+  void rapidStatusChangesAreSentAsOneMessage() {
     publish(warm(1), warm(2), warm(3), warm(4));
     peer.expectMessage(told(warm(1)));
     pass(GATHERED);
@@ -154,7 +154,7 @@ class MembersTest {
   }
 
   @Test
-  void aServerThatRunsAnewIsToldAtOnce() {
+  void aServerStartIsAnnouncedAtOnce() {
     var stopped = Statuses.of(A);
     members.tell(new Members.Publish(stopped));
     peer.expectMessage(told(stopped));
@@ -202,7 +202,7 @@ class MembersTest {
   }
 
   @Test
-  void nothingIsToldBeforeThereIsAnythingToTell() {
+  void nothingIsSentBeforeTheFirstStatus() {
     pass(SECOND.multipliedBy(3));
     var status = Statuses.at(A, "0/1");
     members.tell(new Members.Publish(status));
@@ -222,7 +222,7 @@ class MembersTest {
   }
 
   @Test
-  void whoFallsSilentIsSaidToBeIsForgottenAndComesBack() {
+  void aSilentMemberIsReportedThenForgottenAndCanReturn() {
     assertThat(silent.get().get(B)).extracting(Silence::last).isEqualTo(Optional.empty());
     members.tell(new Members.ForgetAfter(SECOND.multipliedBy(3)));
     tell(Statuses.at(A, "0/1"), Statuses.at(B, "0/1"));

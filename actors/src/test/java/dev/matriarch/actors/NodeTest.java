@@ -77,7 +77,7 @@ class NodeTest {
   }
 
   @Test
-  void itEndsWhenAsked() throws Exception {
+  void theActorSystemTerminatesOnAShutdownRequest() throws Exception {
     system.tell(new Node.Shutdown());
     ended();
     assertThat(ending.get()).isEqualTo(Node.Ending.STOPPED);

@@ -144,7 +144,7 @@ class ProbeTest {
   }
 
   @Test
-  void dataThatSomebodyPromotedCountForNothing() throws Exception {
+  void manuallyPromotedDataIsUnusable() throws Exception {
     var deadline = HostClock.bootMillis() + 600_000;
     done(host.postgres.initialise(host.dynamic(), () -> deadline, _ -> {}));
     done(host.postgres.stop(false));

@@ -202,7 +202,7 @@ class RehearsalTest {
   }
 
   @Test
-  void whateverPreventsARestartPreventsAFence() throws Exception {
+  void aConfigurationErrorThatPreventsARestartFailsTheFenceRehearsal() throws Exception {
     assertThat(fenceFailureWith("postgresql.auto.conf", "shared_preload_libraries = gone"))
         .contains("gone");
     assertThat(fenceFailureWith("pg_hba.conf", "nonsense")).contains("pg_hba.conf");

@@ -183,7 +183,7 @@ class SupervisorTest {
   }
 
   @Test
-  void aRestartedAgentTakesOverAndNobodyNotices() throws Exception {
+  void aRestartedAgentTakesOverWithoutRestartingPostgres() throws Exception {
     var identifier = bootstrap();
     var record = a.record(1, A, 1, Optional.of(identifier));
     var postmaster = hostA.postmaster();
@@ -201,7 +201,7 @@ class SupervisorTest {
   }
 
   @Test
-  void aRestartedAgentDropsTheSlotOfAFormerMemberAndNobodyElses() throws Exception {
+  void aRestartedAgentDropsOnlyTheSlotOfAFormerMember() throws Exception {
     var identifier = bootstrap();
     var record = a.record(1, A, 1, Optional.of(identifier));
     kit.stop(a.supervisor);

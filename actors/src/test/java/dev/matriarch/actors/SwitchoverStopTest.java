@@ -68,7 +68,7 @@ class SwitchoverStopTest {
   }
 
   @Test
-  void itStopsAndSaysWhereItsLogEnds() throws Exception {
+  void thePrimaryStopsAndReleasesTheLeaseWithItsEndOfWal() throws Exception {
     var written = Lsn.parse(host.query("SELECT pg_current_wal_insert_lsn()"));
     handOver();
     var giveUp =
@@ -86,7 +86,7 @@ class SwitchoverStopTest {
 
   /** The others may receive this status before they learn that the lease was released. */
   @Test
-  void whoIsToFollowTheSuccessorIsSaidUntilAnotherLeads() throws Exception {
+  void theEarlyFollowersArePublishedUntilAnotherMemberLeads() throws Exception {
     var followers = new EarlyFollowers(B, Set.of(new NodeId("c")));
     streams(new NodeId("c"));
     handOver();
@@ -104,7 +104,7 @@ class SwitchoverStopTest {
   }
 
   @Test
-  void itIsNotStartedWhileTheSuccessorHasItsTurn() throws Exception {
+  void theOldPrimaryStaysDownWhileItWaitsForTheSuccessor() throws Exception {
     var postmaster = host.postmaster();
     handOver();
     a.told(
@@ -132,7 +132,7 @@ class SwitchoverStopTest {
   }
 
   @Test
-  void oneThatIsLostWhilePostgresqlStopsLeavesTheOldPrimaryInCharge() throws Exception {
+  void theOldPrimaryStaysLeaderIfTheSuccessorIsLostDuringTheShutdown() throws Exception {
     var postmaster = host.postmaster();
     hangingReceiver();
     host.execute("CREATE TABLE t AS SELECT 1 AS x");

@@ -120,7 +120,7 @@ class SwitchoverTest {
   }
 
   @Test
-  void withoutACheckpointNobodyIsInterruptedAndTheLeaderStays() throws Exception {
+  void aCheckpointThatDoesNotCompleteLeavesTheLeaderAndItsSessionsAlone() throws Exception {
     said(Statuses.streaming(DATA_OF_B, NOWHERE, FAR_AHEAD));
     var postmaster = host.postmaster();
     try (var client = host.connect();
@@ -295,7 +295,7 @@ class SwitchoverTest {
   }
 
   @Test
-  void thatAThirdOneLeadsIsSaidOnceItsPostgresIsThePrimary() throws Exception {
+  void aSwitchoverToAnUnexpectedMemberIsAnsweredOnceThatMemberIsPrimary() throws Exception {
     handedOver();
     a.hears(new LeaseView.Theirs(C, next(2, C)));
     TestHost.eventually("c leads", () -> a.view().leader().equals(Optional.of(C)));

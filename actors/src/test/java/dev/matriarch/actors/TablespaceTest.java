@@ -91,7 +91,7 @@ class TablespaceTest {
   }
 
   @Test
-  void areCopiedAfterACopyThatWasBrokenOffAndAnewAndAreRewound() throws Exception {
+  void tablespacesSurviveAnInterruptedCloneAReinitializationAndARewind() throws Exception {
     var identifier = found();
     var first = a.record(1, A, 1, Optional.of(identifier));
     var b = new TestAgent(kit, hostB, hub);

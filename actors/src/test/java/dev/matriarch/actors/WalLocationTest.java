@@ -93,7 +93,7 @@ class WalLocationTest {
   }
 
   @Test
-  void whatACanceledCloneHasLeftDoesNotStopTheNext() throws Exception {
+  void leftoversOfACanceledCloneDoNotBlockTheNextClone() throws Exception {
     configure("  basebackup: {waldir: %s, max-rate: 8M}\n");
     try (var _ = mount()) {
       follow(_ -> PgFixture.eventually(() -> Files.exists(host.dataDir().resolve("base"))));

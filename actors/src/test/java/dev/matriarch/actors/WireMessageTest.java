@@ -241,7 +241,7 @@ class WireMessageTest {
   }
 
   @Test
-  void whatALaterVersionAddsToAMessageIsIgnored() throws IOException {
+  void unknownFieldsOfAMessageAreIgnored() throws IOException {
     for (var sample : electionMessages()) {
       var sent = new Election.Deliver(sample);
       var cbor = new CBORMapper();
@@ -253,7 +253,7 @@ class WireMessageTest {
   }
 
   @Test
-  void whatALaterVersionAddsToAStatusIsIgnored() throws IOException {
+  void unknownFieldsOfAStatusAreIgnored() throws IOException {
     var cbor = new CBORMapper();
     var told = told(fullStatus());
     var tree = cbor.readTree(bytes(told));
@@ -374,7 +374,7 @@ class WireMessageTest {
   }
 
   @Test
-  void aBeatIsSmall() {
+  void aHeartbeatIsSmall() {
     var beat =
         new ElectionMessage.Beat(A, VERSION, Long.MAX_VALUE, 30_000, Optional.of(POSITION), true);
     assertThat(bytes(new Election.Deliver(beat)).length).isLessThan(512);

@@ -101,7 +101,7 @@ class WritePathTest {
   }
 
   @Test
-  void aFrozenPostmasterIsStoppedInOrderAndHandsOver() throws Exception {
+  void aFrozenPostmasterIsStoppedCleanlyAndTheLeaderStepsDown() throws Exception {
     withStandby();
     hostA.signal("STOP");
     var gone = givenUp();
@@ -113,7 +113,7 @@ class WritePathTest {
   }
 
   @Test
-  void withoutAnybodyElseTheLeaderStaysSaysWhyAndStartsAgain() throws Exception {
+  void withoutACandidateTheLeaderStaysReportsWhyAndRestartsPostgres() throws Exception {
     hostA.signal("STOP");
     a.decides("no failover candidate is available");
     assertThat(a.view().self().trouble().orElseThrow()).contains("no failover candidate");
@@ -192,7 +192,7 @@ class WritePathTest {
   }
 
   @Test
-  void thatAllConnectionsAreTakenIsNoReasonToGo() throws Exception {
+  void exhaustedConnectionsCauseNoFailover() throws Exception {
     withStandby();
     var taken = new ArrayList<Connection>();
     try {
@@ -214,7 +214,7 @@ class WritePathTest {
   }
 
   @Test
-  void whatIsStoppedWhileTheClusterIsPausedIsLeftAlone() throws Exception {
+  void aServerThatIsShutDownInAPauseIsLeftAlone() throws Exception {
     withStandby();
     configure("pause", true);
     try (var client = hostA.connect()) {

@@ -79,7 +79,7 @@ class BootstrapMethodTest {
   }
 
   @Test
-  void whatWouldRecoverToAnotherPlaceIsAProblem() {
+  void recoverySettingsThatWouldMissTheTargetAreErrors() {
     var text =
         """
         method: own

@@ -142,7 +142,7 @@ class EtcdTest {
         "{etcd3: {host: a}, citus: {group: 0}}        | citus",
         "{etcd3: {host: a}, etcd: {host: a}}          | etcd"
       })
-  void whatCannotBeUsedIsRefusedByItsName(String more, String path) {
+  void anInvalidKeyIsRefusedByName(String more, String path) {
     var yaml =
         more.startsWith("{") ? more.substring(1, more.length() - 1).replace("}, ", "}\n") : more;
     assertThat(read(yaml).findings().problems()).extracting(Problem::path).containsExactly(path);
@@ -172,7 +172,7 @@ class EtcdTest {
   }
 
   @Test
-  void whatMembersOfPatroniNeedIsNotCalledNeedless() {
+  void keysThatPatroniMembersNeedCauseNoWarningWithEtcd() {
     var dcs = "\nbootstrap: {dcs: {ttl: 20, retry_timeout: 5, failsafe_mode: true}}";
     assertThat(read("etcd3: {host: a}" + dcs).findings().warnings()).isEmpty();
     assertThat(read("cluster: {members: {node1: 10.0.0.1}}" + dcs).findings().warnings())

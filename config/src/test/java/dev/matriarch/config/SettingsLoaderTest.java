@@ -41,7 +41,7 @@ class SettingsLoaderTest {
   }
 
   @Test
-  void theSampleTellsTheDefaultsOfTheDynamicConfiguration() throws IOException {
+  void theSampleShowsTheDefaultsOfTheDynamicConfiguration() throws IOException {
     try (var sample = SettingsLoader.class.getResourceAsStream("sample.yml")) {
       var text = new String(sample.readAllBytes(), StandardCharsets.UTF_8);
       var dcs = Loading.loaded(SettingsLoader.parse(text)).settings().bootstrap().dcs();
@@ -175,7 +175,7 @@ class SettingsLoaderTest {
   }
 
   @Test
-  void whatOtherProgramsWriteForPatroniIsUnderstood() {
+  void aFileThatOtherToolsGenerateForPatroniIsAccepted() {
     var settings = Loading.good("other-programs.yml");
 
     assertThat(settings.name()).isEqualTo(new NodeId("node1"));

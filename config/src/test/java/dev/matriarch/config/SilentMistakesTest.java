@@ -56,7 +56,7 @@ class SilentMistakesTest {
   }
 
   @Test
-  void aClusterOfOneThatRunsGoesOnWithoutMembers() throws IOException {
+  void anExistingSingleMemberClusterKeepsRunningWithoutAMemberList() throws IOException {
     assertThat(Loading.problems(file(""))).extracting(Problem::path).contains("cluster.members");
 
     hasRunBefore(true);
@@ -81,7 +81,7 @@ class SilentMistakesTest {
   }
 
   @Test
-  void aMemberOfMoreIsToldWhomItsFileLacks() throws IOException {
+  void theErrorForAMissingMemberListNamesTheKnownMembers() throws IOException {
     hasRunBefore(false);
 
     assertThat(Loading.problems(file("")))
@@ -92,7 +92,7 @@ class SilentMistakesTest {
   }
 
   @Test
-  void whatANewMemberIsRefusedForIsAWarningToOneThatHasRunWithIt() throws IOException {
+  void errorsForANewMemberAreOnlyWarningsForAnExistingMember() throws IOException {
     var doubtful =
         file("cluster: {members: {alpha: 10.0.0.1, beta: '2001:db8::11:7400'}}\n")
             .replace("hidden-word", "010");

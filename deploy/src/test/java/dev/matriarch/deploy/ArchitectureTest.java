@@ -379,7 +379,7 @@ class ArchitectureTest {
 
   /** The commands print to the writers that they are given, so that tests see it. */
   @Test
-  void nobodyPrintsToTheStandardOutput() {
+  void noClassUsesSystemOut() {
     noClasses().should().accessField(System.class, "out").check(OURS);
   }
 

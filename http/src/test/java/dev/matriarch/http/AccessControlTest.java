@@ -61,7 +61,7 @@ class AccessControlTest {
   }
 
   @Test
-  void whoIsOnTheListMayPass() {
+  void onlyAddressesOnTheAllowlistAreAdmitted() {
     assertThat(denied("192.0.2.1", false, "10.9.9.9", "192.0.2.0/24")).isEmpty();
     assertThat(denied("127.0.0.1", false, "localhost")).isEmpty();
     assertThat(denied("192.0.3.1", false, "192.0.2.0/24", "localhost")).isEqualTo(DENIED);

@@ -31,7 +31,7 @@ class ApiClientTest {
   }
 
   @Test
-  void whereNobodyListensNobodyIsReached() throws Exception {
+  void aClosedPortIsReportedAsUnreachable() throws Exception {
     try (var client = new ApiClient()) {
       var url = url(LiveServer.freePort());
       assertThat(client.patroni(url).join())
@@ -59,7 +59,7 @@ class ApiClientTest {
   }
 
   @Test
-  void aServerThatIsNoAgentIsToldApart() throws Exception {
+  void aResponseThatIsNotJsonIsRecognized() throws Exception {
     assertThat(replyTo("HTTP/1.0 404 Not Found\r\nContent-Length: 6\r\n\r\n<html>"))
         .isEqualTo(new Reply.NotJson(404, "<html>"));
   }

@@ -21,7 +21,7 @@ class LenientHeadsTest {
   }
 
   @Test
-  void itMayComeByteByByte() {
+  void aRequestHeadMayArriveByteByByte() {
     assertThat(passed(List.of(PROBE.split("")))).isEqualTo(REPAIRED);
   }
 

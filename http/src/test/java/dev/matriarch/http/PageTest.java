@@ -74,12 +74,12 @@ class PageTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"/ui/..%2FGate.class", "/ui/package-info.class", "/ui/none.js", "/ui/a/b"})
-  void itHasNoOtherFiles(String path) throws IOException {
+  void unknownFilesAreNotFound(String path) throws IOException {
     assertThat(get(path)).startsWith("HTTP/1.1 404");
   }
 
   @Test
-  void whoeverWatchesGetsThePictureAndWhatChanges() throws IOException {
+  void aClientOfTheEventStreamGetsTheStateAndItsChanges() throws IOException {
     server.show(Views.leader().view());
     try (var reader = watch()) {
       assertThat(reader.until("\n\n"))
@@ -120,7 +120,7 @@ class PageTest {
   }
 
   @Test
-  void whatUsersWriteStaysTextInTheEvents() throws IOException {
+  void userTextCannotInjectLinesIntoTheEventStream() throws IOException {
     server.show(Views.leader().tags(Map.of("rack", "</script>\n\ndata: x")).view());
     try (var reader = watch()) {
       assertThat(reader.until("</script>\\n\\ndata: x")).doesNotContain("\ndata: x");

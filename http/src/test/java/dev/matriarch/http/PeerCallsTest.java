@@ -68,7 +68,7 @@ class PeerCallsTest {
 
   /** The member's other WAL positions may predate its fencing. */
   @Test
-  void whoReceivesNoWalCountsByWhatItHadMeasuredThen() throws JsonProcessingException {
+  void aFencedMemberIsRankedByItsMeasuredPosition() throws JsonProcessingException {
     var fenced =
         STANDBY.replace(
             "\"tags\"",
@@ -80,14 +80,14 @@ class PeerCallsTest {
   }
 
   @Test
-  void whoSaysNothingOfItsPostgresHasNoPosition() throws JsonProcessingException {
+  void aMemberThatReportsNoWalHasNoPosition() throws JsonProcessingException {
     assertThat(answer("{\"state\": \"starting\"}").position()).isEmpty();
     assertThat(answer("[]").running()).isFalse();
   }
 
   /** For example, a member that cannot reach etcd. Patroni members do not report this. */
   @Test
-  void whoSaysThatItCouldNotLeadKeepsNobodyBack() throws JsonProcessingException {
+  void aMemberThatReportsItCannotLeadBlocksNoCandidate() throws JsonProcessingException {
     var cutOff = STANDBY.replace("\"tags\"", "\"matriarch\": {\"could_lead\": false}, \"tags\"");
 
     assertThat(answer(cutOff).running()).isFalse();
@@ -100,7 +100,7 @@ class PeerCallsTest {
    * could_lead}.
    */
   @Test
-  void aMemberOfPatroniThatItsOwnKindDisregardsKeepsNobodyBack() throws JsonProcessingException {
+  void aPatroniMemberWithAFailedWatchdogBlocksNoCandidate() throws JsonProcessingException {
     var failed = STANDBY.replace("\"tags\"", "\"watchdog_failed\": true, \"tags\"");
     var ours = failed.replace("\"tags\"", "\"matriarch\": {\"could_lead\": true}, \"tags\"");
 
@@ -119,14 +119,14 @@ class PeerCallsTest {
   }
 
   @Test
-  void whoseDataItHasIsTold() throws JsonProcessingException {
+  void theSystemIdentifierIsReadIfPresent() throws JsonProcessingException {
     assertThat(answer(LEADER).systemIdentifier()).contains("7722151431769460183");
     assertThat(answer(STANDBY).systemIdentifier()).isEmpty();
   }
 
   @Test
   @Tag("timing")
-  void whoAcceptsLetsALeaderGoOn() throws IOException {
+  void theFailsafeRequestHasPatronisFormatAndItsAcceptanceIsRecognized() throws IOException {
     var seen = new CopyOnWriteArrayList<String>();
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(

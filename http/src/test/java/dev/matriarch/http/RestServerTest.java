@@ -268,7 +268,7 @@ class RestServerTest {
   }
 
   @Test
-  void theServerHeaderTellsWhatIsConfigured() throws Exception {
+  void theServerHeaderFollowsServerTokens() throws Exception {
     assertThat(server.exchange("GET / HTTP/1.0\r\n\r\n"))
         .containsPattern("\r\nServer: Pekko-HTTP/1\\.\\S+ Java/25\\S*\r\n");
     try (var minimal = LiveServer.start(Views.leader().view(), ServerTokens.MINIMAL, Map.of())) {
@@ -338,7 +338,7 @@ class RestServerTest {
   }
 
   @Test
-  void aClientThatLeaksConnectionsSilencesNobody() throws Exception {
+  void aClientThatLeaksConnectionsBlocksNoOtherClient() throws Exception {
     var few = "matriarch.rest.pekko.http.server.max-connections = 4";
     var leaked = new ArrayDeque<LiveServer.Connection>();
     try (var other = LiveServer.start(Views.leader().view(), few);

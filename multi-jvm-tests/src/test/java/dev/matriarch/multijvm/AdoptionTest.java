@@ -81,7 +81,7 @@ class AdoptionTest {
   }
 
   @Test
-  void stoppedDataAreAdoptedAndARunningPrimaryOfAnotherClusterGoesOnUntouched() throws IOException {
+  void stoppedDataIsAdoptedAndARunningPrimaryOfAnotherClusterIsLeftAlone() throws IOException {
     var last = cluster.node(3);
     ForeignData.make(last);
     cluster.node(1).start();

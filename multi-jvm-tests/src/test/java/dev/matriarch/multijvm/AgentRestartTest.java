@@ -35,13 +35,13 @@ class AgentRestartTest {
 
   @Tag("timing-cluster")
   @Test
-  void theLeadersAgentGoesOnWithoutAnInterruption() {
+  void aRestartOfTheLeadersAgentInterruptsNothing() {
     goesOnAfterTheDeathOf(List.of(CLUSTER.awaitHealthy()));
   }
 
   @Tag("timing-cluster")
   @Test
-  void allAgentsAtOnceGoOnWithoutAnInterruptionAsOneCluster() {
+  void aRestartOfAllAgentsAtOnceInterruptsNothing() {
     goesOnAfterTheDeathOf(CLUSTER.nodes());
   }
 

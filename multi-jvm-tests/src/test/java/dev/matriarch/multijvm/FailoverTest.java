@@ -157,13 +157,13 @@ class FailoverTest {
 
   @Tag("timing-cluster")
   @Test
-  void aKilledGuardianIsReplacedAndPostgresGoesOn() {
+  void aKilledGuardianIsReplacedAndPostgresKeepsRunning() {
     replacesTheGuardianAfter("KILL", Duration.ofSeconds(2));
   }
 
   @Tag("timing-cluster")
   @Test
-  void aFrozenGuardianIsReplacedAndPostgresGoesOn() {
+  void aFrozenGuardianIsReplacedAndPostgresKeepsRunning() {
     replacesTheGuardianAfter("STOP", Duration.ofSeconds(4));
   }
 

@@ -24,7 +24,7 @@ class LaggingStandbyTest {
   private static final Duration BEATS = Duration.ofSeconds(1);
 
   @Test
-  void nobodyLeadsUntilTheLostLeaderIsBackAndTheStandbySaysWhy() {
+  void thereIsNoLeaderUntilTheLostOneReturnsAndTheStandbySaysWhy() {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
     try (var cluster =
         TestCluster.onVirtualNetwork("lagging-standby", 3, ClusterSettings.small(TTL), 1)) {

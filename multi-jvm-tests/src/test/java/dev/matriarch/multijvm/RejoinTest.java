@@ -150,7 +150,7 @@ class RejoinTest {
   }
 
   @Test
-  void aStandbyThatSomebodyPromotesIsCopiedAnewAndItsOldDataAreKept() {
+  void aManuallyPromotedStandbyIsReinitializedAndItsOldDataIsKept() {
     var leader = CLUSTER.awaitHealthy();
     var standby = CLUSTER.others(leader).getFirst();
     var before = asideOf(standby);
@@ -172,8 +172,7 @@ class RejoinTest {
    * needs.
    */
   @Test
-  void dataOfAnotherClusterAreRefusedAndOwnOnesThatWereLeftBehindAreCopiedAnew()
-      throws IOException {
+  void dataOfAnotherClusterIsRefusedAndDataThatLacksRemovedWalIsReinitialized() throws IOException {
     var leader = CLUSTER.awaitHealthy();
     var standby = CLUSTER.others(leader).getFirst();
     var before = asideOf(standby);

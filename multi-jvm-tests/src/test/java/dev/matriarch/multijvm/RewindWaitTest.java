@@ -21,7 +21,7 @@ class RewindWaitTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void itIsNotRewoundWhileAStandbyCatchesUpAndLeadsIfTheLeaderIsLost(boolean withEtcd)
+  void aFormerPrimaryIsNotRewoundWhileAStandbyCatchesUpAndLeadsIfTheLeaderIsLost(boolean withEtcd)
       throws IOException {
     assumeTrue(!withEtcd || EtcdServers.isPossible(), "needs etcd");
     var settings =

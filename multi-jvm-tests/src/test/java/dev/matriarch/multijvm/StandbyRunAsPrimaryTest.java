@@ -17,7 +17,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StandbyRunAsPrimaryTest {
   @ParameterizedTest(name = "with etcd: {0}")
   @ValueSource(booleans = {false, true})
-  void itIsClonedOrExcludedAndDoesNotWinTheFailover(boolean withEtcd) throws IOException {
+  void aStandbyThatRanAsPrimaryIsClonedOrExcludedAndDoesNotWinTheFailover(boolean withEtcd)
+      throws IOException {
     try (var cluster = TestCluster.inQuorumMode("run-as-primary", 3)) {
       if (withEtcd) {
         cluster.useOwnEtcd();

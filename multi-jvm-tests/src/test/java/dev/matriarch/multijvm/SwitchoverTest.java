@@ -128,7 +128,7 @@ class SwitchoverTest {
   }
 
   @Test
-  void aRequestThatCannotBeMetIsRefusedAndInterruptsNobody() {
+  void anInvalidRequestIsRefusedAndInterruptsNoSession() {
     try (var trial = Trial.on(CLUSTER)) {
       var leader = CLUSTER.leader();
       var other = CLUSTER.others(leader).getFirst();
@@ -159,7 +159,7 @@ class SwitchoverTest {
   }
 
   @Test
-  void whereANodeLeadsItHandsOver() {
+  void aManualFailoverReplacesAHealthyLeader() {
     try (var trial = Trial.on(CLUSTER)) {
       var old = CLUSTER.leader();
       var candidate = CLUSTER.others(old).getFirst();
@@ -174,7 +174,7 @@ class SwitchoverTest {
 
   /** One holder of the newest commits is dead, and the other one has lost its data. */
   @Test
-  void whereNobodyMayLeadTheNamedNodeDoesAndTheLossIsWrittenDown() throws Exception {
+  void aForcedFailoverPromotesAnIneligibleNodeAndRecordsThePossibleLoss() throws Exception {
     var dead = CLUSTER.leader();
     var emptied = CLUSTER.others(dead).getFirst();
     var behind = CLUSTER.others(dead).getLast();

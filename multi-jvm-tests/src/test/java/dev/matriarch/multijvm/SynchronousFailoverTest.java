@@ -266,7 +266,7 @@ class SynchronousFailoverTest {
 
   /** PostgreSQL ends all its sessions when one of them was killed, and recovers by itself. */
   @Test
-  void aPrimaryWhoseServerBeginsAnewWithinItselfGoesOn() {
+  void aPrimaryThatRecoversFromABackendCrashStaysTheLeader() {
     try (var trial = Trial.on(cluster())) {
       var leader = cluster().leader();
       var timeline = cluster().timeline();

@@ -21,7 +21,7 @@ class VersionsTest {
 
   @ParameterizedTest(name = "PostgreSQL {0}")
   @MethodSource("otherVersions")
-  void aClusterIsFoundedFailsOverTakesItsOldLeaderBackAndSwitchesOver(int version) {
+  void aClusterBootstrapsFailsOverTakesItsOldLeaderBackAndSwitchesOver(int version) {
     var programs = PostgresPrograms.of(version);
     try (var cluster = TestCluster.inQuorumMode("postgresql-" + version, 3)) {
       cluster.nodes().forEach(it -> it.setPrograms(programs));

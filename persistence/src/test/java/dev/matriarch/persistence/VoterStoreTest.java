@@ -56,7 +56,7 @@ final class VoterStoreTest {
   }
 
   @Test
-  void theFirstLoadTellsAFreshStateThatIsOnDisk() throws IOException {
+  void theFirstLoadReturnsAFreshStateThatIsOnDisk() throws IOException {
     VoterState told;
     try (var agent = new Agent(config(ALPHA))) {
       told = agent.load();
@@ -175,7 +175,7 @@ final class VoterStoreTest {
   }
 
   @Test
-  void aStateThatTakesAPromiseBackEndsTheStore() throws IOException {
+  void aSaveThatLowersThePromiseFailsAndSoDoAllLaterSaves() throws IOException {
     try (var agent = new Agent(config(ALPHA))) {
       var fresh = agent.load();
       assertThat(agent.ask(Samples.promising(fresh, 5))).isInstanceOf(Saved.class);

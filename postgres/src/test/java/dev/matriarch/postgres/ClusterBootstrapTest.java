@@ -102,7 +102,7 @@ class ClusterBootstrapTest {
   }
 
   @Test
-  void whatWasDeletedAfterTheTargetIsThereAgainAndStaysAfterARestart() throws Exception {
+  void rowsDeletedAfterTheTargetAreRestoredAndSurviveARestart() throws Exception {
     var method = method(copying(), "recovery_target_time: '%s'".formatted(beforeTheMistake));
     var psql = TestPrograms.BINARIES.program("psql");
     var script = "post_bootstrap: %s -c 'CREATE TABLE prepared ()'\n".formatted(psql);
@@ -149,7 +149,7 @@ class ClusterBootstrapTest {
   }
 
   @Test
-  void whatFailsIsKeptAndNotMultiplied() throws Exception {
+  void theDataOfFailedAttemptsIsKeptAndTheirNumberIsLimited() throws Exception {
     var host = host("b", "", method(copying() + "; echo no space; exit 3", ""));
 
     assertThat(host.postgres.restore(host.dynamic()))
@@ -180,7 +180,7 @@ class ClusterBootstrapTest {
   }
 
   @Test
-  void aTargetThatPostgresCannotReadIsSaidBeforeTheProgramRuns() throws Exception {
+  void anInvalidRecoveryTargetIsReportedBeforeTheScriptRuns() throws Exception {
     var host = host("b", "", method("touch %s/ran".formatted(shared), "recovery_target_lsn: then"));
 
     assertThat(host.postgres.restore(host.dynamic()))

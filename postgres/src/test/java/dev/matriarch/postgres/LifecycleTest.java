@@ -143,7 +143,7 @@ class LifecycleTest {
 
   /** A host that shuts down signals all processes at once. */
   @Test
-  void aStandbyWhoseStartupProcessHasEndedFirstIsStoppedInOrder() throws Exception {
+  void aStandbyWhoseStartupProcessHasEndedFirstIsStoppedCleanly() throws Exception {
     instance.configure(new PgConf.ServerRole.Fenced());
     var postmaster = instance.standby().postmaster();
     try (var session = instance.connect()) {
@@ -209,7 +209,7 @@ class LifecycleTest {
   }
 
   @Test
-  void aServerThatCannotStartSaysWhyAndNotWhatAnEarlierOneSaid() throws Exception {
+  void aFailedStartReportsItsOwnErrorAndNotThatOfAnEarlierStart() throws Exception {
     instance.configure("shared_buffers", "nonsense");
     Files.createDirectories(instance.home.controlDir());
     Files.writeString(instance.home.serverLog(), "FATAL: a disk of yore\n");

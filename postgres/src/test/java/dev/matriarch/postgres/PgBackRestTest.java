@@ -70,7 +70,7 @@ class PgBackRestTest {
   }
 
   @Test
-  void whatWasDeletedAfterTheTargetIsThereAgain() throws Exception {
+  void rowsDeletedAfterTheTargetAreRestored() throws Exception {
     assumeTrue(Files.isExecutable(PROGRAM), "without pgbackrest");
     var shared = TestPlace.directory("matriarch-actors");
     Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));

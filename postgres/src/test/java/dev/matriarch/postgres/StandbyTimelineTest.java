@@ -54,7 +54,7 @@ class StandbyTimelineTest {
   }
 
   @Test
-  void aStandbyThatIsTurnedAwayIsNeverSaidToStream() throws Exception {
+  void aStandbyThatThePrimaryRejectsIsNeverReportedAsStreaming() throws Exception {
     var primary = fixture.primary("a");
     var standby = fixture.standby("b", primary);
     standby.stop();

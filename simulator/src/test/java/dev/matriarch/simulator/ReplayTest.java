@@ -16,7 +16,7 @@ class ReplayTest {
   private static final int SEEDS = 12;
 
   @Test
-  void aSeedGivesTheSameWalkInEveryJvm() throws IOException, InterruptedException {
+  void aSeedGivesTheSameRunInEveryJvm() throws IOException, InterruptedException {
     var other =
         new ProcessBuilder(
                 ProcessHandle.current().info().command().orElseThrow(),

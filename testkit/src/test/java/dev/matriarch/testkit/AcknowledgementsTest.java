@@ -52,7 +52,7 @@ class AcknowledgementsTest {
   }
 
   @Test
-  void aNodeThatComesBackAsPrimaryOverlapsWithNobodyInBetween() {
+  void aNodeThatBecomesPrimaryAgainDoesNotOverlapWithThePrimaryInBetween() {
     var rows = of(row(OLD, 1, 1, 10, 11), row(NEW, 2, 2, 20, 21), row(OLD, 3, 3, 30, 31));
     assertThat(rows.overlap()).isEqualTo(new Overlap(0, Duration.ofNanos(0)));
   }
@@ -69,7 +69,7 @@ class AcknowledgementsTest {
   }
 
   @Test
-  void theLongestOverlapOfAnyTwoIsTold() {
+  void theLongestOverlapOfAnyTwoPrimariesIsReported() {
     var rows =
         of(
             row(OLD, 1, 1, 10, 11),
@@ -133,7 +133,7 @@ class AcknowledgementsTest {
   }
 
   @Test
-  void whatComesAfterTheWindowDoesNotMakeTheGapLonger() {
+  void timeAfterTheWindowDoesNotLengthenTheGap() {
     var rows = of(row(OLD, 1, 1, 10, 11), row(NEW, 2, 2, 200, 201));
     assertThat(rows.longestGap(20, 100)).hasNanos(89);
   }
@@ -145,7 +145,7 @@ class AcknowledgementsTest {
   }
 
   @Test
-  void theStallOfOneWriterIsSeenAlthoughOthersGoOn() {
+  void theStallOfOneWriterIsSeenAlthoughOthersContinue() {
     var rows =
         new Acknowledgements<>(
             Stream.concat(

@@ -25,7 +25,7 @@ class LeavingFileTest {
   @TempDir Path directory = Path.of("");
 
   @Test
-  void whatIsNotedIsReadAgainUntilItIsCalledOff() throws IOException {
+  void theNoteIsReadBackUntilItIsCanceled() throws IOException {
     var file = new LeavingFile(directory);
     assertThat(file.read()).isEmpty();
     file.write(NOTE);
@@ -70,7 +70,7 @@ class LeavingFileTest {
   }
 
   @Test
-  void nobodyGuessesWhoLeads() throws IOException {
+  void aDamagedFileIsAnError() throws IOException {
     var file = new LeavingFile(directory);
     for (var text : new String[] {"", "{", "{\"left\": true}", "{\"members\": {\"n\": \"x\"}}"}) {
       Files.writeString(directory.resolve("left-store"), text);

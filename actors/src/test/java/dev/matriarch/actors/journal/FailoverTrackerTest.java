@@ -50,7 +50,7 @@ class FailoverTrackerTest {
   }
 
   @Test
-  void itIsCompleteOnceAReplicaStreams() {
+  void aFailoverIsCompleteOnceAReplicaStreams() {
     elected(6);
     leads(6);
     after(85);
@@ -107,7 +107,7 @@ class FailoverTrackerTest {
   }
 
   @Test
-  void whoeverElseStreamsIsNoReplica() {
+  void otherReplicationClientsDoNotCompleteAFailover() {
     elected(6);
     leads(6);
     for (var other : List.of("pg_basebackup", "pg_receivewal", "", "c")) {

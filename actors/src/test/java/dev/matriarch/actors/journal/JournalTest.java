@@ -91,7 +91,7 @@ class JournalTest {
   }
 
   @Test
-  void whyNobodyLeadsIsToldWhenItBeginsChangesAndEachMinute() {
+  void theReasonForHavingNoLeaderIsLoggedOnChangeAndEveryMinute() {
     node.lease(new LeaseView.Vacant(Optional.empty()));
     hears(B);
     assertThat(after(Duration.ZERO)).isEmpty();
@@ -106,7 +106,7 @@ class JournalTest {
   }
 
   @Test
-  void whatEachRoundOfAnElectionRepeatsIsLoggedOnce() {
+  void messagesThatRepeatInEachElectionRoundAreLoggedOnce() {
     node.lease(new LeaseView.Vacant(Optional.of(RECORD)));
     var fenced =
         new OperationResult(

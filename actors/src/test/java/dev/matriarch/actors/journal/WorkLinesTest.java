@@ -58,7 +58,7 @@ class WorkLinesTest {
   }
 
   @Test
-  void whyAMemberCannotFollowIsLogged() {
+  void theResultOfAWalComparisonIsLogged() {
     var diverged =
         new OperationResult.Learned.WalCompared(
             Rejoin.REWIND, new OperationResult.Against(B, 2), Optional.of("diverged"));

@@ -32,7 +32,7 @@ class OperationRunnerTest {
   }
 
   @Test
-  void theResultIsToldAndTheActorIsGone() {
+  void theRunnerReportsTheResultAndTerminates() {
     var done = OperationResult.of(Operation.CLONE, new Outcome.Done("copied"));
     var lifecycle = spawn(() -> done);
     results.expectMessage(done);

@@ -107,7 +107,7 @@ class ScriptsTest {
   }
 
   @Test
-  void whoseScriptRefusesOrHangsLeavesTheLeadToAnotherAndIsNotPromoted() throws Exception {
+  void aWinnerWhosePrePromoteScriptFailsOrHangsStepsDownWithoutAPromotion() throws Exception {
     Files.writeString(host.root().resolve("promote.does"), "echo the address is taken >&2; exit 3");
     host.kill();
     isElectedIn(2);

@@ -62,7 +62,7 @@ class RestartClockTest {
   }
 
   @Test
-  void itOutlivesTheAgentAndHappensOnce() throws Exception {
+  void aScheduledRestartSurvivesAnAgentRestartAndRunsOnce() throws Exception {
     var before = clock();
     change(before, Optional.of(PLANNED));
     receive(before);
@@ -86,7 +86,7 @@ class RestartClockTest {
   }
 
   @Test
-  void itCanBeTakenBack() throws Exception {
+  void aScheduledRestartCanBeCanceled() throws Exception {
     var clock = clock();
     change(clock, Optional.empty());
     assertThat(said()).isEqualTo("no restarts are scheduled");
@@ -111,7 +111,7 @@ class RestartClockTest {
   }
 
   @Test
-  void whoseDiskTakesTooLongLetsItBe() throws Exception {
+  void aRestartThatASlowDiskDelaysTooLongIsSkipped() throws Exception {
     new ScheduledRestartFile(control).write(Optional.of(PLANNED));
     var time = new Latest<>(DUE);
     var clock = clock();
@@ -137,7 +137,7 @@ class RestartClockTest {
   }
 
   @Test
-  void whatCannotBeWrittenIsNotScheduled() throws IOException, InterruptedException {
+  void aRestartThatCannotBeSavedIsNotScheduled() throws IOException, InterruptedException {
     var clock = clock();
     Files.delete(control);
     change(clock, Optional.of(PLANNED));

@@ -94,7 +94,7 @@ class SwitchoverClockTest {
   }
 
   @Test
-  void itBeginsOnceHoweverOldThePictureOfTheRecordIs() {
+  void aScheduledSwitchoverBeginsOnceEvenWithAStaleRecord() {
     change(Optional.of(PLANNED));
     var picture = seenBy(A);
     clock.look(picture, InstantSource.fixed(DUE.instant().minusSeconds(1)), begun::add);

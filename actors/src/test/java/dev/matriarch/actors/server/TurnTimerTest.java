@@ -18,7 +18,7 @@ class TurnTimerTest {
   }
 
   @Test
-  void whatHappensMakesTheTurnEarlierAndNeverLater() {
+  void anEventCanOnlyMoveTheNextTurnEarlier() {
     next.timer(ms(1_000), ms(0));
     assertThat(next.timer(ms(200), ms(300))).contains(ms(200));
     assertThat(next.timer(ms(200), ms(400))).isEmpty();

@@ -57,7 +57,7 @@ class SlotKeeperTest {
 
   /** The others already stream from the successor, and would otherwise return to the old leader. */
   @Test
-  void aSuccessorKeepsTheSlotsOfTheOthersWhileNobodyLeads() {
+  void aSuccessorKeepsTheSlotsOfTheOthersWhileThereIsNoLeader() {
     var followers = new EarlyFollowers(ME, Set.of(new NodeId("b")));
     node.lease(new LeaseView.Theirs(OLD, Samples.record(1)));
     node.members(new StatusBuilder(OLD).earlyFollowers(Optional.of(followers)).build());

@@ -114,7 +114,7 @@ class SyncKeeperTest {
   }
 
   @Test
-  void whatTheStandbyLacksKeepsTheRecordAsItIs() throws Exception {
+  void noSetIsProposedWhileTheStandbyLacksEarlierCommits() throws Exception {
     scene.freezeReceiver();
     scene.write().get(10, TimeUnit.SECONDS);
     bring(FOR_B);
@@ -129,7 +129,7 @@ class SyncKeeperTest {
    * has.
    */
   @Test
-  void anAgentThatBeginsBetweenSettingAndRecordGoesOnFromThere() throws Exception {
+  void anAgentThatStartsBetweenTheSettingAndTheRecordCompletesTheChange() throws Exception {
     bring(FOR_B);
     var keeper = leader(QUORUM);
     untilAsked(keeper);
@@ -148,7 +148,7 @@ class SyncKeeperTest {
   }
 
   @Test
-  void aChangeWhoseOutcomeNobodyKnowsIsLeftAloneUntilTheNextElection() throws Exception {
+  void aChangeWithAnUnknownOutcomeIsNotRetriedBeforeTheNextElection() throws Exception {
     var keeper = leader(QUORUM);
     untilAsked(keeper);
     keeper.decided(new ElectionEffect.Verdict.Unknown("it stands again"));
@@ -233,7 +233,7 @@ class SyncKeeperTest {
   }
 
   @Test
-  void whereNobodyAskedForSynchronousModeTheSettingIsTheOperators() throws Exception {
+  void theOperatorsSettingIsKeptIfSynchronousModeWasNeverEnabled() throws Exception {
     scene.forgetSetting();
     scene.primary.execute("ALTER SYSTEM SET synchronous_standby_names = '*'");
     scene.primary.execute("SELECT pg_reload_conf()");
@@ -283,7 +283,7 @@ class SyncKeeperTest {
   }
 
   @Test
-  void whatWasBegunEndsWithTheServer() throws Exception {
+  void aChangeInProgressEndsWhenTheServerStops() throws Exception {
     scene.freezeCheckpointer();
     var keeper = leader(QUORUM);
     keeper.until("it has begun", () -> scene.shown().equals(HOLDS));

@@ -30,7 +30,7 @@ class SyncTextTest {
   }
 
   @Test
-  void whomCommitsWaitForIsSaidInWords() {
+  void theTextNamesTheSynchronousStandbys() {
     assertThat(said(new SyncSetting.Unset()))
         .isEqualTo(
             "no synchronous standby is available; commits are acknowledged without replication");
@@ -52,7 +52,7 @@ class SyncTextTest {
   }
 
   @Test
-  void whatIsWaitedForIsSaidToo() {
+  void theTextGivesTheReasonWhyAChangeWaits() {
     assertThat(
             SyncText.state(
                 on(2, "n1", "n2"), LEADER, SyncMode.PRIORITY, new SyncStep.Wait("n2 is silent")))

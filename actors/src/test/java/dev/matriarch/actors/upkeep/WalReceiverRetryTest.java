@@ -39,7 +39,7 @@ class WalReceiverRetryTest {
   }
 
   @Test
-  void nobodyWhileTheLeaderIsDownOrThereIsNone() {
+  void noStandbyIsWatchedWhileTheLeaderIsDownOrThereIsNone() {
     follows();
     assertThat(WatchStandby.of(node.state).standby()).as("nothing was heard of it").isEmpty();
     leaderRuns(false);

@@ -136,7 +136,7 @@ final class LauncherTest {
 
   /** If PostgreSQL inherited NOTIFY_SOCKET, it would report its own readiness to systemd. */
   @Test
-  void systemdIsToldByTheAgentAlone() throws Exception {
+  void onlyTheAgentGetsTheNotifySocketOfSystemd() throws Exception {
     assertThat(launch("run", "a.yml").out()).contains("-Dmatriarch.notify=@systemd", "notify=");
   }
 

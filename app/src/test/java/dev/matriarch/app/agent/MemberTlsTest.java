@@ -148,7 +148,7 @@ final class MemberTlsTest {
   }
 
   @Test
-  void theFilesOfTheRestApiStandInForThoseOfCtlThatCannotBeRead() throws IOException {
+  void theTlsFilesOfTheRestApiReplaceUnreadableOnesOfCtl() throws IOException {
     var source =
         write(
             ", certfile: DIR/member.crt, keyfile: DIR/member.key, cafile: DIR/ca.crt,"

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  */
 class PekkoSettingsTest {
   @Test
-  void allThatIsAskedOfPekkoIsInForce() {
+  void everyConfiguredPekkoSettingIsInEffect() {
     var inForce = ConfigFactory.load();
     var asked = new TreeMap<String, Object>();
     ConfigFactory.parseResources("application.conf")

@@ -24,12 +24,12 @@ final class ServiceNoticeTest {
   @TempDir private Path folder = Path.of("");
 
   @Test
-  void whoListensAtAPathGetsTheText() throws Throwable {
+  void aNoticeReachesASocketWithAPath() throws Throwable {
     assertThat(heardAt(folder.resolve("notify").toString())).isEqualTo("READY=1");
   }
 
   @Test
-  void whoListensAtAnAbstractNameGetsTheText() throws Throwable {
+  void aNoticeReachesASocketWithAnAbstractName() throws Throwable {
     assertThat(heardAt("@matriarch" + folder)).isEqualTo("READY=1");
   }
 
@@ -54,7 +54,7 @@ final class ServiceNoticeTest {
   }
 
   @Test
-  void aSocketWithoutAListenerIsTold() {
+  void aMissingOrInvalidSocketIsAnError() {
     var nobody = folder.resolve("nobody").toString();
 
     assertThatThrownBy(() -> ServiceNotice.send(nobody, ServiceNotice.READY))

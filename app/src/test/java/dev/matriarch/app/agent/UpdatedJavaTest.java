@@ -53,7 +53,7 @@ final class UpdatedJavaTest {
   }
 
   @Test
-  void aRunningAgentGoesOn() throws Exception {
+  void aRunningAgentKeepsWorkingAfterItsJavaRuntimeIsRemoved() throws Exception {
     var java = copyOfJava();
     var builder = new ProcessBuilder(distribution().toString(), "run").redirectErrorStream(true);
     builder.environment().put("MATRIARCH_JAVA_HOME", java.toString());

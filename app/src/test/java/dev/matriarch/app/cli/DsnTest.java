@@ -92,7 +92,7 @@ final class DsnTest {
           --for pgx -r replica | matriarch dsn --for pgx --route read
           --for pgx4 | pgx4 cannot use a host list
           """)
-  void whatCannotWorkIsRefusedWithWhatToDo(String options, String message) throws IOException {
+  void invalidOptionsAreRefusedWithAdvice(String options, String message) throws IOException {
     var invoked = dsn(CLUSTER, "{}", options);
 
     assertThat(invoked.status()).isEqualTo(1);

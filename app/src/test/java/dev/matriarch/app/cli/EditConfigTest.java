@@ -158,7 +158,7 @@ final class EditConfigTest {
   }
 
   @Test
-  void whatWasWrittenInTheEditorIsPutInForce() throws IOException {
+  void theEditedConfigurationIsApplied() throws IOException {
     try (var agent = agent("{}")) {
       edit(agent, "sed -i 's/30/20/'");
       edit(agent, "true");
@@ -170,7 +170,7 @@ final class EditConfigTest {
   }
 
   @Test
-  void whatWasWrittenIsKeptWhenItIsRefused() throws IOException {
+  void theEditedFileIsKeptWhenTheChangeIsRefused() throws IOException {
     for (var answer :
         List.of(
             "400 ttl must be above 0",

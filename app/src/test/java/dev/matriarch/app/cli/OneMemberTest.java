@@ -45,7 +45,7 @@ final class OneMemberTest {
         "flush main | 2 | the last argument must be restart or switchover",
         "flush db2 restart | 0 | No restart is scheduled",
       })
-  void whatIsMeantIsFoundAndTheRestIsExplained(String command, int status, String said)
+  void argumentsAreResolvedOrTheErrorIsExplained(String command, int status, String said)
       throws IOException {
     try (var agent = RecordedAgent.start(Map.of("/cluster", CLUSTER))) {
       var invoked = run(agent, command.split(" "));
@@ -57,7 +57,7 @@ final class OneMemberTest {
   }
 
   @Test
-  void whatIsScheduledIsTakenBack() throws IOException {
+  void flushCancelsAScheduledRestartOrSwitchover() throws IOException {
     var said =
         Map.of(
             "/cluster", CLUSTER,
@@ -73,7 +73,7 @@ final class OneMemberTest {
   }
 
   @Test
-  void whereNothingIsScheduledThereIsNothingToTakeBack() throws IOException {
+  void flushSucceedsIfNothingIsScheduled() throws IOException {
     var said = Map.of("/cluster", CLUSTER, "/switchover", "404 no switchover is scheduled");
     try (var agent = RecordedAgent.start(said)) {
       var invoked = run(agent, "flush", "switchover");

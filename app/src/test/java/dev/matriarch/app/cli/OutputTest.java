@@ -108,7 +108,7 @@ final class OutputTest {
   }
 
   @Test
-  void phasesThatNobodyTellsStayEmpty() throws IOException {
+  void phasesThatAnOlderAgentDoesNotReportStayEmpty() throws IOException {
     try (var older =
         RecordedAgent.start(
             Map.of(
@@ -129,7 +129,7 @@ final class OutputTest {
   }
 
   @Test
-  void theOptionsMayStandBeforeTheCommand() throws IOException {
+  void optionsMayPrecedeTheCommand() throws IOException {
     Golden.check("list.txt", Invoked.run("--url", agent.url(), "list").out());
   }
 
@@ -208,7 +208,7 @@ final class OutputTest {
   }
 
   @Test
-  void whatIsWrongOrTakesLongIsSaidBelowTheTable() throws IOException {
+  void problemsAndProgressArePrintedBelowTheTable() throws IOException {
     var since = LocalDateTime.of(2026, 3, 1, 10, 20, 2).atZone(ZoneId.systemDefault()).toInstant();
     var cluster =
         """

@@ -40,7 +40,7 @@ class ReloadTest {
   }
 
   @Test
-  void oneThatIsTooOldIsNamed() throws IOException {
+  void aMemberThatDoesNotSupportReloadIsNamed() throws IOException {
     var old = new HashMap<>(AGENT);
     old.put("/reload", "501 not supported");
     try (var agent = RecordedAgent.start(old)) {

@@ -142,7 +142,7 @@ final class RestartTest {
         "reinit main | specify at least one member. Members: db1, db2, db3, w",
         "reinit --from-leader db2 db1 | db1 is the leader and cannot be reinitialized",
       })
-  void whatCannotBeMeantIsRefused(String command, String message) throws IOException {
+  void invalidArgumentsAreRefused(String command, String message) throws IOException {
     try (var agent = agent(Map.of())) {
       var invoked = run(agent, (command + " --force").split(" "));
 
@@ -288,7 +288,7 @@ final class RestartTest {
   }
 
   @Test
-  void aRollingRestartDoesNotBeginUnlessAllIsWell() throws IOException {
+  void aRollingRestartDoesNotBeginUnlessTheClusterIsHealthy() throws IOException {
     var cases =
         Map.of(
             leads(0), "the cluster has no leader",

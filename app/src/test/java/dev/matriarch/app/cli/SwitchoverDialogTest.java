@@ -65,7 +65,7 @@ final class SwitchoverDialogTest {
   }
 
   @Test
-  void theFormerLeaderIsSaidToRejoinInPlaceOfAForecast() {
+  void theFormerLeaderIsShownAsRejoiningInPlaceOfAForecast() {
     agent.after("/switchover", Map.of("/cluster", withFormerLeader("stopped")));
     assertThat(run("switchover", "--force").out())
         .endsWith("+\n db1 is rejoining as a standby. `matriarch list` shows the progress.\n")
@@ -114,7 +114,7 @@ final class SwitchoverDialogTest {
   }
 
   @Test
-  void whatIsMissingIsAskedFor() throws IOException {
+  void missingArgumentsArePromptedFor() throws IOException {
     answers("", "db2", "y");
     var invoked = run("switchover");
     assertThat(invoked.err()).isEmpty();
@@ -154,7 +154,7 @@ final class SwitchoverDialogTest {
   }
 
   @Test
-  void whatCannotBeMeantIsRefusedBeforeAnythingIsAsked() {
+  void invalidArgumentsAreRefusedBeforeAnyPrompt() {
     assertThat(run("switchover", "--leader", "db2", "--force").err())
         .contains("Member db2 is not the leader of cluster main");
     assertThat(run("switchover", "--master", "db2", "--force").err())

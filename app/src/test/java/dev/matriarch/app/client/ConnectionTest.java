@@ -46,14 +46,14 @@ final class ConnectionTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "ftp://db1", "http://", "a b", ":8008"})
-  void whatIsNoAddressIsRefusedWithAnExample(String given) {
+  void anInvalidAddressIsRefusedWithAnExample(String given) {
     assertThatThrownBy(() -> Connection.address(given))
         .isInstanceOf(CliFailure.class)
         .hasMessageContaining("Use the form http://10.0.0.1:8008");
   }
 
   @Test
-  void anAgentsFileTellsItsAddressAndTheHostsOfTheOthers() throws IOException {
+  void anAgentsFileGivesItsAddressAndTheHostsOfTheOthers() throws IOException {
     var file =
         file(
             """
@@ -79,7 +79,7 @@ final class ConnectionTest {
   }
 
   @Test
-  void aUsersFileOfPatroniIsFoundAndItsStoreIsNotAsked() throws IOException {
+  void aPatronictlFileIsFoundAndItsDcsIsNotContacted() throws IOException {
     var usual = Files.createDirectories(folder.resolve("patroni"));
     Files.writeString(usual.resolve("patronictl.yaml"), "dcs_api: etcd://10.0.0.9:2379");
     Files.writeString(

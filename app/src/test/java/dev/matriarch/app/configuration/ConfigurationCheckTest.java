@@ -52,7 +52,7 @@ final class ConfigurationCheckTest {
         "--validate-config --ignore-listen-port -p FILE",
         "FILE --validate-config"
       })
-  void theFileMayStandAnywhere(String words) throws IOException {
+  void theFileArgumentMayBeInAnyPosition(String words) throws IOException {
     var file = Files.writeString(folder.resolve("bad.yml"), "scope: main\n");
     var line = Matriarch.commandLine().setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
 
@@ -125,7 +125,7 @@ final class ConfigurationCheckTest {
   }
 
   @Test
-  void whatPatroniLeftDoesNotMatterWhereEtcdHasTheSettings() throws IOException {
+  void patronisDynamicConfigurationFileIsIgnoredWithEtcd() throws IOException {
     var data = Files.createDirectory(folder.resolve("data"));
     Files.writeString(data.resolve(Takeover.FILE), "{\"ttl\": 20}");
     var file =
@@ -154,7 +154,7 @@ final class ConfigurationCheckTest {
   }
 
   @Test
-  void whatThisHostSaysToItIsToldOrRefused() throws IOException {
+  void patronisFilesOnThisHostCauseWarningsOrErrors() throws IOException {
     var data = Files.createDirectory(folder.resolve("data"));
     var file =
         Files.writeString(

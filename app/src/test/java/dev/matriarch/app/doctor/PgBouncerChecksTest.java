@@ -165,7 +165,7 @@ final class PgBouncerChecksTest {
   }
 
   @Test
-  void itCannotRunBeforeTheAgentsFirstStart() {
+  void theResultIsUnknownBeforeTheAgentsFirstStart() {
     assertFinds(List.of(), Status.UNKNOWN, "before the agent has created");
   }
 

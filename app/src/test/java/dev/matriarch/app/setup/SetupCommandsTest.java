@@ -500,7 +500,7 @@ class SetupCommandsTest {
   }
 
   @Test
-  void whatDoesNotFitContainersIsRefused() throws IOException {
+  void optionsThatDoNotFitContainersAreRefused() throws IOException {
     var init = "init main --dir ./c pg1 pg2 pg3 ";
     changesNothing(init + "--image x", "requires --compose");
     changesNothing(init + "--compose --image ${X}\"", "not an image name");
@@ -538,7 +538,7 @@ class SetupCommandsTest {
   }
 
   @Test
-  void whatIsOmittedIsAskedFor() {
+  void omittedArgumentsArePromptedFor() {
     var result = typing("\n2001:db8::1, [2001:db8::2]  c=2001:DB8::3\n", "init", "--dir", "./c");
 
     assertThat(result.status()).as(result.text()).isZero();

@@ -103,7 +103,7 @@ final class SimulateCommandTest {
 
   @Test
   @Tag("simulation")
-  void aRuleThatIsOffIsNoticedAndTheWalkCanBeReplayed() {
+  void aDisabledRuleIsDetectedAndTheRunCanBeReplayed() {
     var ran = simulate("--without", "grant-kept");
 
     assertThat(ran.status()).isZero();
@@ -130,7 +130,7 @@ final class SimulateCommandTest {
   }
 
   @Test
-  void aRuleWhoseAbsenceNobodyNoticesIsAFailure() {
+  void aDisabledRuleThatNoRunDetectsIsAFailure() {
     var ran = simulate("--without", "beat-numbers", "--seeds", "1");
 
     assertThat(ran.status()).isEqualTo(1);
@@ -139,7 +139,7 @@ final class SimulateCommandTest {
 
   @Test
   @Tag("simulation")
-  void aRuleThatWalksHardlyEverNeedIsLookedForOnlyIfAsked() {
+  void aRarelyExercisedRuleIsTestedOnlyWithAnExplicitSeedCount() {
     var ran = simulate("--without", "incarnation");
 
     assertThat(ran.status()).isEqualTo(2);
@@ -179,7 +179,7 @@ final class SimulateCommandTest {
   }
 
   @Test
-  void manyWalksThatMissASituationAreAFailure() {
+  void aBatchListsTheSituationsThatItMissed() {
     var reached = new Marks();
     var few =
         new SeedBatch.Result(
@@ -189,7 +189,7 @@ final class SimulateCommandTest {
   }
 
   @Test
-  void aTraceTellsTheStoryInTheOrderOfTime() {
+  void aTraceListsTheEventsInChronologicalOrder() {
     var ran = simulate("--seed", "3", "--trace");
 
     assertThat(ran.status()).isZero();
@@ -243,7 +243,7 @@ final class SimulateCommandTest {
   }
 
   @Test
-  void clustersWithAStoreAreWalkedToo() {
+  void clustersWithEtcdAreSimulatedToo() {
     assertThat(simulate("--etcd", "--seeds", "3").out()).contains("3 seeds, ").contains("elected");
     assertThat(simulate("--etcd", "--list-rules").out()).contains("heirs-wait");
 

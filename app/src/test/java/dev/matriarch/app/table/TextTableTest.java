@@ -30,7 +30,7 @@ final class TextTableTest {
   }
 
   @Test
-  void theTitleStandsInTheUpperEdgeAndIsCutAtTheCorner() {
+  void theTitleIsInTheTopBorderAndIsTruncatedAtTheCorner() {
     assertThat(render(" T ", List.of()).lines().findFirst()).hasValue("+ T ---+----+");
     assertThat(render(" a long title ", List.of()).lines().findFirst()).hasValue("+ a long tit+");
   }

@@ -186,7 +186,7 @@ final class AgentTlsTest {
   }
 
   @Test
-  void whereNamesAreAskedForACertificateHasOneOfThem() throws Exception {
+  void aCertificateMustMatchOneOfTheConfiguredNames() throws Exception {
     var files = root.member("db1.example.com");
     var choosy =
         agent(
@@ -212,7 +212,7 @@ final class AgentTlsTest {
   }
 
   @Test
-  void whatOthersWillRefuseIsSaidBefore() throws Exception {
+  void aCertificateThatOtherMembersWouldRejectCausesAWarning() throws Exception {
     assertThat(warning(root.member("db1"))).isEmpty();
     assertThat(warning(root.member("db1", -1, ""))).contains("the certificate expired at ");
     assertThat(warning(root.member("db1", 1, "extendedKeyUsage=serverAuth")))

@@ -213,7 +213,7 @@ class CopyDumpTest {
   }
 
   @Test
-  void whatWasDroppedWithTheTableComesBackWithIt() throws Exception {
+  void objectsThatWereDroppedWithATableAreRestoredWithIt() throws Exception {
     for (var node : List.of(copy, live)) {
       node.execute("CREATE ROLE gone");
     }

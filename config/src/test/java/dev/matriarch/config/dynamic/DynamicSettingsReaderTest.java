@@ -39,7 +39,7 @@ class DynamicSettingsReaderTest {
   }
 
   @Test
-  void commitsMayFailForASecondAtLeastUnlessNobodyLooks() {
+  void theCommitTimeoutIsAtLeastOneSecondUnlessItIsDisabled() {
     assertThat(read("commit_timeout", "30 s").commitTimeout()).isEqualTo(Duration.ofSeconds(30));
     assertThat(read("commit_timeout", 0).commitTimeout()).isZero();
     var reading = DynamicSettingsReader.read(Map.of("commit_timeout", "300ms"));
@@ -48,7 +48,7 @@ class DynamicSettingsReaderTest {
   }
 
   @Test
-  void aFullDiskIsHandedOverUnlessSomethingElseIsSaid() {
+  void onDiskFullDefaultsToHandOver() {
     assertThat(read("on_disk_full", "stay").onDiskFull()).isEqualTo(OnDiskFull.STAY);
     assertThat(read("on_disk_full", "Hand_Over").onDiskFull()).isEqualTo(OnDiskFull.HAND_OVER);
     var reading = DynamicSettingsReader.read(Map.of("on_disk_full", "panic"));
@@ -94,7 +94,7 @@ class DynamicSettingsReaderTest {
   }
 
   @Test
-  void howLongACrashedPrimaryMayStartDependsOnTheModeUnlessItIsSaid() {
+  void thePrimaryStartTimeoutDependsOnTheModeUnlessItIsSet() {
     assertThat(read("ttl", 30).primaryStartTimeout()).isEmpty();
     assertThat(read("master_start_timeout", 7).primaryStartTimeout())
         .contains(Duration.ofSeconds(7));
@@ -140,7 +140,7 @@ class DynamicSettingsReaderTest {
   }
 
   @Test
-  void whateverIsWrittenTheRulesHoldAndNothingIsThrown() {
+  void anyValueGivesValidSettingsAndNoException() {
     List<Object> values =
         new ArrayList<>(
             List.of(
@@ -225,7 +225,7 @@ class DynamicSettingsReaderTest {
   }
 
   @Test
-  void whatIsNotThereYetIsSaidOnceItIsWanted() {
+  void anUnsupportedKeyIsReportedOnlyIfItIsEnabled() {
     assertThat(
             DynamicSettingsReader.read(
                     Map.of("pause", true, "check_timeline", "on", "max_timelines_history", 9))

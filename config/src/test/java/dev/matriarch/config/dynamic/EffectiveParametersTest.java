@@ -20,7 +20,7 @@ class EffectiveParametersTest {
   }
 
   @Test
-  void whatMustBeEqualEverywhereComesFromTheDynamicConfigurationAlone() {
+  void clusterWideParametersComeOnlyFromTheDynamicConfiguration() {
     assertThat(of(Map.of("max_connections", 300), "{max_connections: 500, max_wal_senders: 99}"))
         .containsEntry("max_connections", "300")
         .containsEntry("max_wal_senders", "10");
@@ -77,7 +77,7 @@ class EffectiveParametersTest {
   }
 
   @Test
-  void whatTheAgentDecidesCannotBeOverridden() {
+  void parametersThatTheAgentSetsCannotBeOverridden() {
     var own =
         "{port: 1, listen_addresses: x, cluster_name: y, hot_standby: off, primary_slot_name: z,"
             + " recovery_target_lsn: 0/1, data_directory: /x}";
@@ -124,7 +124,7 @@ class EffectiveParametersTest {
   }
 
   @Test
-  void commitsThatWouldNotWaitForTheDiskOfAStandbyAreSaid() {
+  void aSynchronousCommitThatDoesNotWaitForAStandbysDiskCausesAWarning() {
     for (var value : List.of("off", "local", "remote_write", "LOCAL", "no")) {
       assertThat(warningsOfCommit("quorum", value))
           .singleElement()

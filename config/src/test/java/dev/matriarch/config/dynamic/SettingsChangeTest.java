@@ -76,7 +76,7 @@ class SettingsChangeTest {
   }
 
   @Test
-  void whatWouldNotCountAsItIsWrittenIsNamed() {
+  void invalidValuesAreRefusedByName() {
     assertThat(change(false, "{\"ttl\": 0.1, \"loop_wait\": \"soon\"}"))
         .isInstanceOfSatisfying(
             SettingsChange.Invalid.class,
@@ -85,14 +85,14 @@ class SettingsChangeTest {
   }
 
   @Test
-  void anOldMistakeKeepsNobodyFromChangingSomethingElse() {
+  void anExistingInvalidValueDoesNotBlockOtherChanges() {
     var wrong = Map.<String, Object>of("ttl", "soon");
     var request = new SettingsRequest(false, "{\"loop_wait\": 2}", Optional.empty());
     assertThat(SettingsChange.of(wrong, request)).isInstanceOf(SettingsChange.Proposed.class);
   }
 
   @Test
-  void whoComesSecondIsTold() {
+  void aChangeBasedOnAnOutdatedVersionIsRefused() {
     var seen = Optional.of(SettingsChange.version(CURRENT));
     var request = new SettingsRequest(false, "{\"ttl\": 9}", seen);
     assertThat(SettingsChange.of(CURRENT, request)).isInstanceOf(SettingsChange.Proposed.class);

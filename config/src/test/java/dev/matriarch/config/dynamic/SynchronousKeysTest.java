@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class SynchronousKeysTest {
 
   @Test
-  void withoutKeysCommitsWaitForNobody() {
+  void withoutKeysReplicationIsAsynchronous() {
     var empty = new HashMap<String, Object>();
     empty.put("synchronous_mode", null);
 

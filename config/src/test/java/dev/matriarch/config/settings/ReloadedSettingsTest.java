@@ -42,7 +42,7 @@ class ReloadedSettingsTest {
   }
 
   @Test
-  void whatIsTheMembersOwnCountsAtOnce() {
+  void localSettingsTakeEffectAtOnce() {
     var file =
         FILE.replace("password: one", "password: 1")
             .replace("nosync: true", "nofailover: true")
@@ -57,7 +57,7 @@ class ReloadedSettingsTest {
   }
 
   @Test
-  void whatOthersRelyOnKeepsItsValueAndIsNamed() {
+  void settingsThatNeedARestartKeepTheirValuesAndAreNamed() {
     var file =
         FILE.replace("scope: main", "scope: other")
             .replace("node2: 10.0.0.2", "node2: 10.0.0.3")

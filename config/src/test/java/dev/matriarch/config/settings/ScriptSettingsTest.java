@@ -50,7 +50,7 @@ class ScriptSettingsTest {
   }
 
   @Test
-  void thatCannotBeReadAreNamedAndDoNotKeepTheClusterFromRunning() {
+  void invalidScriptSettingsAreIgnoredWithAWarning() {
     var reading =
         DynamicSettingsReader.read(
             Map.of(

@@ -135,7 +135,7 @@ class VariablesTest {
   }
 
   @Test
-  void howAClusterIsMadeCanBeSaidWithoutAFile() {
+  void theBootstrapCanBeConfiguredWithoutAFile() {
     var bootstrap =
         loaded(
                 variables(
@@ -156,7 +156,7 @@ class VariablesTest {
   }
 
   @Test
-  void aWrongValueIsToldWithTheVariableAndTheKey() {
+  void anErrorNamesTheVariableAndTheKey() {
     assertThat(
             problems(
                 variables(
@@ -181,7 +181,7 @@ class VariablesTest {
   }
 
   @Test
-  void whatIsMissingMayComeFromEither() throws IOException {
+  void theErrorForAMissingKeySuggestsTheFileOrAVariable() throws IOException {
     assertThat(problems(source(file("node.yml", "scope: demo\n"), Map.of())))
         .anySatisfy(
             it -> assertThat(it).contains("name is missing: ").endsWith("Or set PATRONI_NAME."));
@@ -228,7 +228,7 @@ class VariablesTest {
   }
 
   @Test
-  void whatOthersPutIntoTheEnvironmentIsNoMistake() {
+  void unrelatedVariablesCauseNoWarning() {
     var others =
         Map.of(
             "PATRONI_SERVICE_HOST", "10.0.0.8",

@@ -106,7 +106,7 @@ final class TakeoverTest {
   }
 
   @Test
-  void theSettingsThatWereInForceReplaceThoseOfTheFile() throws IOException {
+  void patronisDynamicSettingsReplaceThoseOfTheFile() throws IOException {
     var found = (Takeover.Begin) with(EDITED);
 
     assertThat(found.settings().bootstrap().dcs())
@@ -181,7 +181,7 @@ final class TakeoverTest {
         "{\"ttl\": 30} {}",
         "{\"synchronous_mode\": \"sometimes\"}"
       })
-  void whatCannotBeUsedIsRefusedWithAWayOut(String json) throws IOException {
+  void anUnusableFileIsRefusedWithAdvice(String json) throws IOException {
     assertThat(with(json))
         .asInstanceOf(type(Takeover.Unusable.class))
         .extracting(Takeover.Unusable::reason)
@@ -190,14 +190,14 @@ final class TakeoverTest {
   }
 
   @Test
-  void whereNobodyCanLookNothingIsSaidOfWhatIsThere() throws IOException {
+  void anUnreadableFileIsReportedAsUnreadable() throws IOException {
     Files.createDirectory(dataDir.resolve(Takeover.FILE));
 
     assertThat(Takeover.of(settings())).isInstanceOf(Takeover.Unreadable.class);
   }
 
   @Test
-  void whatPostgresRanWithIsNotLostWithoutAWord() throws IOException {
+  void parametersThatWillChangeCauseWarnings() throws IOException {
     Files.writeString(
         dataDir.resolve("postgresql.conf"),
         """

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class AuditEntryTest {
   @Test
-  void itIsOneLineThatSaysWhoFromWhereWhatWhyAndTheResult() {
+  void anEntryIsOneLineWithUserAddressRequestReasonAndResult() {
     var subject = AuditEntry.subject("{\"accounts\": [\"all\"], \"password\": \"s3\"}");
     assertThat(
             new AuditEntry("POST /x", Optional.of("admin"), "10.0.0.7", subject, Optional.of("due"))
@@ -24,7 +24,7 @@ class AuditEntryTest {
   }
 
   @Test
-  void aReasonStandsInTheBodyOrIsAParameter() {
+  void aReasonComesFromTheBodyOrAParameter() {
     assertThat(AuditEntry.reason("/restart", "", "{\"reason\": \"a\"}")).contains("a");
     assertThat(AuditEntry.reason("/restart", "reason=b%20c", "{\"reason\": \"a\"}"))
         .contains("b c");
@@ -36,7 +36,7 @@ class AuditEntryTest {
   }
 
   @Test
-  void nobodyWritesLinesIntoTheLogByIt() {
+  void aReasonCannotInjectLinesIntoTheLog() {
     var forged = "a\\n2026-01-02 ERROR: b\\u2028c\\u202ed\\u001b[31m";
     assertThat(AuditEntry.reason("/restart", "", "{\"reason\": \"%s\"}".formatted(forged)))
         .contains("a 2026-01-02 ERROR: b c d [31m");

@@ -140,7 +140,7 @@ class ControlApiTest {
   }
 
   @Test
-  void whatHasATimeIsScheduledAndCanBeTakenBack() {
+  void aRequestWithATimeIsScheduledAndCanBeCanceled() {
     var at = Instant.now().plusSeconds(60).truncatedTo(ChronoUnit.SECONDS);
     var shown = at.toString().replace("Z", "+00:00");
     var plan = "{\"leader\": \"db1\", \"candidate\": \"db2\", \"scheduled_at\": \"%s\"}";
@@ -182,7 +182,7 @@ class ControlApiTest {
   }
 
   @Test
-  void whatFailsInsideIsNoSuccess() {
+  void anInternalFailureIsA503() {
     var sources =
         LiveServer.sources(
             Optional::empty,
@@ -246,7 +246,7 @@ class ControlApiTest {
   }
 
   @Test
-  void whatIsNotRestartedOrCopiedAnewIsA503AsWithPatroni() {
+  void aFailedReinitializationIsA503AsWithPatroni() {
     outcome = new OperatorAnswer(Result.FAILED, "I am the leader, can not reinitialize");
     assertThat(post("/reinitialize", "{\"force\": true, \"from_leader\": true}"))
         .isEqualTo(Answer.text(503, outcome.text()));
@@ -301,7 +301,7 @@ class ControlApiTest {
   }
 
   @Test
-  void whoIsNotAllowedMayAskAndOrdersNothingUntilTheSettingsChange() throws Exception {
+  void aClientOutsideTheAllowlistCanOnlyReadUntilTheSettingsChange() throws Exception {
     var kit = LiveServer.newKit("");
     try {
       var port = LiveServer.freePort();

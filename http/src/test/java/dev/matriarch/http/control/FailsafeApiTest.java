@@ -79,7 +79,7 @@ class FailsafeApiTest {
   }
 
   @Test
-  void itTellsWhoIsAskedAndWhetherItCouldLead() {
+  void theApiReportsTheFailsafeMembersAndWhetherTheMemberCouldLead() {
     var self = Views.replica().view().self().node();
     var api = "http://10.0.0.1:8008/patroni";
     failsafe.show(

@@ -132,7 +132,7 @@ class HealthTableTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"on", "quorum"})
-  void aReplicaThatNobodyWaitsForIsAsynchronous(String mode) {
+  void aReplicaOutsideTheSynchronousSetIsAsynchronous(String mode) {
     for (var views :
         List.of(
             Views.replica().sync(mode).incarnation(3),
@@ -308,7 +308,7 @@ class HealthTableTest {
   }
 
   @Test
-  void livenessWaitsForTheFirstPictureFromTheStartOn() {
+  void livenessAllowsALimitedTimeForTheFirstStatus() {
     var started = Duration.ofSeconds(50);
     var ttl = Duration.ofSeconds(5);
     assertThat(HealthTable.isLive(Optional.empty(), started, Duration.ofSeconds(59), ttl)).isTrue();

@@ -83,7 +83,7 @@ class MetricsTest {
   }
 
   @Test
-  void thePhasesOfTheLastFailoverAreTold() {
+  void thePhasesOfTheLastFailoverAreExported() {
     var views = Views.leader().failovers(Views.log(Views.won(5), Views.won(7)));
     var page = Metrics.page(Views.IDENTITY, views.picture());
     assertThat(page)
@@ -128,7 +128,7 @@ class MetricsTest {
   }
 
   @Test
-  void whoWouldFollowTheLeaderIsTold() {
+  void theLikelySuccessorIsExported() {
     assertThat(Metrics.page(Views.IDENTITY, Views.replica().picture()))
         .contains("matriarch_successor{scope=\"main\",name=\"db2\"} 1\n")
         .contains("matriarch_successor_info{scope=\"main\",name=\"db2\",successor=\"db2\"} 1\n");
@@ -158,7 +158,7 @@ class MetricsTest {
   }
 
   @Test
-  void aReplicaTellsReceivedAndReplayedLog() {
+  void aReplicaExportsItsReceivedAndReplayedWal() {
     var views = Views.replica().received("2/1").replayed("1/FFFFFFFF").sync("on");
     assertThat(samples(Metrics.page(Views.IDENTITY, views.picture())))
         .containsEntry("patroni_version", 100.0)
@@ -180,7 +180,7 @@ class MetricsTest {
   }
 
   @Test
-  void partsInSynchronousReplicationAreTold() {
+  void synchronousRolesAreExported() {
     assertThat(samples(Metrics.page(Views.IDENTITY, Views.replica().sync("quorum").picture())))
         .containsEntry("patroni_sync_standby", 0.0)
         .containsEntry("patroni_quorum_standby", 1.0);
@@ -197,7 +197,7 @@ class MetricsTest {
   }
 
   @Test
-  void theLeaderTellsItsPositionAndWhatIsLeftOfItsLease() {
+  void theLeaderExportsItsPositionAndItsRemainingLease() {
     assertThat(samples(Metrics.page(Views.IDENTITY, Views.leader().pause().picture())))
         .containsEntry("patroni_primary", 1.0)
         .containsEntry("patroni_replica", 0.0)
@@ -208,7 +208,7 @@ class MetricsTest {
   }
 
   @Test
-  void withoutAPictureTheStateIsUnknown() {
+  void beforeTheFirstStatusTheStateIsUnknown() {
     assertThat(samples(Metrics.page(Views.IDENTITY, Optional.empty())))
         .containsEntry("patroni_postgres_state", -1.0)
         .containsEntry("patroni_postgres_running", 0.0)

@@ -54,14 +54,14 @@ class StatusApiTest {
           List.of());
 
   @Test
-  void thePrimaryTellsItsPositionAndItsSenders() throws IOException {
+  void thePrimaryReportsItsPositionAndItsWalSenders() throws IOException {
     assertGolden(
         "patroni-primary.json",
         body("/patroni", Views.leader().detail(PRIMARY_DETAIL).tags(Map.of("zone", "a"))));
   }
 
   @Test
-  void aReplicaTellsWhatItReceivedAndReplayed() throws IOException {
+  void aReplicaReportsItsReceivedAndReplayedWal() throws IOException {
     var tags = Map.<String, Object>of("zone", "a", "clonefrom", true, "priority", 2);
     assertGolden(
         "patroni-replica.json",
@@ -71,14 +71,14 @@ class StatusApiTest {
   }
 
   @Test
-  void aReplicaThatReplayedNoCommitTellsNull() throws IOException {
+  void aReplicaThatReplayedNoCommitReportsNull() throws IOException {
     assertGolden(
         "patroni-replica-new.json",
         body("/patroni", Views.replica().sync("quorum").replicationState("").pause()));
   }
 
   @Test
-  void aStoppedNodeTellsOnlyWhatIsStillTrue() throws IOException {
+  void aStoppedNodeReportsNoStaleValues() throws IOException {
     var stopped =
         Views.replica()
             .detail(REPLICA_DETAIL)
@@ -89,7 +89,7 @@ class StatusApiTest {
   }
 
   @Test
-  void anAgentWithoutAPictureTellsWhoItIs() throws IOException {
+  void anAgentReportsItsIdentityBeforeItsFirstStatus() throws IOException {
     assertGolden("patroni-unknown.json", text(answer("GET", "/patroni", Optional.empty())));
   }
 
@@ -106,7 +106,7 @@ class StatusApiTest {
   }
 
   @Test
-  void whatIsScheduledIsShownAndIsNoSetting() {
+  void scheduledActionsAreShownButAreNotPartOfTheConfiguration() {
     var config =
         Map.<String, Object>of(
             "ttl",
@@ -155,7 +155,7 @@ class StatusApiTest {
   }
 
   @Test
-  void whatIsCopiedTellsHowFarItIs() {
+  void aMemberThatIsBeingRebuiltReportsItsProgress() {
     var begun = new Rebuilding(true, Views.DB1, "diverged", Rebuilding.Amount.UNKNOWN);
     assertThat(body("/cluster", Views.replica().rebuilding(begun)))
         .contains("\"state\": \"rewinding\"")
@@ -181,7 +181,7 @@ class StatusApiTest {
   }
 
   @Test
-  void aMemberWhoseDataWereMadeAnewIsNoPartOfTheSetThatItsNameIsIn() {
+  void aReinitializedMemberIsNotShownAsSynchronous() {
     assertThat(body("/cluster", Views.replica().sync("on").incarnation(7)))
         .doesNotContain("standby");
     assertThat(body("/patroni", Views.replica().sync("on").incarnation(7)))
@@ -304,7 +304,7 @@ class StatusApiTest {
   }
 
   @Test
-  void withoutAPictureNothingIsSaidOfTheCluster() {
+  void clusterAndHistoryAreUnavailableBeforeTheFirstStatus() {
     assertThat(answer("GET", "/cluster", Optional.empty()).status()).isEqualTo(503);
     assertThat(answer("GET", "/history", Optional.empty()).status()).isEqualTo(503);
     assertThat(answer("GET", "/metrics", Optional.empty()).status()).isEqualTo(200);
@@ -378,7 +378,7 @@ class StatusApiTest {
   }
 
   @Test
-  void nobodyLooksAgainWhereTheLagDecidesNothing() {
+  void postgresIsNotQueriedIfTheLagCannotChangeTheResponse() {
     Supplier<Optional<Progress>> never =
         () -> {
           throw new AssertionError("PostgreSQL was asked");

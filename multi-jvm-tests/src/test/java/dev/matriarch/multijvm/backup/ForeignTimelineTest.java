@@ -15,7 +15,7 @@ class ForeignTimelineTest extends WithPgBackRest {
   private static final String FOREIGN = "1\t0/1000100\tno recovery target specified\n";
 
   @Test
-  void itIsReportedAndASwitchoverAndAFailoverSkipIt() throws IOException {
+  void aForeignTimelineIsReportedAndSkippedByASwitchoverAndAFailover() throws IOException {
     configure("foreign-timeline", 3);
     cluster.startAll();
     var first = cluster.awaitHealthy();

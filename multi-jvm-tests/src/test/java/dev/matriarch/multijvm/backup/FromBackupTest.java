@@ -179,7 +179,7 @@ class FromBackupTest {
 
   @ParameterizedTest
   @CsvSource({"2.45,13", "newest,15"})
-  void whatTheFirstTransactionAfterTheTargetHasDroppedReturns(String version, int major)
+  void objectsDroppedByTheFirstTransactionAfterTheTargetAreRestored(String version, int major)
       throws IOException {
     start(version, major, false);
     node.execute("CREATE DATABASE shop");
@@ -203,7 +203,8 @@ class FromBackupTest {
   }
 
   @Test
-  void aClusterWithEtcdReplacesTheOriginalAndIsToldHowToReplaceItsData() throws IOException {
+  void aClusterWithEtcdReplacesTheOriginalAndRefusesRestoreAndUpgradeWithAdvice()
+      throws IOException {
     start("2.45", 15, false);
     insert(1);
     node.crash();

@@ -33,7 +33,7 @@ class SharedSettingsTest {
       """;
 
   @Test
-  void theyAreAddedWithoutARestartOfTheAgent() {
+  void sharedSettingsAreAddedWithoutARestartOfTheAgent() {
     try (var cluster = TestCluster.onLoopback("shared-settings", 1, Duration.ofMinutes(1))) {
       var node = cluster.node(1);
       var included = cluster.directory("conf.d");

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class PhasesTest {
   @Test
-  void theLogTellsWhenTheLeaderWasLostAndTheNewOneElectedAndPromoted() {
+  void theTimesOfLossElectionAndPromotionAreReadFromTheLog() {
     var log =
         List.of(
             "2026-11-21 22:50:55,548 WARNING: lost the leader node2: host unreachable",
@@ -30,7 +30,7 @@ class PhasesTest {
   }
 
   @Test
-  void theNewestFailOverTellsHowLongItsPhasesTook() throws IOException {
+  void thePhaseDurationsComeFromTheNewestFailover() throws IOException {
     var failovers =
         new ObjectMapper()
             .readTree(
@@ -43,7 +43,7 @@ class PhasesTest {
   }
 
   @Test
-  void aFailOverOfAnotherNodeTellsNone() throws IOException {
+  void aFailoverOfAnotherNodeHasNoPhases() throws IOException {
     var json = new ObjectMapper();
     assertThat(Phases.recorded(json.readTree("[{\"term\": 4, \"cause\": \"lost\"}]"))).isEmpty();
     assertThat(Phases.recorded(json.readTree("[]"))).isEmpty();

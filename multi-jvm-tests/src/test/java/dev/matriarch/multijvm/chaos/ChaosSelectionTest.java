@@ -30,7 +30,7 @@ class ChaosSelectionTest {
   /** Only synchronous modes: most other cluster tests already cover asynchronous replication. */
   @ParameterizedTest(name = "{0}, {1} witnesses, from round {2}")
   @CsvSource({"QUORUM, 0, 1", "STRICT, 1, 15"})
-  void afterEveryFaultTheClusterIsWholeAndAllThatClientsWereToldIsSo(
+  void afterEveryFaultTheClusterRecoversAndTheClientHistoryIsValid(
       Mode mode, int witnesses, int first) throws IOException {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
     var seconds = Long.getLong("chaos.seconds");

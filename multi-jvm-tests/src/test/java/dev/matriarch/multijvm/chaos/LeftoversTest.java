@@ -22,7 +22,7 @@ class LeftoversTest {
         "state/control/unarchived-wal",
         "data.unarchived-wal.7000000000000000000-0"
       })
-  void whatWasNotFinishedIsLeft(String path) {
+  void unfinishedFilesAreLeftovers(String path) {
     assertThat(Leftovers.isLeft(path)).isTrue();
   }
 
@@ -41,7 +41,7 @@ class LeftoversTest {
         "state/control/archived-wal",
         "state/control/member-slots"
       })
-  void whatANodeKeepsIsNot(String path) {
+  void permanentFilesAreNotLeftovers(String path) {
     assertThat(Leftovers.isLeft(path)).isFalse();
   }
 }

@@ -33,7 +33,7 @@ class SettingsTest {
   }
 
   @Test
-  void allFaultsAreNamedSinceOneMoreWouldDealThemAnew() {
+  void theReplayCommandNamesAllFaultsBecauseANewOneWouldChangeTheSchedule() {
     assertThat(Settings.of(1, Mode.QUORUM, new Members(3, 0), Duration.ofMinutes(1)).replay(4))
         .contains("--first 1 --rounds 4 --faults agent-killed,")
         .endsWith(",short-network-outage");

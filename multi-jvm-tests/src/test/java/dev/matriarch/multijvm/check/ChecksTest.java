@@ -30,7 +30,7 @@ class ChecksTest {
   }
 
   @Test
-  void aDefectThatShowsVeryOftenIsToldAFewTimes() {
+  void aFrequentViolationIsReportedOnlyAFewTimes() {
     var script = new Script();
     for (var moment = 0; moment < 500; moment++) {
       script.balances("node1", moment, moment + 1, 1L);

@@ -43,7 +43,7 @@ class ReadChecksTest {
   }
 
   @Test
-  void aNodeThatWasRewoundOrMadeAnewMayBeginEarlier() {
+  void aRewoundOrReinitializedNodeMayShowOlderData() {
     var script =
         new Script()
             .look("node2", 100, 1, false, 0, 1, 6)
@@ -53,7 +53,7 @@ class ReadChecksTest {
   }
 
   @Test
-  void aReplicaThatWasStartedAnewMayBeginEarlier() {
+  void aRestartedReplicaMayShowOlderData() {
     var script =
         new Script().look("node2", 100, 1, true, 0, 1, 6).look("node2", 200, 1, true, 4, 5, 5);
     assertThat(script.broken()).isEmpty();
@@ -86,7 +86,7 @@ class ReadChecksTest {
   }
 
   @Test
-  void anOldPrimaryThatGoesOnToAnswerIsFound() {
+  void anOldPrimaryThatKeepsAnsweringIsDetected() {
     var script = replaced();
     answers(script, "node1", 0, 3000);
     assertThat(script.broken()).containsExactly(Rule.OLD_PRIMARY_FALLS_SILENT);

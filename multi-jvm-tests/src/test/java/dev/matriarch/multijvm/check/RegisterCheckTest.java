@@ -213,7 +213,7 @@ class RegisterCheckTest {
   }
 
   @Test
-  void readingWhatNobodyHasWrittenIsFound() {
+  void aReadOfAValueThatWasNeverWrittenIsDetected() {
     assertThat(new Script().read(ONE, 1, 2, 3, 7, false).broken())
         .containsExactly(Rule.NOTHING_INVENTED);
     assertThat(new Script().endRegister(1, 7).broken()).containsExactly(Rule.NOTHING_INVENTED);

@@ -30,7 +30,7 @@ class RowsCheckTest {
   }
 
   @Test
-  void whatWasAcknowledgedAndIsThereIsAsPromised() {
+  void acknowledgedRowsThatSurviveViolateNoRule() {
     var script =
         new Script()
             .insert("node1", 1, 0, 1, 1)
@@ -73,7 +73,7 @@ class RowsCheckTest {
   }
 
   @Test
-  void aRowThatNobodyHasInsertedIsFound() {
+  void aRowThatWasNeverInsertedIsDetected() {
     assertThat(new Script().endRows("node1", 1, 4L).broken())
         .containsExactly(Rule.NOTHING_INVENTED);
   }
@@ -105,7 +105,7 @@ class RowsCheckTest {
   }
 
   @Test
-  void whatWasWrittenSinceEveryMemberHadAllMayBeLost() {
+  void inAsynchronousModeRowsWrittenSinceTheLastFullReplicationMayBeLost() {
     var script =
         new Script()
             .insert("node1", 1, 0, 1, 1)

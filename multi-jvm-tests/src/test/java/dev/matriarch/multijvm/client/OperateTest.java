@@ -37,7 +37,7 @@ class OperateTest {
   }
 
   @Test
-  void settingsChangeServersRestartAndMembersAreCopiedAnewUnderTheSameLeader() {
+  void settingsChangeServersRestartAndMembersAreReinitializedUnderTheSameLeader() {
     cluster.startAll();
     var leader = cluster.awaitHealthy();
     leader.execute("CREATE TABLE kept AS SELECT generate_series(1, 1000) AS n");

@@ -20,7 +20,7 @@ class PrimaryProbeTest {
   private final Set<InetSocketAddress> clients = new HashSet<>();
 
   @Test
-  void itIsAskedOverOneConnectionAndOverAnotherOnceThatHasEnded() throws IOException {
+  void theProbeReusesItsConnectionAndReconnectsWhenThatEnds() throws IOException {
     var first = start(0);
     var port = first.getAddress().getPort();
     try (var question = new PrimaryProbe(new Place("127.0.0.1", 0, port, 0, Optional.empty()))) {

@@ -34,7 +34,7 @@ class FrozenPostmasterTest {
   }
 
   @Test
-  void aFrozenPostmasterCostsItsNodeTheLeadershipAndNobodyARow() {
+  void aFrozenPostmasterCausesAFailoverWithoutDataLoss() {
     try (var trial = Trial.on(CLUSTER)) {
       var old = CLUSTER.leader();
       CLUSTER.await(
@@ -75,7 +75,7 @@ class FrozenPostmasterTest {
 
   /** A smart shutdown refuses new connections, but keeps the existing ones. */
   @Test
-  void aServerThatWaitsForItsClientsToGoCostsItsNodeTheLeadershipAndNobodyARow() {
+  void aSmartShutdownCausesAFailoverWithoutDataLoss() {
     try (var trial = Trial.on(CLUSTER)) {
       var old = CLUSTER.leader();
       CLUSTER.awaitQuorum(old, 2);
@@ -105,8 +105,7 @@ class FrozenPostmasterTest {
 
   /** The postmaster survives, and restarts crash recovery each time. */
   @Test
-  void aServerThatCrashesInEachOfItsRecoveriesCostsItsNodeTheLeadershipAndNobodyARow()
-      throws IOException {
+  void aCrashLoopInRecoveryCausesAFailoverWithoutDataLoss() throws IOException {
     try (var trial = Trial.on(CLUSTER)) {
       var old = CLUSTER.leader();
       CLUSTER.awaitQuorum(old, 2);

@@ -39,7 +39,8 @@ class FullDiskTest {
 
   @Tag("timing-cluster")
   @Test
-  void aNewLeaderStaysOnAFullDiskForAWhileAndThenHandsOverToWhoHasRoom() throws Exception {
+  void aNewLeaderStaysOnAFullDiskForAWhileAndThenHandsOverToAStandbyWithFreeSpace()
+      throws Exception {
     try (var cluster = cluster("hand_over")) {
       var disks = SmallDisk.underAll(cluster);
       cluster.startAll();

@@ -41,7 +41,7 @@ class AttemptsTest {
   }
 
   @Test
-  void whatEndedBeforeThePeriodDoesNotCount() {
+  void attemptsThatEndedBeforeThePeriodDoNotCount() {
     add("error 0 0 0 500 refused", "ok 0 1 550 900 10.0.0.1", "ok 0 2 1000 1020 10.0.0.2");
 
     var experience = whileTheOthersWork(950, 1100);

@@ -14,13 +14,13 @@ class LinkFaultsTest {
   }
 
   @Test
-  void aMuteNodeIsHeardByNobodyAndHearsAll() {
+  void aMuteNodeLosesOnlyItsOutgoingLinks() {
     assertThat(LinkFaults.lost(Fault.Shape.MUTE, 2, 3))
         .containsExactlyInAnyOrder(way(2, 1), way(2, 3));
   }
 
   @Test
-  void aDeafNodeHearsNobodyAndIsHeardByAll() {
+  void aDeafNodeLosesOnlyItsIncomingLinks() {
     assertThat(LinkFaults.lost(Fault.Shape.DEAF, 2, 3))
         .containsExactlyInAnyOrder(way(1, 2), way(3, 2));
   }
@@ -32,13 +32,13 @@ class LinkFaultsTest {
   }
 
   @Test
-  void aBridgeOfThreeHearsBothWhoDoNotHearEachOther() {
+  void aBridgeAmongThreeCutsOnlyTheLinkBetweenTheOtherTwo() {
     assertThat(LinkFaults.lost(Fault.Shape.BRIDGE, 2, 3))
         .containsExactlyInAnyOrder(way(1, 3), way(3, 1));
   }
 
   @Test
-  void aBridgeOfFiveStandsBetweenTwoPairs() {
+  void aBridgeAmongFiveConnectsTwoSeparatedPairs() {
     var lost = LinkFaults.lost(Fault.Shape.BRIDGE, 3, 5);
     assertThat(lost)
         .hasSize(8)
@@ -83,7 +83,7 @@ class LinkFaultsTest {
   }
 
   @Test
-  void inAShatteredNetworkNobodyHearsAnybody() {
+  void aShatteredNetworkLosesAllLinks() {
     assertThat(LinkFaults.lost(Fault.Shape.SHATTERED, 1, 5)).hasSize(20);
   }
 }

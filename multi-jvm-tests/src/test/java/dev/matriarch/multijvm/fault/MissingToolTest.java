@@ -19,7 +19,7 @@ class MissingToolTest {
   }
 
   @Test
-  void withoutLoopDevicesItIsSaidWhyAndWhatToDo() {
+  void theErrorForMissingLoopDevicesSaysWhyAndWhatToDo() {
     var why = new IllegalStateException("losetup ended with status 1");
     assertThat(DiskFaults.missing(why))
         .hasMessage(

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ReaperTest {
   @Test
-  void whatWorksInTheFolderOrWasGivenSomethingInItEndsWithThisProgram(
+  void processesThatWorkInTheFolderOrNameAFileInItAreKilled(
       @TempDir Path folder, @TempDir Path other) throws IOException {
     var inside = start(folder, "");
     var given = start(other, folder.resolve("file").toString());

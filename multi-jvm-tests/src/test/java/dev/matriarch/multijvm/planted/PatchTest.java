@@ -30,14 +30,14 @@ class PatchTest {
   @TempDir Path tree;
 
   @Test
-  void itFitsWhereItsLinesAreWhateverTheirNumber() throws IOException {
+  void aPatchAppliesAtAnyLineNumber() throws IOException {
     var file = file("something else", "before", "", "stop before the end", "after");
     Patch.parse(PATCH).applyTo(tree);
     assertThat(file).hasContent("something else\nbefore\n\nstop after the end\nafter\n");
   }
 
   @Test
-  void itDoesNotFitWhereItsLinesHaveChanged() throws IOException {
+  void aPatchFailsIfItsLinesHaveChanged() throws IOException {
     var file = file("before", "", "stop long before the end", "after");
     assertThatThrownBy(() -> Patch.parse(PATCH).applyTo(tree))
         .hasMessageContaining("some/rule has these lines no more");
@@ -45,7 +45,7 @@ class PatchTest {
   }
 
   @Test
-  void itDoesNotFitWhereItsLinesAreTwice() throws IOException {
+  void aPatchFailsIfItsLinesOccurTwice() throws IOException {
     file(
         "before", "", "stop before the end", "after", "before", "", "stop before the end", "after");
     assertThatThrownBy(() -> Patch.parse(PATCH).applyTo(tree))
@@ -53,13 +53,13 @@ class PatchTest {
   }
 
   @Test
-  void itDoesNotFitWhereTheFileIsGone() {
+  void aPatchFailsIfTheFileIsMissing() {
     assertThatThrownBy(() -> Patch.parse(PATCH).applyTo(tree))
         .hasMessageContaining("there is no file some/rule");
   }
 
   @Test
-  void whatMakesAFileOrChangesNothingIsRefused() {
+  void aPatchThatIsEmptyOrCreatesOrDeletesAFileIsRefused() {
     assertThatThrownBy(() -> Patch.parse(List.of())).hasMessageContaining("changes nothing");
     assertThatThrownBy(() -> Patch.parse(List.of("--- /dev/null", "+++ b/new")))
         .hasMessageContaining("no line of a patch");

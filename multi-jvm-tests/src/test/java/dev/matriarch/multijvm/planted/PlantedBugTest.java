@@ -73,7 +73,7 @@ class PlantedBugTest {
   }
 
   @Test
-  void whatABugIsFoundByIsSomethingThatChaosChecks() throws IOException {
+  void everyPlantedBugNamesChecksThatExist() throws IOException {
     var checks =
         Stream.concat(
                 Stream.of(Rule.values()).map(Rule::sentence),
@@ -83,7 +83,7 @@ class PlantedBugTest {
   }
 
   @Test
-  void everyFaultThatABugIsFoundWithIsThere() throws IOException {
+  void everyPlantedBugNamesFaultsThatExist() throws IOException {
     assertThat(bugs())
         .allSatisfy(bug ->
             assertThat(bug.chaos().get(bug.chaos().indexOf("--faults") + 1).split(","))

@@ -24,7 +24,7 @@ class PasswordsTest {
       """;
 
   @Test
-  void thatAreChangedWhileAllRunsLetEverybodyInAgain() throws Exception {
+  void passwordsCanBeChangedWhileTheClusterRuns() throws Exception {
     try (var cluster = TestCluster.onLoopback("passwords", 2)) {
       cluster.startAll();
       var leader = cluster.awaitHealthy();

@@ -39,7 +39,7 @@ class AgentEndTest {
         "DATA_WIPED",
         "HOST_REPLACED"
       })
-  void whatEndsTheAgentOfANodeExplainsItsEndAndNoOther(FaultKind kind) {
+  void aFatalFaultExplainsAnAgentsExitOnlyOnItsNode(FaultKind kind) {
     var faults = struck(kind, Optional.of("node1"));
     assertThat(new AgentEnd("node1", KILLED).isUnexplained(faults)).isFalse();
     assertThat(new AgentEnd("node2", KILLED).isUnexplained(faults)).isTrue();
@@ -47,13 +47,13 @@ class AgentEndTest {
 
   @ParameterizedTest
   @EnumSource(names = {"AGENT_FROZEN", "POSTMASTER_KILLED", "LINK_DOWN", "DISK_FULL", "CLOCK_BACK"})
-  void whatAnAgentLivesThroughDoesNotExplainIt(FaultKind kind) {
+  void aSurvivableFaultExplainsNoExit(FaultKind kind) {
     var faults = struck(kind, Optional.of("node1"));
     assertThat(new AgentEnd("node1", 1).isUnexplained(faults)).isTrue();
   }
 
   @Test
-  void whatMeetsAllExplainsItOfEach() {
+  void aFaultOfAllNodesExplainsTheExitOfEachAgent() {
     var faults = struck(FaultKind.ALL_AGENTS_KILLED, Optional.empty());
     assertThat(new AgentEnd("node3", KILLED).isUnexplained(faults)).isFalse();
   }
@@ -73,7 +73,7 @@ class AgentEndTest {
   }
 
   @Test
-  void anEndInOrderWasAskedFor() {
+  void aCleanExitNeedsNoExplanation() {
     assertThat(new AgentEnd("node1", 0).isUnexplained(List.of())).isFalse();
   }
 }

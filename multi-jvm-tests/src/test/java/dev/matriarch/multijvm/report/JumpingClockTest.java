@@ -38,7 +38,7 @@ class JumpingClockTest {
   }
 
   @Test
-  void whereAStampMayMeanTwoTimesItIsTheFirstThatIsNotBeforeTheLineAbove() {
+  void anAmbiguousTimestampIsTheEarliestTimeNotBeforeThePreviousLine() {
     var clock = jump(10, 20, Duration.ofSeconds(-3));
     // Before the jump was noticed, or three seconds later.
     assertThat(clock.truth(at(10.5), at(10.2))).isEqualTo(at(10.5));

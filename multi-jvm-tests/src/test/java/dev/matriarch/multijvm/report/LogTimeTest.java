@@ -29,7 +29,7 @@ class LogTimeTest {
   }
 
   @Test
-  void aLineThatGoesOnHasNone() {
+  void aContinuationLineHasNoTime() {
     assertThat(LogTime.of("\tat java.base/java.lang.Thread.run", BERLIN)).isEmpty();
     assertThat(LogTime.of("2026-13-02 03:04:05,678 INFO: nonsense", BERLIN)).isEmpty();
   }

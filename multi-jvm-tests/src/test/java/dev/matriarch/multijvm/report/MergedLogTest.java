@@ -29,7 +29,7 @@ class MergedLogTest {
   }
 
   @Test
-  void aLineThatGoesOnStaysWithItsBeginning() {
+  void aContinuationLineStaysWithItsFirstLine() {
     var merged = log();
     merged.add(
         "one",
@@ -41,7 +41,7 @@ class MergedLogTest {
   }
 
   @Test
-  void whatWasBeforeTheBeginningIsLeftOut() {
+  void linesBeforeTheStartAreOmitted() {
     var merged = log();
     merged.add(
         "one",

@@ -33,7 +33,7 @@ class RoundReportTest {
   }
 
   @Test
-  void aRoundTellsWhatWasDoneAndHowLongItTook() {
+  void theReportOfARoundNamesTheFaultAndTheRecoveryTimes() {
     assertThat(report(Optional.empty()).text())
         .isEqualTo(
             "round 7: link-down of primary, 0.0 to 3.0 s (node1): no acknowledgement for 2.0 s;"
@@ -42,7 +42,7 @@ class RoundReportTest {
   }
 
   @Test
-  void aRoundThatIsNotWellIsToldToo() {
+  void aFailedRoundIsReportedToo() {
     var report = report(Optional.of("the whole cluster is still missing"));
     assertThat(report.text()).startsWith("round 7, NOT well: link-down of primary");
     assertThat(Recoveries.of(List.of(report)).table()).contains("| link-down of primary | 1 |");

@@ -117,7 +117,7 @@ class EtcdLeaseTest {
 
   /** With a longer lease: an agent needs seconds to start. */
   @Test
-  void aLeaderWhoseAgentIsBackInTimeGoesOn() {
+  void aLeaderWhoseAgentRestartsWithinTheLeaseStaysTheLeader() {
     setLease(TTL.multipliedBy(6));
     try (var trial = Trial.on(cluster)) {
       var leader = cluster.leader();
@@ -145,7 +145,7 @@ class EtcdLeaseTest {
   /** The primary keeps running because all possible successors confirm it. */
   @Tag("timing-cluster")
   @Test
-  void inFailsafeModeWritesGoOnWithoutEtcd() {
+  void inFailsafeModeWritesContinueWithoutEtcd() {
     configure("{\"failsafe_mode\": true}");
     try (var trial = Trial.on(cluster)) {
       var leader = cluster.leader();
@@ -268,7 +268,7 @@ class EtcdLeaseTest {
   }
 
   @Test
-  void withoutEtcdNobodyIsPrimaryAndAfterwardsTheyAreOneCluster() {
+  void withoutEtcdThereIsNoPrimaryAndTheClusterRecoversWhenItReturns() {
     try (var trial = Trial.on(cluster)) {
       HOSTS.forEach(etcd::freeze);
       try {

@@ -49,7 +49,7 @@ class LeaveEtcdTest {
    * afterwards.
    */
   @Test
-  void thePrimaryGoesOnAndNeedsNoEtcdAnyMore() {
+  void thePrimaryKeepsRunningAndNoLongerNeedsEtcd() {
     commitsWait();
     var trial = Trial.on(cluster);
     var leader = cluster.leader();
@@ -105,7 +105,7 @@ class LeaveEtcdTest {
 
   /** A frozen agent blocks the switch, and the leader dies before it is complete. */
   @Test
-  void aLeaderThatDiesOnTheWayOutLeavesTheLeaseToEtcdAndOneThatDiesAfterwardsToTheMembers() {
+  void aLeaderThatDiesWhileLeavingIsReplacedThroughEtcdAndAfterwardsByTheElection() {
     try (var trial = Trial.on(cluster)) {
       var leader = cluster.leader();
       var hangs = cluster.others(leader).getLast();

@@ -24,7 +24,7 @@ class MixedFailoverTest {
           .with("synchronous_mode", "on");
 
   @Test
-  void whoeverCommitsHaveWaitedForTakesOverWhicheverKindItIs() {
+  void theSynchronousStandbyTakesOverWhetherItRunsPatroniOrMatriarch() {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
     assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
     assumeTrue(PatroniMember.isPossible(), "there is no Patroni here: apt-get install patroni");

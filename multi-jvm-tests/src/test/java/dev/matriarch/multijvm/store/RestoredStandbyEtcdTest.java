@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @Tag("etcd")
 class RestoredStandbyEtcdTest {
   @Test
-  void itIsPromotedOnlyAfterItHasCaughtUpOrByAnOperator() {
+  void aRestoredStandbyIsPromotedOnlyAfterItHasCaughtUpOrByAnOperator() {
     assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
     var settings = ClusterSettings.small(Duration.ofSeconds(5)).with("synchronous_mode", "on");
     try (var cluster = TestCluster.onLoopback("etcd-restored", 2, settings)) {

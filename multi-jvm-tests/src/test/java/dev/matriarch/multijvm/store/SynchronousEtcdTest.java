@@ -153,7 +153,7 @@ class SynchronousEtcdTest {
   }
 
   @Test
-  void inStrictModeWritesWaitForAStandbyWhoeverLeads() {
+  void inStrictModeWritesWaitForAStandbyAlsoAfterAFailover() {
     var old = begin(Mode.ON, true);
     try (var writes = writes(old)) {
       var successor = cluster.withRole(old, Mode.ON.role).getFirst();

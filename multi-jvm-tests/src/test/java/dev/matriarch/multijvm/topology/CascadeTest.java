@@ -22,7 +22,7 @@ class CascadeTest {
       TestCluster.quorumMode().with("synchronous_mode_strict", "true");
 
   @Test
-  void commitsGoOnAndNoMemberIsCloned() {
+  void commitsContinueAndNoMemberIsCloned() {
     try (var cluster = TestCluster.onLoopback("cascade", 3, STRICT)) {
       loseEachInTurn(cluster);
     }

@@ -87,7 +87,7 @@ class StandbyClusterTest {
   }
 
   @Test
-  void itSurvivesFailoversOfTheSourceAndItsOwn() {
+  void aStandbyClusterSurvivesFailoversOfTheSourceAndItsOwn() {
     try (var east = TestCluster.onLoopback("source-east", 3, ASYNCHRONOUS);
         var west = TestCluster.onLoopback("source-west", 3, following(ASYNCHRONOUS, east));
         var other = TestCluster.onLoopback("source-other", 1, ASYNCHRONOUS)) {

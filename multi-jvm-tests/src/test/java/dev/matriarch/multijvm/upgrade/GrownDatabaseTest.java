@@ -51,7 +51,8 @@ class GrownDatabaseTest {
   private String digest;
 
   @Test
-  void itIsUpgradedRevertedUpgradedAgainAndRestored(@TempDir Path disk) throws IOException {
+  void aGrownDatabaseIsUpgradedRevertedUpgradedAgainAndRestored(@TempDir Path disk)
+      throws IOException {
     var settings =
         Repository.archiving(UpgradedCluster.strict())
             .with("postgresql.parameters.wal_level", "logical")

@@ -15,7 +15,7 @@ class ClientTest {
   private static final int NOBODY_LISTENS = 1;
 
   @Test
-  void aClientThatNobodyAnswersIsNamed() {
+  void aClientThatGetsNoResponseIsNamed() {
     var nowhere = new Place("127.0.0.1", 0, 0, NOBODY_LISTENS, Optional.empty());
     Target target = () -> new Target.Link("nowhere", nowhere.connect(Optional.empty()));
     var part =

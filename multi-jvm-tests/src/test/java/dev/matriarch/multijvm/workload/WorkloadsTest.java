@@ -62,7 +62,7 @@ class WorkloadsTest {
   }
 
   @Test
-  void everyClientWorksBeforeAndAfterACrashAndWhatItWasToldIsTrue() {
+  void everyClientWorksBeforeAndAfterACrashAndItsHistoryIsValid() {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
     try (var cluster = TestCluster.onVirtualNetwork("workloads", 2, SMALL)) {
       cluster.startAll();

@@ -117,7 +117,7 @@ class EtcdFailureTest {
   }
 
   @Test
-  void oneThatIsDownIsNotMissed() throws EtcdCallException {
+  void readsAndWritesSucceedWhileOneEtcdMemberIsDown() throws EtcdCallException {
     var follower = (servers().leader() + 1) % 3;
     try (var store = new EtcdStore(EtcdServers.settings(from(follower)))) {
       servers().kill(follower);
@@ -149,7 +149,7 @@ class EtcdFailureTest {
 
   /** Neither end hears of it: the kernel would notice after minutes. */
   @Test
-  void aWatchThatTellsNothingAnyMoreIsMadeAnew() throws IOException, EtcdCallException {
+  void aWatchThatStopsReportingIsRestarted() throws IOException, EtcdCallException {
     var member = servers().clients().getFirst();
     var bell = new Semaphore(0);
     try (var relay = new Relay(member);

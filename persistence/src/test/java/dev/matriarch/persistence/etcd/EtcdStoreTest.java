@@ -69,7 +69,7 @@ class EtcdStoreTest {
   }
 
   @Test
-  void anEmptyStoreKnowsNothingOfTheCluster() throws EtcdCallException {
+  void anEmptyEtcdHasNoKeysOfTheCluster() throws EtcdCallException {
     var keys = store.read();
     assertThat(keys.leader()).isEmpty();
     assertThat(keys.initialize()).isEqualTo(Entry.absent());
@@ -78,7 +78,7 @@ class EtcdStoreTest {
   }
 
   @Test
-  void whatIsWrittenTogetherIsReadAtOneRevision() throws EtcdCallException {
+  void keysThatAreWrittenTogetherHaveOneRevision() throws EtcdCallException {
     var lease = store.grant(TTL);
     assertThat(lease.ttl()).isEqualTo(TTL);
     var sync = new SyncKey(Optional.of(N1), Set.of(new NodeId("n2")), 0);
@@ -164,7 +164,7 @@ class EtcdStoreTest {
   }
 
   @Test
-  void whereNobodyListensTheMessageNamesTheAddress() {
+  void theErrorForARefusedConnectionNamesTheAddress() {
     var nowhere = URI.create("http://%s:1".formatted(EtcdServers.host()));
     try (var lost = new EtcdStore(EtcdServers.settings(List.of(nowhere)))) {
       assertThatThrownBy(lost::read)

@@ -123,7 +123,7 @@ class EtcdTlsTest {
   }
 
   @Test
-  void whoShowsNoneIsToldTheKeyOfTheFile() {
+  void theErrorForAMissingClientCertificateNamesTheConfigurationKey() {
     try (var store = store(Optional.empty(), "ca")) {
       assertThatThrownBy(store::read).hasMessageContaining("etcd3.cert");
     }

@@ -120,7 +120,7 @@ class EtcdUsersTest {
   }
 
   @Test
-  void whoMayNotReadIsToldWhatToChange() {
+  void theErrorForARefusedLoginOrPermissionSaysWhatToChange() {
     assertThat(refusal(as("agent", "wrong")))
         .contains("Correct etcd3.username and etcd3.password")
         .doesNotContain("wrong");

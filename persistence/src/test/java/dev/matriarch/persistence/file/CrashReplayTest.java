@@ -46,7 +46,7 @@ final class CrashReplayTest {
   }
 
   @Test
-  void whatACrashLeftOverIsIgnoredAndRemoved() throws IOException {
+  void aTemporaryFileLeftByACrashIsIgnoredAndRemoved() throws IOException {
     var disk = new RecordingDisk(Map.of(FILE, utf8("good"), TEMPORARY, utf8("half wri")));
     var file = new AtomicFile(disk, FILE);
 
@@ -59,7 +59,7 @@ final class CrashReplayTest {
   }
 
   @Test
-  void aStoreOpenedAfterAnyCrashKeepsWhatItTellsThroughTheNextCrash() throws IOException {
+  void stateLoadedAfterAnyCrashSurvivesTheNextCrash() throws IOException {
     var disk = new RecordingDisk(Map.of());
     saveThree(disk);
     var steps = disk.steps();
@@ -78,8 +78,7 @@ final class CrashReplayTest {
 
   /** Memory still shows what may not be durable when the process dies alone. */
   @Test
-  void aStoreOpenedAfterAnyKillKeepsWhatItTellsThroughThePowerFailureThatFollows()
-      throws IOException {
+  void stateLoadedAfterAnyKillSurvivesASubsequentPowerFailure() throws IOException {
     var complete = new RecordingDisk(Map.of());
     saveThree(complete);
     for (var length = 0; length < complete.steps().size(); length++) {

@@ -36,7 +36,7 @@ final class StateDocumentTest {
   }
 
   @Test
-  void whatWasOnceWrittenIsStillRead() throws IOException {
+  void theGoldenFileIsStillReadable() throws IOException {
     assertThat(document.decode(Files.readAllBytes(GOLDEN)))
         .isEqualTo(new Stored(12, Samples.full()));
   }

@@ -31,7 +31,7 @@ final class StateFileTest {
   }
 
   @Test
-  void aMissingFileBeginsANewStoreThatIsOnDiskBeforeItIsTold() throws IOException {
+  void aMissingFileCreatesANewStoreIdThatIsSavedBeforeUse() throws IOException {
     try (var file = open()) {
       var state = file.stored().state();
       assertThat(state)
@@ -42,7 +42,7 @@ final class StateFileTest {
   }
 
   @Test
-  void everyNewStoreHasAnotherIdAndIncarnation() throws IOException {
+  void everyNewFileHasAnotherStoreIdAndIncarnation() throws IOException {
     Stored first;
     try (var file = open()) {
       first = file.stored();
@@ -64,7 +64,7 @@ final class StateFileTest {
   }
 
   @Test
-  void whatWasSavedIsThereAfterARestart() throws IOException {
+  void savedStateSurvivesARestart() throws IOException {
     var saved = saveFull();
     try (var file = open()) {
       assertThat(file.stored()).isEqualTo(new Stored(2, saved));

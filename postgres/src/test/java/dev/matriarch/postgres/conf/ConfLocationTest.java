@@ -44,7 +44,8 @@ class ConfLocationTest {
   }
 
   @Test
-  void whatInitdbHasMadeGoesToTheOtherDirectoryAndIsFoundFromTheData() throws IOException {
+  void theFilesOfInitdbMoveToTheConfigurationDirectoryAndAreIncludedFromTheData()
+      throws IOException {
     write(outside(data, etc));
 
     assertThat(etc.resolve("postgresql.base.conf")).hasContent("work_mem = 5MB");

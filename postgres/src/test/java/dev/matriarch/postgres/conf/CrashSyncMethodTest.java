@@ -59,7 +59,7 @@ class CrashSyncMethodTest {
   }
 
   @Test
-  void whatTheOperatorHasSetIsSeenBeforeAndAfterTheirFileIsRenamed() throws Exception {
+  void theOperatorsSettingIsDetectedBeforeAndAfterTheirFileIsRenamed() throws Exception {
     var node = fixture.copy("a");
     var conf = new PgConf(node.dataDir(), TestInstance.BINARIES.version());
     assertThat(conf.isOperators("recovery_init_sync_method")).as("a comment").isFalse();

@@ -123,7 +123,7 @@ class PgConfTest {
   }
 
   @Test
-  void whatPatroniWroteStaysInForce() throws Exception {
+  void parametersThatPatroniWroteStayInEffect() throws Exception {
     var main = instance.dataDir.resolve("postgresql.conf");
     Files.writeString(
         main,
@@ -150,7 +150,7 @@ class PgConfTest {
   }
 
   @Test
-  void whatIsTakenOutIsTheOperatorsAgain() throws Exception {
+  void theOperatorsValueAppliesAgainOnceAParameterIsUnset() throws Exception {
     instance.configure("wal_init_zero", "off");
     var auto = instance.dataDir.resolve("postgresql.auto.conf");
     Files.writeString(auto, "wal_init_zero = off\n");
@@ -193,7 +193,7 @@ class PgConfTest {
 
   /** Without {@code dbname}, PostgreSQL 17 and newer do not synchronize failover slots. */
   @Test
-  void newerStandbysAreToldADatabaseOfTheirPrimary() throws IOException {
+  void primaryConninfoNamesADatabaseFromVersion17On() throws IOException {
     var role =
         new PgConf.ServerRole.StandbyOf(
             Optional.of(upstream("a")), Optional.empty(), RestoreLimit.NONE);

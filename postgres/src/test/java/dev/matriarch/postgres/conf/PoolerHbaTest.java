@@ -56,7 +56,7 @@ class PoolerHbaTest {
           host all all all ldap ldapbindpasswd=hunter2; host all all all md5 | 10.0.0.9 | false | 1
           include more.conf; host all all all md5 | 10.0.0.9 | false | 1
           """)
-  void whatCannotBeExpressedIsRefusedAndReported(
+  void aRuleThatPgBouncerCannotExpressRejectsTheLoginAndIsReported(
       String text, String from, boolean isAdmitted, int gaps) {
     var rules = of(text, INTERFACES, Map.of("*", ""));
     assertThat(admits(rules, "shop", from)).isEqualTo(isAdmitted);

@@ -64,7 +64,7 @@ class UpstreamSettingTextTest {
         "host=h1 'x",
         "postgresql://h1:5432/postgres",
       })
-  void whatCannotBeUnderstoodIsNobody(String text) {
+  void anUnparsableSettingHasNoEndpoint(String text) {
     assertThat(endpoint(text)).isEmpty();
   }
 

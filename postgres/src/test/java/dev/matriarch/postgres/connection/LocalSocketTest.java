@@ -74,7 +74,7 @@ class LocalSocketTest {
   }
 
   @Test
-  void whereTheSocketLetsNobodyInItIsTcp() throws Exception {
+  void theAgentUsesTcpIfTheSocketRejectsIt() throws Exception {
     rules("reject");
     new PgReload(node.dataDir()).run();
     try {
@@ -88,7 +88,7 @@ class LocalSocketTest {
   }
 
   @Test
-  void whereTcpRefusesTheAgentItIsTheSocket() throws Exception {
+  void theAgentUsesTheSocketIfTcpRejectsIt() throws Exception {
     var agent = PgConnection.local(node.settings());
     assertThat(isBySocket(agent)).isFalse();
     Files.writeString(node.dataDir().resolve("pg_hba.conf"), "local all all scram-sha-256\n");
@@ -128,7 +128,7 @@ class LocalSocketTest {
 
   @Tag("timing")
   @Test
-  void anAnswerIsNotWaitedForForEver() throws Exception {
+  void theNetworkTimeoutEndsTheWaitForAResponse() throws Exception {
     try (var connection = as(Optional.empty()).open("test", PATIENCE);
         var statement = connection.createStatement()) {
       connection.setNetworkTimeout(Runnable::run, 50);

@@ -100,7 +100,7 @@ class PgConnectionTest {
    * pg_hba.conf}.
    */
   @Test
-  void whoIsRefusedAtOneAddressTriesTheOtherAndRemembersIt() throws Exception {
+  void aLoginThatOneAddressRefusesTriesTheOtherAndRemembersIt() throws Exception {
     var guest = new Credentials("guest", Optional.of("secret"));
     primary.execute("CREATE ROLE guest LOGIN PASSWORD 'secret'");
     PgFixture.eventually(
@@ -131,7 +131,7 @@ class PgConnectionTest {
   }
 
   @Test
-  void whoeverDoesNotAnswerIsAskedOnce() throws Exception {
+  void aServerThatDoesNotRespondIsTriedOnce() throws Exception {
     try (var frozen = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
       var server = new Endpoint("127.0.0.1", frozen.getLocalPort());
       assertThatThrownBy(

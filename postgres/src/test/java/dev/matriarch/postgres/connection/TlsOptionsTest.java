@@ -153,7 +153,7 @@ class TlsOptionsTest {
   }
 
   @Test
-  void whatOnlyLibpqCanDoIsReported() {
+  void optionsThatOnlyLibpqSupportsAreReported() {
     assertThat(psql(role("bycert", "key=ec.scrypt"))).isEqualTo("tls");
     assertThatThrownBy(() -> agent(role("bycert", "key=ec.scrypt")))
         .hasMessageContaining("openssl pkey -aes256");

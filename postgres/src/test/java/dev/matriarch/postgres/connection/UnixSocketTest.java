@@ -70,7 +70,7 @@ class UnixSocketTest {
   }
 
   @Test
-  void anAnswerIsWaitedForAsLongAsSaid() throws Exception {
+  void aReadWaitsUntilItsTimeout() throws Exception {
     try (var socket = UnixSocket.connect(path);
         var other = server.accept()) {
       socket.setSoTimeout(Math.toIntExact(SHORT.toMillis()));
@@ -88,7 +88,7 @@ class UnixSocketTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void whoWaitsEndsWhenAnotherThreadInterruptsOrCloses(boolean interrupt) throws Exception {
+  void aBlockedReadEndsWhenAnotherThreadInterruptsOrCloses(boolean interrupt) throws Exception {
     var socket = UnixSocket.connect(path);
     try (var _ = server.accept()) {
       var ended = new CompletableFuture<Integer>();
@@ -118,7 +118,7 @@ class UnixSocketTest {
 
   /** A frozen postmaster does not accept connections. */
   @Test
-  void aServerThatTakesNobodyIsNotWaitedForForEver() throws Exception {
+  void connectingFailsInsteadOfBlockingIfTheServerAcceptsNoConnections() throws Exception {
     var waiting = new ArrayList<UnixSocket>();
     try {
       assertThatThrownBy(

@@ -111,7 +111,7 @@ class BaseBackupTest {
 
   /** The source sends nothing, but its kernel still acknowledges TCP packets. */
   @Test
-  void sourceThatIsFrozenIsGivenUp() throws Exception {
+  void cloneFromAFrozenSourceIsAborted() throws Exception {
     var node = fixture.node("frozen");
     var frozen = new AtomicBoolean();
     var watch =

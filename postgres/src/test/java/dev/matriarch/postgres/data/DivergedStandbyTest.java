@@ -52,7 +52,7 @@ class DivergedStandbyTest {
 
   /** With the new history file, it restarts beyond the fork and streams the new timeline. */
   @Test
-  void onlyReplayTellsAFollowerFromADivergedStandbyOnTheNewTimeline() throws Exception {
+  void onlyReplayDistinguishesAFollowerFromADivergedStandbyOnTheNewTimeline() throws Exception {
     try (var pair = new FencedPair();
         var ahead = pair.another("c");
         var follower = pair.another("d")) {

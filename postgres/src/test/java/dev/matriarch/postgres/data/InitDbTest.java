@@ -93,7 +93,7 @@ class InitDbTest {
   }
 
   @Test
-  void whatIsConfiguredForANewClusterCountsBeforeWhatInitdbWrites() {
+  void configuredHbaLinesPrecedeThoseOfInitdb() {
     var written =
         """
         # TYPE  DATABASE        USER            ADDRESS                 METHOD

@@ -41,7 +41,7 @@ class LeftoverCleanupTest {
   }
 
   @Test
-  void aCopyThatGoesOnWithoutItsAgentEndsWhenTheNextOneBegins() throws Exception {
+  void aCloneLeftRunningByAKilledAgentIsTerminated() throws Exception {
     var to = fixture.node("copy");
     var agent = CloningAgent.start(fixture.primary("source"), to);
     try {
@@ -58,7 +58,7 @@ class LeftoverCleanupTest {
   }
 
   @Test
-  void childrenOfItsProgramsEndTooAndOthersProgramsDoNot() throws Exception {
+  void leftoverProcessesEndWithTheirChildrenAndOtherProcessesKeepRunning() throws Exception {
     var left = new SecretFile(node.home().resolve(SecretFile.PREFIX + UUID.randomUUID()));
     Files.writeString(left.path(), "secret");
     var program = program(left);
@@ -81,7 +81,7 @@ class LeftoverCleanupTest {
   }
 
   @Test
-  void filesThatAreNotWholeGoAndAllOthersStay() throws Exception {
+  void onlyUnfinishedFilesAreRemoved() throws Exception {
     var control = node.controlDir();
     var half =
         List.of(
@@ -108,7 +108,7 @@ class LeftoverCleanupTest {
   }
 
   @Test
-  void directoriesThatAreNotThereYetHoldNothing() throws Exception {
+  void aMissingDataDirectoryIsNoError() throws Exception {
     Files.delete(node.dataDir());
     removed(node);
   }

@@ -35,7 +35,7 @@ class MoveAsideTest {
   }
 
   @Test
-  void dataAndLogGetOtherNamesAndStayTogether() throws IOException {
+  void dataAndWalDirectoriesAreRenamedTogether() throws IOException {
     var place = root.resolve("data" + SUFFIX);
     assertThat(new MoveAside(data).run("diverged", NOW))
         .isEqualTo(new Outcome.Done("moved %s to %s".formatted(data, place)));
@@ -47,7 +47,7 @@ class MoveAsideTest {
   }
 
   @Test
-  void dataWhoseMoveWasInterruptedGetsItsOwnLogBeforeTheNextDataComes() throws IOException {
+  void anInterruptedMoveIsCompletedByLinkingTheDataToItsWal() throws IOException {
     var place = Files.move(data, root.resolve("data" + SUFFIX));
     Files.move(wal, root.resolve("wal" + SUFFIX));
     Files.createDirectory(wal);
@@ -59,7 +59,7 @@ class MoveAsideTest {
   }
 
   @Test
-  void linkToTheDataDirectoryStaysAndLeadsToAnEmptyOne() throws IOException {
+  void aLinkToTheDataDirectoryRemainsAndPointsToAnEmptyDirectory() throws IOException {
     var link = Files.createSymbolicLink(root.resolve("link"), data);
     assertThat(new MoveAside(link).run("diverged", NOW)).isInstanceOf(Outcome.Done.class);
     assertThat(link).isSymbolicLink().isEmptyDirectory();
@@ -67,7 +67,7 @@ class MoveAsideTest {
   }
 
   @Test
-  void moveThatFailsHalfWayIsTakenBack() throws IOException {
+  void moveThatFailsHalfwayIsUndone() throws IOException {
     Files.createDirectory(root.resolve("data" + SUFFIX));
     assertThat(new MoveAside(data).run("diverged", NOW))
         .isInstanceOfSatisfying(
@@ -94,7 +94,7 @@ class MoveAsideTest {
   }
 
   @Test
-  void damagedPidFileIsNoPermission() throws IOException {
+  void damagedPidFilePreventsTheMove() throws IOException {
     Files.writeString(data.resolve("postmaster.pid"), "nonsense");
     assertThat(new MoveAside(data).run("diverged", NOW)).isInstanceOf(Outcome.Failed.class);
     assertThat(data.resolve("PG_VERSION")).exists();

@@ -15,7 +15,7 @@ class ProgressOutputTest {
   }
 
   @Test
-  void copyTellsHowFarItIs() {
+  void theProgressOfABaseBackupIsParsed() {
     var waiting =
         after("pg_basebackup: initiating base backup, waiting for checkpoint to complete");
     assertThat(waiting.text(Duration.ofSeconds(12)))
@@ -32,7 +32,7 @@ class ProgressOutputTest {
   }
 
   @Test
-  void rewindHasChangedNothingOnlyIfAllOfItsWordsSaySo() {
+  void aRewindCountsAsUnchangedOnlyIfItsCompleteOutputShowsNoCopying() {
     var reading =
         after(
             "pg_rewind: servers diverged at WAL location 0/3000000 on timeline 1",

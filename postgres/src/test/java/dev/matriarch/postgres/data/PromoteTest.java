@@ -65,7 +65,7 @@ class PromoteTest {
 
   @Tag("server")
   @Test
-  void promotionTakesTheReservedNumberAndStandbysFollowByReload() throws Exception {
+  void promotionTakesTheReservedTimelineAndStandbysFollowByReload() throws Exception {
     var c = fixture.standby("c", a);
     a.execute("CREATE TABLE t (n int)");
     a.execute("INSERT INTO t VALUES (1)");
@@ -169,7 +169,7 @@ class PromoteTest {
    */
   @Tag("timing")
   @Test
-  void promotionDoesNotSitOutThePauseBetweenTwoLooksForAnUpstream() throws Exception {
+  void promotionDoesNotWaitForTheWalRetrieveRetryInterval() throws Exception {
     b.configure("wal_retrieve_retry_interval = '4s'");
     b.execute("SELECT pg_reload_conf()");
     var postmaster = RunningPostmaster.find(b.dataDir()).orElseThrow().process();
@@ -250,7 +250,7 @@ class PromoteTest {
   }
 
   @Test
-  void leftOverNumbersAreClearedBeforeTheNextStart() throws Exception {
+  void leftoverTimelineReservationsAreClearedBeforeTheNextStart() throws Exception {
     var foreign = Files.createFile(b.dataDir().resolve("pg_wal/00000009.history"));
     PgFixture.assertDone(b.numbers().reserve(1, 4));
     var reserved = b.dataDir().resolve("pg_wal/00000002.history");
@@ -268,7 +268,7 @@ class PromoteTest {
   }
 
   @Test
-  void candidateThatCannotPromoteLeavesNoNumbers() throws Exception {
+  void aFailedPromotionLeavesNoTimelineReservations() throws Exception {
     var lone = a.promote(1, 4);
     assertThat(lone)
         .isInstanceOfSatisfying(
@@ -279,7 +279,7 @@ class PromoteTest {
   }
 
   @Test
-  void promotionToAnotherNumberThanTheRecordsIsFound() throws Exception {
+  void promotionToAnUnexpectedTimelineIsDetected() throws Exception {
     b.stop();
     b.configure("restore_command = 'cp %s/%%f %%p'".formatted(b.home()));
     b.start();
@@ -293,7 +293,7 @@ class PromoteTest {
   }
 
   @Test
-  void usedOrOlderNumbersAreRefused() throws Exception {
+  void usedOrOlderTimelinesAreRefused() throws Exception {
     assertThat(b.promote(1, 1)).isInstanceOf(Promote.Result.NotPromoted.class);
     assertThat(b.promote(2, 1)).isInstanceOf(Promote.Result.NotPromoted.class);
     assertThat(b.promote(1, 1_000_000)).isInstanceOf(Promote.Result.NotPromoted.class);

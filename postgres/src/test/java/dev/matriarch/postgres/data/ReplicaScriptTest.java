@@ -68,7 +68,7 @@ class ReplicaScriptTest {
   }
 
   @Test
-  void theProgramIsToldWhereTheDataGoAndWhereTheLeaderIs() throws IOException {
+  void theScriptGetsTheDataDirectoryAndTheLeadersAddress() throws IOException {
     var made = make("printf '%s\\n' \"$@\" \"$PGPASSFILE\" >DATA/PG_VERSION", "");
 
     assertThat(made).isInstanceOf(Outcome.Done.class);
@@ -85,13 +85,13 @@ class ReplicaScriptTest {
   }
 
   @Test
-  void theProgramGetsThePasswordsInEffect() throws IOException {
+  void theScriptGetsThePasswordsInEffect() throws IOException {
     assertThat(make("cp \"$PGPASSFILE\" DATA/PG_VERSION", "")).isInstanceOf(Outcome.Done.class);
     assertThat(folder.resolve("data/PG_VERSION")).hasContent("*:*:*:repl icator:new");
   }
 
   @Test
-  void aProgramWithoutParametersGetsNone() throws IOException {
+  void aScriptWithNoParamsGetsOnlyItsOwnArguments() throws IOException {
     assertThat(make("echo $# >DATA/PG_VERSION", ", no_params: true"))
         .isInstanceOf(Outcome.Done.class);
     assertThat(folder.resolve("data/PG_VERSION")).hasContent("1");
@@ -110,7 +110,7 @@ class ReplicaScriptTest {
   }
 
   @Test
-  void whatAFailedOneHasWrittenIsRemovedForTheNextWay() throws IOException {
+  void theFilesOfAFailedScriptAreRemovedForTheNextMethod() throws IOException {
     for (var text : List.of("touch DATA/PG_VERSION; exit 3", "touch DATA/notes")) {
       assertThat(make(text, "")).isInstanceOf(Outcome.Failed.class);
       assertThat(folder.resolve("data")).doesNotExist();

@@ -133,7 +133,7 @@ class RewindTest {
   }
 
   @Test
-  void primaryThatStoppedInOrderNeedsNoRewindAndFollows() throws Exception {
+  void cleanlyStoppedPrimaryNeedsNoRewindAndFollows() throws Exception {
     a.stop();
     promote(2);
     b.execute("INSERT INTO t VALUES (1)");
@@ -163,7 +163,7 @@ class RewindTest {
   }
 
   @Test
-  void sourceThatIsLeftBeforeTheFirstChangeLeavesEverythingAsItIs() throws Exception {
+  void rewindThatIsAbortedBeforeItsFirstChangeLeavesTheDataUsable() throws Exception {
     a.stop();
     promote(2);
     b.signalAll(PosixCalls.SIGSTOP);
@@ -202,7 +202,7 @@ class RewindTest {
   }
 
   @Test
-  void missingLogIsFetchedFromTheArchive() throws Exception {
+  void missingWalIsFetchedFromTheArchive() throws Exception {
     var archive = Files.createDirectory(a.home().resolve("archive"));
     PgFixture.own(archive);
     a.stop();
@@ -227,7 +227,7 @@ class RewindTest {
 
   /** pg_rewind leaves such a directory if the last common checkpoint was a long one. */
   @Test
-  void aDirectoryWithoutTheLogThatReplayBeginsWithIsNotUsable() throws Exception {
+  void aRewoundDirectoryWithoutItsFirstWalSegmentIsNotUsable() throws Exception {
     promote(2);
     a.execute("INSERT INTO t VALUES (7)");
     a.kill();

@@ -22,7 +22,7 @@ class ShutdownCheckpointTest {
   }
 
   @Test
-  void itEndsWhereTheSuccessorsTimelineBeginsUnlessItIsUnreadable() throws Exception {
+  void theCheckpointEndsAtTheSuccessorsForkUnlessItsWalIsUnreadable() throws Exception {
     try (var fixture = new PgFixture()) {
       var a = fixture.primary("a");
       var b = fixture.standby("b", a);

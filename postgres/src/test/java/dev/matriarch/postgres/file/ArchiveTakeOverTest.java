@@ -68,7 +68,7 @@ class ArchiveTakeOverTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void whatAnEarlierPromotionInheritedCountsOnlyIfItIsStillInTheBacklog(int first)
+  void walInheritedInAnEarlierPromotionCountsOnlyIfItIsStillInTheBacklog(int first)
       throws IOException {
     receive(".done", 1, 2, 3, 4);
     queue.takeOver(Optional.empty(), 2, BYTES);

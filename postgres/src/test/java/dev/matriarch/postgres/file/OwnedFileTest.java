@@ -32,7 +32,7 @@ class OwnedFileTest {
   }
 
   @Test
-  void whatAnAgentLeftThatWasKilledIsWrittenOver() throws IOException {
+  void anUnfinishedFileOfAKilledAgentIsOverwritten() throws IOException {
     Files.writeString(dataDir.resolve(AtomicWriter.UNFINISHED + "written"), "half");
     var file = Files.writeString(dataDir.resolve("written"), "1");
     assertThat(OwnedFile.replace(file, text("2"), dataDir)).isTrue();

@@ -15,7 +15,7 @@ class PromotionFileTest {
   @TempDir private Path dataDir;
 
   @Test
-  void theLastPromotionIsTold() {
+  void theLastPromotionIsReadBack() {
     var file = of("Näme with spaces");
     assertThat(file.read()).isEmpty();
     for (var timeline : new int[] {2, 17}) {
@@ -26,14 +26,14 @@ class PromotionFileTest {
   }
 
   @Test
-  void whatTheSourceOfACopyWasIsNotTakenOver() {
+  void aPromotionOfAnotherMemberIsIgnored() {
     PgFixture.assertDone(of("a").write(7));
     assertThat(of("b").read()).isEmpty();
     assertThat(of("a").read()).contains(7);
   }
 
   @Test
-  void aDamagedFileTellsNothing() throws IOException {
+  void aDamagedFileIsReadAsEmpty() throws IOException {
     for (var text : new String[] {"", " ", "7", "7 a", "x a\n", "07 a\n", "7 a\n\n", " a\n"}) {
       Files.writeString(dataDir.resolve(PromotionFile.NAME), text);
       assertThat(of("a").read()).as(text).isEmpty();
@@ -41,7 +41,7 @@ class PromotionFileTest {
   }
 
   @Test
-  void aDirectoryInItsPlaceIsSaid() throws IOException {
+  void aDirectoryInPlaceOfTheFileFailsTheWrite() throws IOException {
     Files.createDirectory(dataDir.resolve(PromotionFile.NAME));
     assertThat(of("a").read()).isEmpty();
     assertThat(of("a").write(7)).isInstanceOf(Outcome.Failed.class);

@@ -19,7 +19,7 @@ class SyncSettingFileTest {
   @TempDir private Path control;
 
   @Test
-  void everyValueComesBackInOrder() throws IOException {
+  void everyValueIsReadBackUnchanged() throws IOException {
     var file = new SyncSettingFile(control);
     assertThat(file.read()).isEqualTo(new Reading.Nothing());
     assertThat(file.forConfiguration()).isEmpty();

@@ -64,7 +64,7 @@ class GuardianClockTest {
   }
 
   @Test
-  void theHostsOwnClockIsTheGuardians() {
+  void theGuardiansClockHasNoOffsetOnThisHost() {
     assertThat(GuardianClock.measure()).isEqualTo(new GuardianClock.Related(0));
   }
 

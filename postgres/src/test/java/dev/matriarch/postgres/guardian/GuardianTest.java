@@ -176,7 +176,7 @@ class GuardianTest {
   }
 
   @Test
-  void aGuardianThatSleptOverTheDeadlineActsWhenItWakes() throws Exception {
+  void aGuardianThatWasSuspendedPastTheDeadlineActsWhenItResumes() throws Exception {
     var guardian = instance.primary();
     guardian.process().signal(PosixCalls.SIGSTOP);
     guardian.setDeadline(TestInstance.in(Duration.ofMillis(200)));

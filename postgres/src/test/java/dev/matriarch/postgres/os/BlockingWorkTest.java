@@ -16,13 +16,13 @@ class BlockingWorkTest {
   private final List<Object> told = new CopyOnWriteArrayList<>();
 
   @Test
-  void theResultIsTold() throws Exception {
+  void theResultIsDelivered() throws Exception {
     run(() -> Thread.currentThread().getName());
     assertThat(told).containsExactly("work");
   }
 
   @Test
-  void whateverIsThrownIsToldInItsPlace() throws Exception {
+  void anyExceptionOrErrorIsDeliveredInPlaceOfTheResult() throws Exception {
     for (var thrown :
         List.of(new IOException(), new IllegalStateException(), new StackOverflowError())) {
       told.clear();
@@ -38,7 +38,7 @@ class BlockingWorkTest {
   }
 
   @Test
-  void whoCannotTakeTheResultIsNotToldOfAFailureToo() throws Exception {
+  void aFailureOfTheResultHandlerIsNotDeliveredAsASecondOutcome() throws Exception {
     var thread =
         BlockingWork.start(
             "work",
@@ -53,7 +53,7 @@ class BlockingWorkTest {
   }
 
   @Test
-  void anInterruptEndsTheWorkWhichIsToldAsWell() throws Exception {
+  void anInterruptEndsTheWorkAndIsDeliveredAsAFailure() throws Exception {
     var never = new CountDownLatch(1);
     var thread =
         BlockingWork.start(

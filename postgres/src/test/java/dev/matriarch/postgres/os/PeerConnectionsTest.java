@@ -39,7 +39,7 @@ class PeerConnectionsTest {
   }
 
   @Test
-  void whatIsNoConnectionHasNoPort() {
+  void aDescriptorThatIsNotAConnectionHasNoPort() {
     assertThat(PosixCalls.peerPort(0)).isNegative();
     assertThat(PosixCalls.peerPort(1_000_000)).isNegative();
   }

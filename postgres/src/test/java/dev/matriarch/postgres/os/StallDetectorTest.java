@@ -19,7 +19,7 @@ class StallDetectorTest {
   }
 
   @Test
-  void movesAfterTwoStepsAndUntilItStands() {
+  void workAdvancesAfterTwoChangesAndUntilItStalls() {
     work.observe("a", 1);
     work.observe("b", 2);
     assertThat(work.isAdvancing(2)).isFalse();

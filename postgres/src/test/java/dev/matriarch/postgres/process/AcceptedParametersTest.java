@@ -36,7 +36,7 @@ class AcceptedParametersTest {
   }
 
   @Test
-  void theProgramIsAskedAgainOnlyWhenTheSettingsOrTheProgramAreNew() throws IOException {
+  void theTrialIsRepeatedOnlyWhenTheSettingsOrTheBinaryChange() throws IOException {
     var binaries = counted();
 
     assertThat(accepted.of(binaries, new TreeMap<>(WRONG), Map::of))

@@ -77,7 +77,7 @@ class ArchiveCommandsTest {
   }
 
   @Test
-  void aPromotionGoesOnWhenItsEndCommandIsCanceled() throws Exception {
+  void aPromotionCompletesWhenItsEndCommandIsCanceled() throws Exception {
     var b = fixture.copy("b", a);
     b.follow(a);
     b.configure(

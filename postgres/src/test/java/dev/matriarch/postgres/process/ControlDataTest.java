@@ -71,7 +71,7 @@ class ControlDataTest {
   }
 
   @Test
-  void aDamagedControlFileIsNotBelieved() {
+  void aDamagedControlFileIsRejected() {
     var warning = "WARNING: Calculated CRC checksum does not match value stored in file.\n";
 
     assertThat(reason(ControlData.parse(warning + STANDBY))).contains("damaged");
@@ -81,7 +81,7 @@ class ControlDataTest {
   }
 
   @Test
-  void aDirectoryWithoutOneIsSaidSo() {
+  void aMissingControlFileIsReported() {
     var nowhere = Path.of("/nonexistent");
 
     assertThat(reason(ControlData.read(TestInstance.BINARIES, OsUser.of(nowhere), nowhere)))

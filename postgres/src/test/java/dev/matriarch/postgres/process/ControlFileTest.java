@@ -44,7 +44,7 @@ class ControlFileTest {
   }
 
   @Test
-  void itSaysWhatPgControldataSays() throws Exception {
+  void theDirectReadAgreesWithPgControldata() throws Exception {
     agrees(ControlData.State.SHUT_DOWN); // by initdb
     instance.primary();
     instance.query("SELECT pg_switch_wal()");
@@ -60,7 +60,7 @@ class ControlFileTest {
   }
 
   @Test
-  void whatDoesNotFitIsLeftToPgControldata() throws Exception {
+  void aDamagedTruncatedOrMissingFileGivesNoResult() throws Exception {
     var whole = Files.readAllBytes(file());
     for (var at : new int[] {0, 8, 16, 136, 252, 287, 288}) {
       var damaged = whole.clone();

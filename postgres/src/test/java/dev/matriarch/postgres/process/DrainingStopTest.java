@@ -59,7 +59,7 @@ class DrainingStopTest {
   }
 
   @Test
-  void aStandbyThatTakesAllGetsAll() throws Exception {
+  void aHealthyStandbyReceivesAllWalBeforeTheStop() throws Exception {
     var primary = postgres.primary("primary");
     var standby = postgres.standby("standby", primary);
     primary.execute("CREATE TABLE t AS SELECT generate_series(1, 10000) AS x");
@@ -69,7 +69,7 @@ class DrainingStopTest {
   }
 
   @Test
-  void itSaysThatAllIsWrittenAndSentBeforeTheServerHasEnded() throws Exception {
+  void theShutdownIsReportedOnceAllWalIsWrittenAndSent() throws Exception {
     var primary = postgres.primary("primary");
     var standby = postgres.standby("standby", primary);
     primary.execute("CREATE TABLE t AS SELECT generate_series(1, 10000) AS x");
@@ -84,7 +84,7 @@ class DrainingStopTest {
   }
 
   @Test
-  void whoNeedNotHearThatAllIsSentIsToldOnceAllIsWritten() throws Exception {
+  void theShutdownIsReportedOnceAllWalIsWrittenIfSendingIsNotAwaited() throws Exception {
     var primary = postgres.primary("primary");
     var standby = postgres.standby("standby", primary);
     freeze(standby.query("SELECT pid FROM pg_stat_wal_receiver"));
@@ -121,7 +121,7 @@ class DrainingStopTest {
 
   /** Otherwise the successor would try to reconnect, which would delay its promotion. */
   @Test
-  void whoTakesOverKeepsItsStreamMeanwhile() throws Exception {
+  void theSuccessorKeepsItsReplicationConnectionDuringTheShutdown() throws Exception {
     var primary = postgres.primary("primary");
     var standby = postgres.standby("standby", primary);
     primary.execute("CREATE TABLE t AS SELECT generate_series(1, 10000) AS x");
@@ -156,7 +156,7 @@ class DrainingStopTest {
 
   @Tag("timing")
   @Test
-  void aWalReceiverThatHangsDoesNotHoldTheStopUp() throws Exception {
+  void aHungWalReceiverDoesNotBlockTheStop() throws Exception {
     var primary = postgres.primary("primary");
     var standby = postgres.standby("standby", primary);
     freeze(standby.query("SELECT pid FROM pg_stat_wal_receiver"));
@@ -168,7 +168,7 @@ class DrainingStopTest {
   @Tag("timing")
   @ParameterizedTest(name = "update_process_title = {0}")
   @ValueSource(strings = {"on", "off"})
-  void oneThatHasMuchToTakeDoesNotEither(String titles) throws Exception {
+  void aHungWalReceiverWithALargeBacklogDoesNotBlockTheStop(String titles) throws Exception {
     var primary = postgres.primary("primary");
     primary.execute("ALTER SYSTEM SET update_process_title = " + titles);
     primary.query("SELECT pg_reload_conf()");
@@ -186,7 +186,7 @@ class DrainingStopTest {
 
   @Tag("timing")
   @Test
-  void aLogicalSubscriberThatHangsDoesNotHoldTheStopUpWhoeverKnocks() throws Exception {
+  void aHungLogicalSubscriberDoesNotBlockTheStopWhileClientsTryToConnect() throws Exception {
     var primary = postgres.primary("primary");
     primary.stop();
     primary.configure("wal_level = logical");
@@ -232,7 +232,7 @@ class DrainingStopTest {
    */
   @Tag("timing")
   @Test
-  void clientsThatKnockDoNotHoldTheStopUp() throws Exception {
+  void clientsThatTryToConnectDoNotBlockTheStop() throws Exception {
     var primary = postgres.primary("primary");
     primary.execute("CREATE TABLE t AS SELECT generate_series(1, 10000) AS x");
     var began = System.nanoTime();

@@ -47,7 +47,7 @@ class ParameterTrialTest {
   }
 
   @Test
-  void aProgramThatDoesNotRunSaysNothing() {
+  void aMissingBinaryGivesNoVerdict() {
     var none = new PgBinaries(Path.of("/nonexistent"), new PgVersion(15, 0));
 
     assertThat(new ParameterTrial(none).refused(new TreeMap<>(Map.of("x", "y")))).isEmpty();

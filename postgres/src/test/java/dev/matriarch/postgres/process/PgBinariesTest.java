@@ -92,7 +92,7 @@ class PgBinariesTest {
   }
 
   @Test
-  void aConfiguredDirectoryOfAnotherVersionGivesWayToThatOfTheData() throws IOException {
+  void aConfiguredDirectoryOfAnotherVersionIsReplacedByThatOfTheDatasVersion() throws IOException {
     var usual = install("usr/lib/postgresql/17/bin", "17.6");
     var old = install("opt/pg-15/bin", "15.12");
     assertThat(found(find(Optional.of(old), Optional.of(17))).directory()).isEqualTo(usual);
@@ -109,7 +109,7 @@ class PgBinariesTest {
   }
 
   @Test
-  void nothingInstalledSaysWhatToInstall() {
+  void theErrorForMissingBinariesSaysWhatToInstall() {
     assertThat(missing(find(Optional.empty(), Optional.empty())))
         .contains("Install the package postgresql ", "postgresql.bin_dir");
   }

@@ -31,7 +31,7 @@ class WalReceiverWakeUpTest {
   }
 
   @Test
-  void aStandbyThatHasLostItsPrimaryStreamsAgainOnceItIsCalled() throws Exception {
+  void aStandbyThatHasLostItsPrimaryStreamsAgainOnceItIsWokenUp() throws Exception {
     var primary = fixture.primary("a");
     var standby = fixture.copy("b", primary);
     standby.configure("wal_retrieve_retry_interval = '1d'");

@@ -32,7 +32,7 @@ class ArrivingWalTest {
   }
 
   @Test
-  void itTellsWhereTheLastWalOfThePrimaryEnds() throws Exception {
+  void theEndOfThePrimarysLastWalIsReported() throws Exception {
     var primary = postgres.primary("primary");
     var standby = postgres.standby("standby", primary);
     var arriving = new ArrivingWal(() -> PgConnection.local(standby.settings()), told::add);
@@ -54,7 +54,7 @@ class ArrivingWalTest {
   }
 
   @Test
-  void aServerThatLetsNobodyInIsAskedAgainWhenItIsNextWaitedFor() throws Exception {
+  void aServerThatWasDownIsQueriedAgainAtTheNextWait() throws Exception {
     var standby = postgres.standby("standby", postgres.primary("primary"));
     var settings = standby.settings();
     standby.stop();

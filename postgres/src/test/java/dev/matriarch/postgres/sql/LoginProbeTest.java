@@ -37,7 +37,7 @@ class LoginProbeTest {
   }
 
   @Test
-  void refusalsAndOverloadAreToldFromOutages() throws Exception {
+  void refusalsAndOverloadAreDistinguishedFromOutages() throws Exception {
     try (var instance = TestInstance.create()) {
       instance.configure("max_connections", "16");
       instance.configure("superuser_reserved_connections", "10");

@@ -110,7 +110,7 @@ class MemberSlotsTest {
   }
 
   @Test
-  void lostSlotIsMadeAnew() throws Exception {
+  void lostSlotIsRecreated() throws Exception {
     apply(List.of("lost"), Map.of(), Duration.ofHours(1));
     node.execute("ALTER SYSTEM SET max_slot_wal_keep_size = '1MB'");
     node.execute("ALTER SYSTEM SET wal_keep_size = 0");

@@ -47,7 +47,7 @@ class StatusQueryTest {
   }
 
   @Test
-  void primaryTellsItsTimelineItsEndAndWhoStreams() throws Exception {
+  void primaryReportsItsTimelineItsEndOfWalAndItsStandbys() throws Exception {
     primary.execute("SELECT pg_create_physical_replication_slot('kept', true)");
     primary.execute("SELECT pg_create_physical_replication_slot('unused')");
     var status = ask(primary);
@@ -79,7 +79,7 @@ class StatusQueryTest {
   }
 
   @Test
-  void standbyTellsWhatItReceivedReplayedAndFromWhom() throws Exception {
+  void standbyReportsItsReceivedAndReplayedWalAndItsUpstream() throws Exception {
     primary.execute("CREATE TABLE IF NOT EXISTS t (n int)");
     primary.execute("INSERT INTO t VALUES (1)");
     var end = ((Primary) ask(primary).role()).flushed();
@@ -104,7 +104,7 @@ class StatusQueryTest {
   }
 
   @Test
-  void whatIsAskedOftenIsAnsweredTheSameWay() throws Exception {
+  void repeatedQueriesGiveTheSameResultInBinaryFormat() throws Exception {
     for (var node : List.of(primary, standby)) {
       try (var query = query(node)) {
         var first = answered(query);
@@ -141,7 +141,7 @@ class StatusQueryTest {
   }
 
   @Test
-  void settingThatNeedsARestartIsSeenByWhoHasAskedBefore() throws Exception {
+  void pendingRestartIsSeenOnAnExistingConnection() throws Exception {
     var node = fixture.standby("pending-later", primary);
     try (var query = query(node)) {
       assertThat(answered(query).pendingRestart()).isEmpty();
@@ -155,7 +155,7 @@ class StatusQueryTest {
   }
 
   @Test
-  void serverThatLetsNobodyInIsNotTakenForDead() throws Exception {
+  void serverThatAcceptsNoConnectionsIsNotReportedAsDown() throws Exception {
     var node = fixture.standby("closed", primary);
     node.stop();
     node.configure("hot_standby = off");
@@ -246,7 +246,7 @@ class StatusQueryTest {
   }
 
   @Test
-  void wrongPasswordIsSaidInTheReason() {
+  void wrongPasswordIsNamedInTheReason() {
     var wrong =
         new dev.matriarch.config.settings.PostgresSettings.Credentials(
             "postgres", Optional.of("wrong"));

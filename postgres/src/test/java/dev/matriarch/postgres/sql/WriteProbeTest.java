@@ -71,7 +71,7 @@ class WriteProbeTest {
   }
 
   @Test
-  void whatOthersHaveWrittenIsProofAndCostsNothing() throws Exception {
+  void commitsOfOtherSessionsMakeAProbeWriteUnnecessary() throws Exception {
     try (var instance = TestInstance.create()) {
       instance.primary();
       var last = written(attempt(instance, Optional.empty(), true));
@@ -109,7 +109,7 @@ class WriteProbeTest {
   }
 
   @Test
-  void aFrozenPostmasterGivesNewcomersNoAnswerWhileOpenSessionsGoOn() throws Exception {
+  void aFrozenPostmasterAnswersNoNewConnectionWhileOpenSessionsKeepWorking() throws Exception {
     try (var instance = TestInstance.create()) {
       var guardian = instance.primary();
       try (var open = instance.connect();
@@ -148,7 +148,7 @@ class WriteProbeTest {
   }
 
   @Test
-  void aFrozenPostmasterIsStoppedInOrder() throws Exception {
+  void aFrozenPostmasterIsStoppedCleanly() throws Exception {
     try (var instance = TestInstance.create()) {
       var guardian = instance.primary();
       guardian.postmaster().signal(PosixCalls.SIGSTOP);
@@ -175,7 +175,7 @@ class WriteProbeTest {
   }
 
   @Test
-  void thatAllConnectionsAreTakenSaysNothingOfCommits() throws Exception {
+  void exhaustedConnectionsAreNoCommitFailure() throws Exception {
     try (var instance = TestInstance.create()) {
       instance.configure("max_connections", "12");
       instance.configure("superuser_reserved_connections", "2");
@@ -216,7 +216,7 @@ class WriteProbeTest {
   }
 
   @Test
-  void errorsAreToldApartByTheirCode() {
+  void errorsAreClassifiedByTheirSqlState() {
     assertThat(WriteProbe.classify(new SQLException("no room\nmore", "53100")))
         .isEqualTo(new CommitAnswer.Failed(Fault.FULL, "no room"));
     assertThat(WriteProbe.classify(new SQLException("i/o", "58030")))

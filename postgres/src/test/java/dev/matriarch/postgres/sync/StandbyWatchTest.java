@@ -18,7 +18,7 @@ class StandbyWatchTest {
   private final StandbyWatch watch = new StandbyWatch(Duration.ofMillis(300));
 
   @Test
-  void standbyThatOwesAnAnswerIsSuspectedAfterAWhile() {
+  void standbyWithAnOverdueConfirmationIsSuspected() {
     assertThat(look(0, sender(100, 100, "t0")).suspectedSince()).isEmpty();
     // No WAL is sent, so no confirmation is overdue.
     assertThat(look(9_000, sender(100, 100, "t0")).suspectedSince()).isEmpty();
@@ -30,7 +30,7 @@ class StandbyWatchTest {
   }
 
   @Test
-  void standbyThatIsGoneIsKnownForAWhileAndSuspected() {
+  void disconnectedStandbyIsSuspectedAndLaterForgotten() {
     look(0, sender(100, 100, "t0"));
     var gone = watch.observe(List.of(), ms(1_000));
     assertThat(gone)
@@ -55,7 +55,7 @@ class StandbyWatchTest {
    * With etcd, the leader knows standbys by member name; the built-in election ignores such names.
    */
   @Test
-  void aNameWithoutANumberStandsForAllDataOfAMember() {
+  void aPlainMemberNameMatchesAnyIncarnationOfTheMember() {
     var other =
         new SyncSender(3, "s", "node2", "streaming", 0, lsn(9), lsn(9), true, at("t"), lsn(9));
     assertThat(new StandbyWatch(ms(1)).observe(List.of(other), ms(0)))

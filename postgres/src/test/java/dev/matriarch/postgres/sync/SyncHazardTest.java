@@ -63,7 +63,7 @@ class SyncHazardTest {
    * first then counts the second as synchronous, and accepts c's confirmation in place of b's.
    */
   @Test
-  void afterAPlainReloadOneCountsForAnother() throws Exception {
+  void afterAPlainReloadAnotherStandbysConfirmationIsWronglyAccepted() throws Exception {
     try (var b = new LoudStandby(cluster, B, "b");
         var c = new LoudStandby(cluster, C, "c")) {
       var commit = commitThatOnlyHas(c, b);
@@ -80,7 +80,7 @@ class SyncHazardTest {
   }
 
   @Test
-  void onTheWayFromTwoToOneNobodyCountsForAnother() throws Exception {
+  void aRolloutFromTwoStandbysToOneAcceptsNoOtherStandbysConfirmation() throws Exception {
     try (var b = new LoudStandby(cluster, B, "b");
         var c = new LoudStandby(cluster, C, "c")) {
       var commit = commitThatOnlyHas(c, b);
@@ -123,7 +123,7 @@ class SyncHazardTest {
   }
 
   @Test
-  void writerLosesNothingThatWasAcknowledgedOnceTheSettingIsInForce() throws Exception {
+  void noAcknowledgedCommitIsLostOnceTheSettingIsInEffect() throws Exception {
     var b = cluster.standby("b", B);
     var c = cluster.standby("c", C);
     var acknowledged = new ConcurrentSkipListSet<Integer>();
@@ -223,7 +223,7 @@ class SyncHazardTest {
    * forever.
    */
   @Test
-  void thatAServerWaitsForNobodyIsNotTakenForNotKnown() throws Exception {
+  void anEmptySettingIsDistinguishedFromAnUnobservedOne() throws Exception {
     var b = cluster.standby("b", B);
     var agent = SyncCluster.agent(b, TIMING);
     assertThat(agent.state()).isEqualTo(SyncState.UNKNOWN);
@@ -236,7 +236,7 @@ class SyncHazardTest {
   }
 
   @Test
-  void standbyWithACheckpointerThatIsHeldUpIsNotPrepared() throws Exception {
+  void standbyWithAFrozenCheckpointerIsNotPrepared() throws Exception {
     var b = cluster.standby("b", B);
     cluster.freeze(
         Integer.parseInt(
@@ -249,7 +249,7 @@ class SyncHazardTest {
   }
 
   @Test
-  void viewShowsWhoIsThereAndWhoIsSilent() throws Exception {
+  void theViewShowsWhetherAStandbyIsStreamingSilentOrDisconnected() throws Exception {
     var b = cluster.standby("b", B);
     var watch = new StandbyWatch(Duration.ofMillis(100));
     try (var connection = primary.connect()) {
@@ -274,7 +274,7 @@ class SyncHazardTest {
   }
 
   @Test
-  void whereCommitsWaitForReplayAStandbyIsAsFarAsThat() throws Exception {
+  void withRemoteApplyAStandbyConfirmsOnlyWhatItHasReplayed() throws Exception {
     var b = cluster.standby("b", B);
     primary.execute("ALTER SYSTEM SET synchronous_commit = 'remote_apply'");
     primary.execute("SELECT pg_reload_conf()");

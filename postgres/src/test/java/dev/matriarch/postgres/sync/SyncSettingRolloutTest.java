@@ -69,7 +69,7 @@ class SyncSettingRolloutTest {
 
   @Tag("server")
   @Test
-  void fromNobodyToAQuorumAndBackEachStepIsProven() throws Exception {
+  void fromAsynchronousToAQuorumAndBackEachStepIsProven() throws Exception {
     var agent = cluster.agent(TIMING);
     var quorum = inForce(agent.apply(any(1, B, C)));
     assertThat(quorum.proofs())
@@ -96,7 +96,7 @@ class SyncSettingRolloutTest {
   }
 
   @Test
-  void withTheCheckpointerHeldUpNothingIsTakenForReplicated() throws Exception {
+  void withAFrozenCheckpointerNoCommitCountsAsReplicated() throws Exception {
     cluster.freeze(cluster.checkpointer());
     cluster.freeze(SyncCluster.receiver(b));
     cluster.freeze(SyncCluster.receiver(c));
@@ -117,7 +117,7 @@ class SyncSettingRolloutTest {
   }
 
   @Test
-  void agentAndServerThatRestartHalfWayGoOn() throws Exception {
+  void aRolloutContinuesAfterAgentAndServerRestartHalfway() throws Exception {
     cluster.freeze(cluster.checkpointer());
     notYet(cluster.agent(HASTY).apply(any(2, B, C)));
     primary.kill();
@@ -168,7 +168,7 @@ class SyncSettingRolloutTest {
   }
 
   @Test
-  void walsenderThatHasNotReadTheValueKeepsItFromBeingInForce() throws Exception {
+  void walsenderThatHasNotReadTheValueKeepsItFromTakingEffect() throws Exception {
     var agent = cluster.agent(HASTY);
     awaitInForce(agent, any(1, B, C));
     // An attempt that timed out may have terminated the walsender.
@@ -189,7 +189,7 @@ class SyncSettingRolloutTest {
   }
 
   @Test
-  void standbyThatDoesNotAnswerIsConnectedAnewAndCountsOnceItHasCaughtUp() throws Exception {
+  void unresponsiveStandbyIsDisconnectedAndCountsOnceItHasCaughtUp() throws Exception {
     var agent = cluster.agent(TIMING);
     inForce(agent.apply(any(1, B, C)));
     cluster.freeze(SyncCluster.receiver(b));

@@ -50,7 +50,7 @@ class SyncSettingWriterTest {
   }
 
   @Test
-  void whatWasNeverLookedAtIsNotKnown() throws Exception {
+  void theStateIsUnknownBeforeTheFirstObservation() throws Exception {
     assertThat(hand.state()).isEqualTo(SyncState.UNKNOWN);
     assertThat(hand.standbys()).isEmpty();
     look();
@@ -59,7 +59,7 @@ class SyncSettingWriterTest {
   }
 
   @Test
-  void theSettingIsOursFromTheFirstChangeOn() throws Exception {
+  void theSettingIsManagedFromTheFirstChangeOn() throws Exception {
     scene.forgetSetting();
     assertThat(hand.isManaged()).isFalse();
     assertThat(hand.forConfiguration()).isEmpty();
@@ -69,7 +69,7 @@ class SyncSettingWriterTest {
   }
 
   @Test
-  void whoHasWhatIsWatchedFromAChangeUntilItWasProven() throws Exception {
+  void standbysAreWatchedFromAChangeUntilItIsProven() throws Exception {
     look();
     assertThat(hand.isWatching()).as("nothing was brought by this hand").isFalse();
     scene.freezeReceiver();
@@ -103,7 +103,7 @@ class SyncSettingWriterTest {
   }
 
   @Test
-  void standbysAreForgottenWithTheirPast() throws Exception {
+  void forgettingTheStandbysAlsoDropsThoseThatDisconnected() throws Exception {
     look();
     assertThat(hand.standbys())
         .singleElement()
@@ -126,7 +126,7 @@ class SyncSettingWriterTest {
   }
 
   @Test
-  void whatIsPossibleIsToldWhileAChangeIsUnderWay() throws Exception {
+  void allPossibleValuesAreReportedDuringAChange() throws Exception {
     look();
     scene.freezeCheckpointer();
     var change = CompletableFuture.supplyAsync(() -> hand.apply(FOR_B), Thread::startVirtualThread);
@@ -143,7 +143,7 @@ class SyncSettingWriterTest {
   }
 
   @Test
-  void withoutProgramsNothingIsTouchedAndTheReasonIsTold(@TempDir Path empty) throws Exception {
+  void withoutBinariesNothingIsChangedAndTheReasonIsReported(@TempDir Path empty) throws Exception {
     var settings = withPrograms(scene.primary.settings(), empty);
     var control = Files.createDirectory(empty.resolve("control"));
     var without =

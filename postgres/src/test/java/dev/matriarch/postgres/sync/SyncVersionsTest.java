@@ -8,13 +8,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SyncVersionsTest {
   @ParameterizedTest
   @ValueSource(ints = {130021, 140018, 150013, 150020, 160009, 170005, 180000, 190001})
-  void serversThatWaitFromTheStartMayBeUsed(int version) {
+  void versionsWhoseCommitsWaitFromStartupAreAccepted(int version) {
     assertThat(SyncVersions.problem(version)).isEmpty();
   }
 
   @ParameterizedTest
   @ValueSource(ints = {120022, 130020, 140017, 150012, 160008, 160000, 170004, 90624})
-  void olderOnesMayNotAndTheTextSaysWhatToDo(int version) {
+  void olderVersionsAreRefusedWithAdvice(int version) {
     assertThat(SyncVersions.problem(version))
         .hasValueSatisfying(it ->
             assertThat(it)

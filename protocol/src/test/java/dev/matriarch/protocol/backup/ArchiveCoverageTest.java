@@ -41,7 +41,7 @@ class ArchiveCoverageTest {
     "known only to the leader,      1/FC 1/FD 2/FE,            2/100, 2/FF",
     "a timeline without a history,  1/FC 1/FD 2/FE 3/FF,       ,     2/FF"
   })
-  void aHoleIsToldFromTheEndAlsoWithoutALeader(
+  void aHoleIsDistinguishedFromTheEndOfTheArchiveAlsoWithoutALeader(
       String name, String archive, @Nullable String firstUnarchived, @Nullable String hole) {
     var files = Stream.of(archive.split(" ", -1)).map(ArchiveCoverageTest::segment).toList();
 

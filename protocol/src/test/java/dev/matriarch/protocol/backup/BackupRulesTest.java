@@ -128,7 +128,7 @@ class BackupRulesTest {
   }
 
   @Test
-  void whatWaitsToBeArchivedIsNoHole() {
+  void walThatAwaitsArchivingIsNoHole() {
     var backlog = new ArchiveBacklog(segment(2, 0x101), List.of("00000003.history"));
 
     assertThat(hole(FIRST, backlog, segment(2, 0x101), segment(4, 0x102), "00000003.history"))

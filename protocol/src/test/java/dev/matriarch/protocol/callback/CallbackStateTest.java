@@ -27,14 +27,14 @@ class CallbackStateTest {
   }
 
   @Test
-  void aChangeOfTheRoleIsToldInPlaceOfTheStartThatItNeeded() {
+  void aRoleChangeThatNeededAStartCallsOnlyOnRoleChange() {
     assertThat(PRIMARY.since(REPLICA)).contains(new Call(Hook.ON_ROLE_CHANGE, PgRole.PRIMARY));
     assertThat(running(PgRole.REPLICA, "2").since(stopped(PRIMARY)))
         .contains(new Call(Hook.ON_ROLE_CHANGE, PgRole.REPLICA));
   }
 
   @Test
-  void aStopIsToldWithTheRoleThatTheServerHad() {
+  void onStopGetsTheRoleThatTheServerHad() {
     assertThat(stopped(PRIMARY).since(PRIMARY)).contains(new Call(Hook.ON_STOP, PgRole.PRIMARY));
     assertThat(stopped(PRIMARY).since(stopped(PRIMARY))).isEmpty();
     assertThat(running(PgRole.PRIMARY, "2").since(stopped(PRIMARY)))
@@ -42,7 +42,7 @@ class CallbackStateTest {
   }
 
   @Test
-  void aRestartThatNobodySawIsKnownByTheTimeOfTheStart() {
+  void anUnobservedRestartIsDetectedByTheStartTime() {
     assertThat(running(PgRole.REPLICA, "2").since(REPLICA))
         .contains(new Call(Hook.ON_RESTART, PgRole.REPLICA));
   }

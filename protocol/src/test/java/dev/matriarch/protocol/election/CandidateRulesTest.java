@@ -42,7 +42,7 @@ class CandidateRulesTest {
   private final Bench node = Bench.following(B);
 
   @Test
-  void aNodeThatAloneHasLostTheLeaderDisturbsNobody() {
+  void aNodeThatAloneHasLostTheLeaderStartsNoElection() {
     node.ticksAfter(100);
     var round = ((ElectionRole.PreVoting) node.state.role()).round();
     node.hears(opinion(B, round, false, able(B, 100, 1)));
@@ -52,7 +52,7 @@ class CandidateRulesTest {
   }
 
   @Test
-  void anAnswerToAnEarlierCanvassDoesNotCount() {
+  void aReplyToAnEarlierPreVoteDoesNotCount() {
     node.ticksAfter(100);
     var round = ((ElectionRole.PreVoting) node.state.role()).round();
     node.hears(opinion(C, round - 1, true, Bench.nothing(C)));
@@ -60,13 +60,13 @@ class CandidateRulesTest {
   }
 
   @Test
-  void whoHasLessWalWaitsOneStepForEachBetterOne() {
+  void aNodeWithLessWalWaitsOneStepForEachBetterCandidate() {
     assertThat(waitsFor(able(C, 101, 1))).isEqualTo(ElectionTiming.FAST.rankStep());
     assertThat(waitsFor(able(C, 99, 9))).isZero();
   }
 
   @Test
-  void amongLevelNodesTheHigherPriorityGoesFirst() {
+  void withEqualWalTheHigherPriorityGoesFirst() {
     assertThat(waitsFor(able(C, 100, 2))).isEqualTo(ElectionTiming.FAST.rankStep());
     assertThat(waitsFor(able(C, 100, 1))).as("the name decides").isZero();
   }
@@ -83,7 +83,7 @@ class CandidateRulesTest {
   }
 
   @Test
-  void whoCannotLeadIsNotWaitedFor() {
+  void anIneligibleMemberIsNotWaitedFor() {
     var witness = new Candidacy(C, false, Optional.of(false), false, at(3, 500), 9, false);
     assertThat(waitsFor(witness)).isZero();
   }
@@ -99,7 +99,7 @@ class CandidateRulesTest {
   }
 
   @Test
-  void theSuccessorStandsAtOnceWithoutAsking() {
+  void theSuccessorCampaignsAtOnceWithoutAPreVote() {
     node.hears(beat(ballot(5, B), 1));
     node.hears(
             new ElectionMessage.Release(
@@ -110,13 +110,13 @@ class CandidateRulesTest {
   }
 
   @Test
-  void theHistoryNamesWhatMadeTheLeaderGo() {
+  void theHistoryNamesTheFailureThatMadeTheLeaderStepDown() {
     handsOver(Optional.of("no commit"), Optional.of("on an occasion"));
     assertStandsFor("the leader handed over: no commit");
   }
 
   @Test
-  void theHistoryNamesTheOccasionWhereNothingWasWrong() {
+  void theHistoryNamesThePlannedReasonIfThereWasNoFailure() {
     handsOver(Optional.empty(), Optional.of("an operator asked for it"));
     assertStandsFor("the leader handed over: an operator asked for it");
   }
@@ -167,7 +167,7 @@ class CandidateRulesTest {
   }
 
   @Test
-  void anOldRecordInItsStoreDoesNotKeepANodeFromStanding() {
+  void anOutdatedLocalRecordDoesNotKeepANodeFromCampaigning() {
     node.reports(Bench.local(Optional.empty(), at(4, 500))).stands();
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     var newer = value(ballot(6, B), 1, record(6, B, 4));
@@ -202,14 +202,14 @@ class CandidateRulesTest {
   }
 
   @Test
-  void dataOnATimelineOfNobodyDoNotLead() {
+  void aNodeOnATimelineThatNoRecordAssignedDoesNotWin() {
     node.reports(Bench.local(Optional.empty(), at(9, 500))).stands();
     node.hears(promise(C, node.ballot(), Optional.empty()));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test
-  void whoLagsFurtherThanAllowedDoesNotLead() {
+  void aCandidateThatLagsMoreThanAllowedYields() {
     node.stands();
     node.hears(
         new ElectionMessage.Promise(
@@ -226,7 +226,7 @@ class CandidateRulesTest {
   }
 
   @Test
-  void whoLagsBehindTheLostLeaderDoesNotEvenAsk() {
+  void aNodeThatLagsTooFarBehindTheLostLeaderStartsNoPreVote() {
     node.hears(
         new ElectionMessage.Beat(
             B, new Version(ballot(5, B), 1), 1, Bench.TTL_MS, at(3, 1_101), true));
@@ -235,7 +235,7 @@ class CandidateRulesTest {
   }
 
   @Test
-  void anIncumbentGoesOnWithoutANewTimeline() {
+  void aReelectedPrimaryKeepsItsTimeline() {
     var incumbent = Bench.following(A).reports(Bench.primary(3)).ticksAfter(100);
     assertThat(incumbent.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     incumbent.hears(promise(C, incumbent.ballot(), Optional.empty()));
@@ -243,7 +243,7 @@ class CandidateRulesTest {
   }
 
   @Test
-  void anIncumbentThatWasSupersededStopsInsteadOfGoingOn() {
+  void aSupersededPrimaryAbandonsItsReelection() {
     for (var founded : List.of(true, false)) {
       var incumbent = Bench.following(A).reports(Bench.primary(3)).ticksAfter(100);
       var identifier = founded ? Optional.of(Bench.SYSTEM) : Optional.<String>empty();
@@ -255,7 +255,7 @@ class CandidateRulesTest {
   }
 
   @Test
-  void aHigherBallotMakesACandidateRest() {
+  void aHigherBallotEndsACandidacyAndTheNextOneUsesAHigherTerm() {
     node.stands();
     var before = node.ballot();
     node.hears(new ElectionMessage.Refused(C, before, before.term() + 3, 0));
@@ -265,7 +265,7 @@ class CandidateRulesTest {
   }
 
   @Test
-  void aGrantInTheWayIsWaitedFor() {
+  void aCandidateRetriesOnceAVotersGrantHasExpired() {
     node.stands();
     var ballot = node.ballot();
     node.hears(new ElectionMessage.Refused(C, ballot, ballot.term(), 300)).ticksAfter(299);
@@ -275,7 +275,7 @@ class CandidateRulesTest {
   }
 
   @Test
-  void aCaretakerChangesTheConfigurationAndElectsNobody() {
+  void aCaretakerChangesTheConfigurationAndElectsNoLeader() {
     var change = new RecordChange.Configure(Map.of("n", 1), 2_000);
     node.takes(new ElectionInput.Propose(node.now.plusSeconds(30), 7, change));
     node.now = node.now.plusSeconds(30);

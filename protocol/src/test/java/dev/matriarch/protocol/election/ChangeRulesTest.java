@@ -56,7 +56,7 @@ class ChangeRulesTest {
   }
 
   @Test
-  void aSetIsNotProposedBeforePostgresIsKnownToGoByAnything() {
+  void aSetIsNotProposedWhileTheSettingOfPostgresIsUnknown() {
     assertThat(refusal(new RecordChange.SetSyncSet(Optional.of(set(1, A))))).isPresent();
   }
 

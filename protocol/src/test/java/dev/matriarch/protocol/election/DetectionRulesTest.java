@@ -205,7 +205,7 @@ class DetectionRulesTest {
   }
 
   @Test
-  void aCandidateAsksAgainWhoHasLostTheLeaderSinceItsAnswer() {
+  void aCandidateRepeatsItsPreVoteToAMemberThatHasSinceLostTheLeader() {
     probes(Evidence.PROCESSES_GONE);
     node.ticksAfter(1).hears(opinion(C, 1, false, nothing(C)));
 

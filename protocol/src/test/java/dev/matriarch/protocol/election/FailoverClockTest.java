@@ -76,7 +76,7 @@ class FailoverClockTest {
   }
 
   @Test
-  void aCanvassLastsUntilTheLastOpinionThatIsWaitedFor() {
+  void thePreVotePhaseLastsUntilTheLastAwaitedReply() {
     var bench = followingB();
     while (!(bench.state.role() instanceof ElectionRole.PreVoting)) {
       bench.ticksAfter(50);
@@ -90,7 +90,7 @@ class FailoverClockTest {
   }
 
   @Test
-  void aSuccessorNeedsNoCanvassAndTakesAHandOver() {
+  void aSuccessorReportsASwitchoverWithoutAPreVotePhase() {
     var bench = followingB();
     later(bench, 70)
         .hears(
@@ -128,7 +128,7 @@ class FailoverClockTest {
   }
 
   @Test
-  void aRoundThatFailedIsAPartOfTheWay() {
+  void aFailedRoundCountsTowardsTheFailoverTime() {
     var bench = followingB();
     var silentSince = bench.now;
     bench.stands();
@@ -154,7 +154,7 @@ class FailoverClockTest {
   }
 
   @Test
-  void aLeaderThatStandsAgainAndGoesOnIsNoFailover() {
+  void aReelectionIsNoFailover() {
     var bench = Bench.leading();
     bench.won = Optional.empty();
     var first = bench.ballot();
@@ -225,7 +225,7 @@ class FailoverClockTest {
   }
 
   @Test
-  void theLineTellsThePhasesThatThereAreAndTheCause() {
+  void theLogLineNamesTheCompletedPhasesAndTheCause() {
     var won = Bench.leading().won.orElseThrow();
     assertThat(won.line()).contains("not promoted yet");
     var promoted =

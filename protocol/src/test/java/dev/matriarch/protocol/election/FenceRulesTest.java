@@ -42,7 +42,7 @@ class FenceRulesTest {
    * does.
    */
   @Test
-  void aLeaderWhoseCommitsWaitForNobodyIsNotSupersededWithinItsLease() {
+  void aLeaderWithoutASynchronousStandbyIsNotSupersededWithinItsLease() {
     var alone = Bench.synchronous(set(1, B)).hears(primaryBeat(3)).ticksAfter(4_000);
     alone.hears(prepare(ballot(6, C)));
     assertThat(alone.sent(C, ElectionMessage.Refused.class))
@@ -70,7 +70,7 @@ class FenceRulesTest {
   }
 
   @Test
-  void whoStreamsFromTheIncumbentThatStandsAgainGoesOn() {
+  void aStandbyPromisesWithoutAFenceInTheReelectionOfItsPrimary() {
     voter.reports(streaming(new WalSource(B, 3)));
     voter.hears(new ElectionMessage.Prepare(ballot(6, B), Optional.of(3), false));
     assertThat(voter.sent(B, ElectionMessage.Promise.class)).hasSize(1);
@@ -86,7 +86,7 @@ class FenceRulesTest {
   }
 
   @Test
-  void whoStreamsFromAnotherTimelineOfItDoesNot() {
+  void aStandbyOnAnotherTimelineIsFencedInTheReelectionOfItsPrimary() {
     voter.reports(streaming(new WalSource(B, 2)));
     voter.hears(new ElectionMessage.Prepare(ballot(6, B), Optional.of(3), false));
     assertThat(voter.sent(B, ElectionMessage.Promise.class)).isEmpty();
@@ -190,7 +190,7 @@ class FenceRulesTest {
   }
 
   @Test
-  void aFenceThatIsNoLongerOrderedIsNoneEvenIfTheCandidateAsksAgain() {
+  void aWithdrawnFenceDoesNotCountEvenIfTheCandidateAsksAgain() {
     voter.hears(prepare(ballot(6, C))).hears(primaryBeat(3));
     assertThat(voter.orders().fenceFor()).as("its leader is there after all").isEmpty();
     voter.reports(held(100, Optional.of(ballot(6, C)))); // a delayed report

@@ -64,7 +64,7 @@ class LatencyRulesTest {
   }
 
   @Test
-  void aRoundWithoutAnyAnswerDoesNot() {
+  void aRoundWithoutAnyAnswerDoesNotMakeTheNextOneLonger() {
     var node = Bench.following(C).stands().ticksAfter(1_000).stands().ticksAfter(1_000);
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
@@ -78,7 +78,7 @@ class LatencyRulesTest {
   }
 
   @Test
-  void suchAWinnerGivesUpIfItsHeartbeatIsNotAnswered() {
+  void aWinnerWhoseSavesOutlastedTheLeaseGivesUpIfItsHeartbeatIsNotAnswered() {
     assertThat(slowWinner().ticksAfter(Bench.TTL_MS).state.role())
         .isNotInstanceOf(ElectionRole.Leading.class);
   }

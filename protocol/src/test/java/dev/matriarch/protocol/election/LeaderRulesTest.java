@@ -50,7 +50,7 @@ class LeaderRulesTest {
    * lose.
    */
   @Test
-  void whomNobodyAnswersSoonAsksForNothingUntilSomebodyDoes() {
+  void aLeaderWithUnansweredHeartbeatsRequestsNoLeaseUntilAVoterReplies() {
     renewed();
     var until = leader.leader().lease().until();
     assertThat(LongStream.range(0, 5).map(_ -> beats().ttlMs()))
@@ -64,7 +64,7 @@ class LeaderRulesTest {
   }
 
   @Test
-  void anAnswerFromAStoreWithoutVoteRenewsNothing() {
+  void aReplyFromAStoreIdWithoutAVoteRenewsNothing() {
     var before = leader.leader().lease();
     var beat = beats();
     leader.hears(granted(C, NEW_STORE, beat.version(), beat.number()));
@@ -72,7 +72,7 @@ class LeaderRulesTest {
   }
 
   @Test
-  void whoeverWaitsForThePrimaryHearsOfItAtOnce() {
+  void aHeartbeatIsSentAsSoonAsThePromotionCompletes() {
     var bench = Bench.following(A).reports(Bench.standby(100)).stands();
     bench.hears(promise(B, bench.ballot(), Optional.empty()));
     bench.hears(new ElectionMessage.Accepted(B, store(B), new Version(bench.ballot(), 1)));
@@ -87,14 +87,14 @@ class LeaderRulesTest {
   }
 
   @Test
-  void whoseLeaseHasEndedNoLongerLeads() {
+  void aLeaderWhoseLeaseHasEndedNoLongerLeads() {
     leader.ticksAfter(TTL_MS * 99 / 100);
     assertThat(leader.state.role()).isNotInstanceOf(ElectionRole.Leading.class);
     assertThat(leader.view()).isInstanceOf(LeaseView.Vacant.class);
   }
 
   @Test
-  void aVoterThatHasPromisedMoreIsWonBackAndTheLeaseKept() {
+  void aVoterWithAHigherPromiseCausesAReelectionThatKeepsTheLease() {
     for (var term : new long[] {leader.ballot().term() + 1, leader.ballot().term()}) {
       var bench = Bench.leading();
       var until = bench.leader().lease().until();
@@ -115,7 +115,7 @@ class LeaderRulesTest {
    * heartbeats.
    */
   @Test
-  void aPromotionIsNotBrokenOffForOneVoterThatHasPromisedMore() {
+  void aPromotionIsNotAbortedForOneVoterWithAHigherPromise() {
     var bench = Bench.following(A).reports(Bench.standby(100)).stands();
     var ballot = bench.ballot();
     bench.hears(promise(B, ballot, Optional.empty()));
@@ -137,7 +137,7 @@ class LeaderRulesTest {
    * The others may never adopt a record that was only proposed, and keep using the previous one.
    */
   @Test
-  void whoStandsAgainGoesByTheChosenRecord() {
+  void aLeaderUsesTheChosenRecordDuringItsReelection() {
     var chosen = leader.leader().chosen().record();
     leader.takes(
         new ElectionInput.Propose(
@@ -150,7 +150,7 @@ class LeaderRulesTest {
   }
 
   @Test
-  void aForcedElectionLeavesNobodyWithoutAnAnswer() {
+  void aForcedElectionAnswersAllPendingChanges() {
     leader.takes(
         new ElectionInput.Propose(
             leader.now, 1, new RecordChange.Configure(Map.of("n", 1), TTL_MS)));
@@ -167,7 +167,7 @@ class LeaderRulesTest {
   }
 
   @Test
-  void aGrantRefusedForATimeIsNoReasonToStandAgain() {
+  void aTemporarilyRefusedGrantCausesNoReelection() {
     leader.hears(new ElectionMessage.Refused(C, leader.ballot(), 99, 500));
     assertThat(leader.state.role()).isInstanceOf(ElectionRole.Leading.class);
   }
@@ -188,7 +188,7 @@ class LeaderRulesTest {
   }
 
   @Test
-  void aNewStoreGetsItsVoteAndTheOldVotersGoOnceThatIsChosen() {
+  void aNewStoreIdGetsItsVoteThroughJointConsensus() {
     renewed();
     var beat = beats();
     leader.hears(granted(B, store(B), beat.version(), beat.number()));
@@ -204,7 +204,7 @@ class LeaderRulesTest {
   }
 
   @Test
-  void theLateAnswerOfAStoreThatMayBeGoneIsNoReasonToGiveItAVote() {
+  void aLateReplyDoesNotGiveANewStoreIdAVote() {
     var old = beats();
     renewed();
     leader.hears(granted(C, NEW_STORE, old.version(), old.number()));
@@ -212,7 +212,7 @@ class LeaderRulesTest {
   }
 
   @Test
-  void aChangeWaitsUntilSomebodyAnswersAgain() {
+  void aChangeWaitsUntilHeartbeatsAreAnsweredAgain() {
     renewed();
     for (var beat = 0; beat < 4; beat++) {
       beats();
@@ -231,7 +231,7 @@ class LeaderRulesTest {
    * valid.
    */
   @Test
-  void aStoreThatHasGrantedNoLeaseGetsNoVote() {
+  void aStoreIdThatHasGrantedNoLeaseGetsNoVote() {
     renewed();
     for (var beat = 0; beat < 3; beat++) {
       beats();
@@ -248,7 +248,7 @@ class LeaderRulesTest {
   }
 
   @Test
-  void aVoterThatAnswersAfterTheMajorityIsThereAllTheTime() {
+  void aVoterThatAlwaysRepliesAfterTheMajorityStaysReachable() {
     for (var round = 0; round < 10; round++) {
       var beat = beats();
       leader.hears(granted(B, store(B), beat.version(), beat.number()));
@@ -266,7 +266,7 @@ class LeaderRulesTest {
   }
 
   @Test
-  void noStoreGetsItsVoteWhileALeaseOfALongerTtlRuns() {
+  void noNewStoreIdGetsAVoteWhileALeaseOfALongerTtlRuns() {
     renewed();
     leader.takes(
         new ElectionInput.Propose(leader.now, 1, new RecordChange.Configure(Map.of(), TTL_MS / 2)));
@@ -319,7 +319,7 @@ class LeaderRulesTest {
   }
 
   @Test
-  void whatIsUnderWayWhenTheLeaseEndsHasAnUnknownOutcome() {
+  void aChangeInProgressWhenTheLeaseEndsHasAnUnknownOutcome() {
     leader.takes(new ElectionInput.Propose(leader.now, 1, new RecordChange.Configure(Map.of(), 9)));
     leader.takes(new ElectionInput.Propose(leader.now, 2, new RecordChange.Configure(Map.of(), 8)));
     leader.ticksAfter(TTL_MS);
@@ -360,7 +360,7 @@ class LeaderRulesTest {
 
   /** The primary may still be running, so no other member may lead before the lease has expired. */
   @Test
-  void whoResignsLetsItsLeaseRunOutAndReleasesNothing() {
+  void aLeaderThatResignsLetsItsLeaseExpireWithoutARelease() {
     beats();
     leader.takes(new ElectionInput.Resign(leader.now));
     assertThat(leader.view()).isInstanceOf(LeaseView.Vacant.class);

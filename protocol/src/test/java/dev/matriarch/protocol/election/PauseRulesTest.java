@@ -39,7 +39,7 @@ class PauseRulesTest {
   }
 
   @Test
-  void nobodyStandsForALostLeader() {
+  void aLostLeaderCausesNoElectionUnlessAnOperatorForcesOne() {
     var node = paused(B);
     for (var i = 0; i < 100; i++) {
       node.ticksAfter(100);
@@ -51,7 +51,7 @@ class PauseRulesTest {
   }
 
   @Test
-  void aVoterPromisesOnlyToTheRunningPrimaryOrOnAnOrder() {
+  void aVoterPromisesOnlyToTheRunningPrimaryOrAForcedCandidate() {
     assertThat(promises(paused(B), C, Optional.empty(), false)).isFalse();
     assertThat(promises(paused(B), C, Optional.of(3), false)).isFalse();
     assertThat(promises(paused(B), C, Optional.empty(), true)).isTrue();
@@ -80,7 +80,7 @@ class PauseRulesTest {
   }
 
   @Test
-  void aLeaderThatStandsAgainMayHaveResumedAlready() {
+  void aPendingResumeKeepsTheGuardiansDeadlineDuringAReelection() {
     var leader = leadingInAPause();
     var ballot = leader.ballot();
     leader.takes(
@@ -118,7 +118,7 @@ class PauseRulesTest {
   }
 
   @Test
-  void withoutALeaderTheLastOneHasToSayThatItIsNoPrimary() {
+  void withoutALeaderAResumeNeedsThePromiseOfTheLastLeader() {
     var node = paused(B);
     var resume = new RecordChange.Configure(Map.of(), TTL_MS);
     node.takes(new ElectionInput.Propose(node.now, 7, resume));
@@ -138,7 +138,7 @@ class PauseRulesTest {
   }
 
   @Test
-  void otherSettingsWaitForALeader() {
+  void withoutALeaderAChangeThatKeepsThePauseIsRefused() {
     var node = paused(B);
     var change = new RecordChange.Configure(Map.of("pause", "on", "ttl", 20), 20_000);
     node.takes(new ElectionInput.Propose(node.now, 7, change));

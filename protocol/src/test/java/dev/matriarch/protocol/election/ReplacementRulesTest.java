@@ -108,7 +108,7 @@ class ReplacementRulesTest {
   }
 
   @Test
-  void itNeedsAPauseAndTheData() {
+  void aReplacementNeedsAPauseAndTheNewData() {
     assertThat(refusal(proposes(knowing(record(5, B, 3), data("8002", ID, 1)), UPGRADE)))
         .contains("not paused");
     assertThat(refusal(proposes(knowing(paused(B), data("8002", 0, 1)), UPGRADE)))
@@ -116,7 +116,7 @@ class ReplacementRulesTest {
   }
 
   @Test
-  void itWaitsForThePromiseOfTheLastLeader() {
+  void aReplacementWaitsForThePromiseOfTheLastLeader() {
     var node = proposes(knowing(paused(B), data("8002", ID, 1)), UPGRADE);
     node.hears(promise(C, node.ballot(), Optional.empty()));
     assertThat(node.sent(C, ElectionMessage.Accept.class)).isEmpty();

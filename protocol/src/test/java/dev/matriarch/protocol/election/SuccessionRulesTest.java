@@ -35,7 +35,7 @@ class SuccessionRulesTest {
   private static final long OTHERS_TURN_MS = TIMING.roundTimeout().multipliedBy(2).toMillis();
 
   @Test
-  void aSuccessorThatHasAllStandsAtOnce() {
+  void aSuccessorWithAllWalCampaignsAtOnce() {
     var node = Bench.following(B).hears(beatAt(100)).hears(release(A, 100));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(node.sent(C, ElectionMessage.Release.class))
@@ -44,7 +44,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void aSuccessorThatLacksWalStandsOnceItHasLookedAgain() {
+  void aSuccessorThatLacksWalCampaignsOnceItHasCaughtUp() {
     var node = Bench.following(B).hears(beatAt(90)).hears(release(A, 101));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.reports(standby(100));
@@ -54,7 +54,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void aSuccessorThatReallyLacksWalKeepsBackLikeTheOthers() {
+  void aSuccessorThatCatchesUpTooLateWaitsLikeTheOthers() {
     var node = Bench.following(B).hears(beatAt(100)).hears(release(A, 101));
     node.ticksAfter(TIMING.rankStep().toMillis());
     node.reports(standby(102));
@@ -66,7 +66,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void whatTheLeaderWasLastHeardToHoldCountsWhereTheReleaseDoesNotSay() {
+  void aReleaseWithoutAPositionUsesThatOfTheLastHeartbeat() {
     var word =
         new ElectionMessage.Release(
             ballot(5, B), Optional.of(A), Optional.empty(), Optional.empty(), Optional.empty());
@@ -77,14 +77,14 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void inSynchronousModeTheSuccessorStandsWhateverItIsKnownToHold() {
+  void inSynchronousModeTheSuccessorCampaignsWhateverItsKnownPosition() {
     var node = Bench.synchronous(set(2, A, B, C)).hears(beatAt(500)).hears(release(A, 500));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(node.sent(C, ElectionMessage.Prepare.class)).hasSize(1);
   }
 
   @Test
-  void aSuccessorWhoseFenceTakesLongGoesOnForTwoRounds() {
+  void aSuccessorWithASlowFenceKeepsCampaigningForTwoRounds() {
     var node = Bench.synchronous(set(2, A, B, C)).hears(beatAt(500)).hears(release(A, 500));
     node.ticksAfter(TIMING.roundTimeout().multipliedBy(2).toMillis() - 1);
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
@@ -93,7 +93,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void inSynchronousModeItWinsOnlyWithAllThatTheFencedOnesHold() {
+  void inSynchronousModeTheSuccessorWinsOnlyWithAllWalOfTheFencedMembers() {
     var node = Bench.synchronous(set(2, A, B, C)).hears(beatAt(500)).hears(release(A, 500));
     var mine = node.ballot();
     node.reports(held(100, Optional.of(mine))).hears(fenced(mine, B, 500));
@@ -106,7 +106,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void theOldLeaderTellsWhichRecordItsSuccessorGoesOnFrom() {
+  void theReleaseNamesTheLastChosenRecord() {
     var node = Bench.leading();
     var chosen = node.leader().chosen().version();
     handsOver(node, Optional.empty());
@@ -114,7 +114,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void withAChangeOnItsWayItDoesNot() {
+  void theReleaseNamesNoRecordWhileAChangeIsPending() {
     var node = Bench.leading();
     node.takes(
         new ElectionInput.Propose(node.now, 1, new RecordChange.Configure(Map.of("n", 1), 9_000)));
@@ -128,7 +128,7 @@ class SuccessionRulesTest {
    * record.
    */
   @Test
-  void whatAnHeirHasWrittenCountsForLessThanAnyOtherRecordOfItsTerm() {
+  void aSuccessorsBallotRanksBelowEveryOtherBallotOfItsTerm() {
     assertThat(ballot(6, A).isAbove(ballot(6, C).asSuccessorOf(B))).isTrue();
     assertThat(ballot(6, C).asSuccessorOf(B).isAbove(ballot(5, C))).isTrue();
   }
@@ -146,7 +146,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void inSynchronousModeItNeedsNoFenceOnceItHoldsAllWal() {
+  void inSynchronousModeTheSuccessorNeedsNoFenceOnceItHoldsAllWal() {
     var node = Bench.synchronous(set(2, A, B, C)).hears(beatAt(500)).hears(leaving(500));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     assertThat(isHeir(node)).isTrue();
@@ -171,7 +171,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void withoutAllWalItIsFencedAndStandsLikeAnybody() {
+  void aSuccessorWithoutAllWalIsFencedAndCampaignsNormally() {
     var node = Bench.synchronous(set(2, A, B, C)).hears(beatAt(500)).hears(leaving(500));
     node.reports(held(499, Optional.empty())).ticksAfter(TIMING.rankStep().toMillis());
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
@@ -187,14 +187,14 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void aRecordThatIsNotHereIsNotInherited() {
+  void aRecordThatTheSuccessorLacksIsNotInherited() {
     var newer = new Version(ballot(5, B), 2);
     var node = Bench.following(B).hears(beatAt(100)).hears(leaving(100, newer));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   @Test
-  void withoutAMajorityItAsksForVotesAfterAll() {
+  void aSuccessorWithoutAMajorityFallsBackToAnElection() {
     var node = Bench.following(B).hears(beatAt(100)).hears(leaving(100));
     node.ticksAfter(TIMING.resend().toMillis());
     assertThat(node.sent(C, ElectionMessage.Inherit.class)).as("the voters may be slow").hasSize(1);
@@ -234,7 +234,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void whoeverGaveTheSuccessorItsTimeStandsAtOnceIfThatIsLostAgain() {
+  void aVoterStartsAPreVoteWithoutExtraDelayIfTheNewLeaderIsLost() {
     var node = Bench.synchronous(set(2, A, B, C)).hears(beatAt(100)).hears(release(C, 100));
     var ballot = ballot(6, C);
     node.hears(new ElectionMessage.Prepare(ballot, Optional.empty(), true));
@@ -250,7 +250,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void withoutASuccessorNobodyKeepsBack() {
+  void withoutASuccessorMembersWaitOnlyOneStep() {
     var word =
         new ElectionMessage.Release(
             ballot(5, B), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
@@ -260,7 +260,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void nobodyWaitsLongWhereTheLeaderIsNotWell() {
+  void afterAFailureTheSuccessorGetsOnlyAShortHeadStart() {
     var word =
         new ElectionMessage.Release(
             ballot(5, B),
@@ -280,7 +280,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void theyTellWhoeverAsksThatTheLeaderIsLost() {
+  void afterAReleaseMembersAnswerAPreVoteThatTheLeaderIsLost() {
     var node = Bench.following(B).hears(beatAt(100)).hears(release(C, 100));
     node.hears(new ElectionMessage.PreVote(B, 7, 5));
     assertThat(node.sent(B, ElectionMessage.Opinion.class))
@@ -289,14 +289,14 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void aLeaderThatIsHeardEndsTheOrder() {
+  void aNewLeaderEndsTheSuccession() {
     var node = Bench.following(B).hears(beatAt(100)).hears(release(C, 100));
     node.hears(new ElectionMessage.Accept(Bench.value(ballot(6, C), 1, Bench.record(6, C, 4))));
     assertThat(node.state.leaderContact().succession()).isEmpty();
   }
 
   @Test
-  void whoHasPromisedTheSuccessorGivesItsRoundTime() {
+  void aPromiseToTheSuccessorDelaysAMembersOwnCampaign() {
     var old = oldLeader();
     old.ticksAfter(OLD_LEADERS_TURN_MS - 100);
     old.hears(new ElectionMessage.Prepare(ballot(9, C), Optional.empty(), false));
@@ -309,7 +309,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void theOldLeaderStandsOnceTheSuccessorHasHadItsTime() {
+  void theOldLeaderCampaignsOnceTheSuccessorsTimeIsUp() {
     var node = oldLeader();
     node.ticksAfter(OLD_LEADERS_TURN_MS - 1);
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
@@ -318,7 +318,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void theOldLeaderWaitsForNobodyThatHoldsNoMore() {
+  void theOldLeaderWaitsOnlyForAMemberWithMoreWal() {
     var preferred = new Candidacy(B, true, Optional.of(true), false, at(4, 200), 9, false);
     var node = oldLeader().ticksAfter(OLD_LEADERS_TURN_MS);
     answer(node, preferred);
@@ -330,7 +330,7 @@ class SuccessionRulesTest {
   }
 
   @Test
-  void theOldLeaderStandsBeforeTheOthers() {
+  void theOldLeaderCampaignsBeforeTheOthers() {
     assertThat(OLD_LEADERS_TURN_MS + TIMING.roundTimeout().toMillis()).isLessThan(OTHERS_TURN_MS);
   }
 

@@ -67,7 +67,7 @@ class SynchronousWinRulesTest {
   }
 
   @Test
-  void theLogOfABetterNodeThatWasLetGoFirstAndDidNotWinIsFetched() {
+  void theWalOfABetterNodeIsFetchedIfYieldingToItElectedNoLeader() {
     stands(100).hears(promise(C, 1, 101, true));
     stands(100).hears(promise(C, 1, 101, true));
     assertThat(node.orders().fetch()).contains(new ElectionOrders.Fetch(C, at(101)));
@@ -76,7 +76,7 @@ class SynchronousWinRulesTest {
   }
 
   @Test
-  void theLogOfABetterNodeThatCannotLeadIsFetched() {
+  void theWalOfABetterNodeThatCannotLeadIsFetched() {
     stands(100).hears(promise(C, 1, 101, false));
     assertThat(node.orders().fetch()).contains(new ElectionOrders.Fetch(C, at(101)));
     node.reports(held(101, Optional.of(node.ballot())));
@@ -114,7 +114,7 @@ class SynchronousWinRulesTest {
   }
 
   @Test
-  void aWinnerThatIsNoMemberJoins() {
+  void aWinnerOutsideTheSetJoinsIt() {
     var outside = Bench.synchronous(set(2, B, C));
     stands(outside, 100).hears(promise(outside, C, 1, 90, true));
     var won = ((ElectionRole.Accepting) outside.state.role()).proposal().value().record();
@@ -122,7 +122,7 @@ class SynchronousWinRulesTest {
   }
 
   @Test
-  void whoHasWhatOneNodeAloneAcknowledgedTakesItsPlace() {
+  void aWinnerWithAllWalOfTheSetsOnlyMemberReplacesItInTheSet() {
     var outside = Bench.synchronous(set(1, C));
     stands(outside, 100).hears(promise(outside, C, 1, 100, false));
     var won = ((ElectionRole.Accepting) outside.state.role()).proposal().value().record();
@@ -141,7 +141,7 @@ class SynchronousWinRulesTest {
   }
 
   @Test
-  void aLeaderThatStandsAgainLooksBeforeItBelievesItsStandbysToHoldMore() {
+  void aLeaderInAReelectionRefreshesItsPositionIfAStandbyReportsMoreWal() {
     stands(100).hears(promise(C, 1, 90, true));
     node.hears(new ElectionMessage.Accepted(C, Bench.store(C), new Version(node.ballot(), 1)));
     node.reports(leaderAt(200));
@@ -172,7 +172,7 @@ class SynchronousWinRulesTest {
    * timeline.
    */
   @Test
-  void standbysHearThatTheirTimelineIsThereAsSoonAsItIsMade() {
+  void aHeartbeatAnnouncesTheNewTimelineAsSoonAsItsStartIsKnown() {
     stands(100).hears(promise(C, 1, 90, true));
     node.hears(new ElectionMessage.Accepted(C, Bench.store(C), new Version(node.ballot(), 1)));
     node.reports(Bench.local(Optional.of(4), Optional.empty()));
@@ -197,7 +197,7 @@ class SynchronousWinRulesTest {
   }
 
   @Test
-  void otherDataThanTheStoreKnowsAreANewIncarnation() {
+  void dataThatTheVoterStateDoesNotKnowGetsANewIncarnation() {
     var other =
         new LocalPostgres(
             true,
@@ -223,7 +223,7 @@ class SynchronousWinRulesTest {
   }
 
   @Test
-  void lessLogThanWasReportedIsANewIncarnation() {
+  void dataWithLessWalThanWasReportedGetsANewIncarnation() {
     stands(100);
     node.reports(held(99, Optional.of(node.ballot())));
     assertThat(node.orders().incarnation()).isPresent();

@@ -24,7 +24,7 @@ class VoterRulesTest {
   private final Bench voter = Bench.following(B);
 
   @Test
-  void whileItsGrantRunsItRefusesAnotherCandidateAndSaysHowLong() {
+  void aVoterRefusesAnotherCandidateUntilItsGrantExpiresAndSaysHowLong() {
     voter.hears(beat(ballot(5, B), 1)).ticksAfter(4_000);
     voter.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), false));
     assertThat(voter.sent(C, ElectionMessage.Refused.class))
@@ -37,7 +37,7 @@ class VoterRulesTest {
   }
 
   @Test
-  void theHolderOfItsGrantMayStandAgainAtOnce() {
+  void theHolderOfTheGrantGetsANewPromiseAtOnce() {
     voter
         .hears(beat(ballot(5, B), 1))
         .hears(new ElectionMessage.Prepare(ballot(6, B), Optional.empty(), false));
@@ -45,7 +45,7 @@ class VoterRulesTest {
   }
 
   @Test
-  void aLeaderThatAsksForNothingIsAnsweredAndCountsAsSilent() {
+  void aHeartbeatThatRequestsNoLeaseIsAnsweredButRenewsNothing() {
     voter.hears(beat(ballot(5, B), 1));
     var grant = voter.state.grant();
     var heard = voter.state.leaderContact();
@@ -60,7 +60,7 @@ class VoterRulesTest {
   }
 
   @Test
-  void aPromiseIsSavedInTheStepThatTellsIt() {
+  void aPromiseIsSavedInTheStepThatSendsIt() {
     voter.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), false));
     assertThat(voter.last.save()).map(VoterState::promised).contains(ballot(6, C));
   }
@@ -75,14 +75,14 @@ class VoterRulesTest {
   }
 
   @Test
-  void aQuestionThatComesTwiceIsAnsweredTwice() {
+  void aDuplicatePrepareIsAnsweredAgain() {
     voter.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), false));
     voter.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), false));
     assertThat(voter.sent(C, ElectionMessage.Promise.class)).hasSize(1);
   }
 
   @Test
-  void aNodeThatLostItsStoreCannotUseItsOldBallotAgain() {
+  void aNodeThatLostItsVoterStateCannotUseItsOldBallotAgain() {
     voter.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), false));
     voter.hears(
         new ElectionMessage.Prepare(
@@ -92,7 +92,7 @@ class VoterRulesTest {
   }
 
   @Test
-  void afterARestartItKeepsSilentForTheLongestLeaseButNotToItsLeader() {
+  void aRestartedVoterPromisesOnlyToItsLeaderUntilTheLongestLeaseHasEnded() {
     var stored =
         Bench.stored(value(ballot(4, B), 1, record(4, B, 3).withConfig(Map.of(), 30_000)))
             .accepting(value(ballot(5, B), 1, record(5, B, 3)));
@@ -129,7 +129,7 @@ class VoterRulesTest {
   }
 
   @Test
-  void withoutTheRecordOfABeatNothingIsGranted() {
+  void aHeartbeatForAnUnknownRecordIsNotGranted() {
     voter.hears(beat(ballot(6, C), 9));
     assertThat(voter.sent(C, ElectionMessage.Granted.class))
         .singleElement()
@@ -138,7 +138,7 @@ class VoterRulesTest {
   }
 
   @Test
-  void aLongerLeaseThanItsRecordSaysIsNotGranted() {
+  void aLeaseLongerThanTheRecordsTtlIsNotGranted() {
     var longer =
         new ElectionMessage.Beat(
             B, new Version(ballot(5, B), 1), 9, TTL_MS + 1, Optional.empty(), true);

@@ -8,12 +8,12 @@ import org.junit.jupiter.api.Test;
 
 class WarmUpTest {
   @Test
-  void itPlaysAFoundingAHandOverAndAFailOver() {
+  void theWarmUpRunsABootstrapASwitchoverAndAFailover() {
     assertThat(WarmUp.run(message -> message)).isEqualTo(3);
   }
 
   @Test
-  void whatARealElectionSaysIsSaidInIt() {
+  void theWarmUpSendsTheMessageTypesOfARealElection() {
     var said = new HashSet<Class<?>>();
     var _ =
         WarmUp.run(message -> {

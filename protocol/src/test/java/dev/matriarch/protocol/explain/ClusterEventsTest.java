@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Test;
 
 class ClusterEventsTest {
   @Test
-  void nothingIsToldWhereNothingHappened() {
+  void anUnchangedClusterHasNoEvents() {
     assertThat(ClusterEvents.between(healthy().view(), healthy().view())).isEmpty();
   }
 
   @Test
-  void aFailOverIsToldInTheOrderInWhichItWent() {
+  void theEventsOfAFailoverAreInOrder() {
     var lost = healthy().silent(A).leader(Optional.empty());
     assertThat(ClusterEvents.between(healthy().view(), lost.view()))
         .containsExactly("a became unreachable", "No leader: a was lost or stepped down");
@@ -27,7 +27,7 @@ class ClusterEventsTest {
   }
 
   @Test
-  void aMemberThatComesBackIsTold() {
+  void aMemberThatStopsOrReturnsIsAnEvent() {
     assertThat(ClusterEvents.between(healthy().silent(C).view(), healthy().view()))
         .containsExactly("c became reachable");
     var stopped = healthy().hears(new One(C).stopped());
@@ -38,7 +38,7 @@ class ClusterEventsTest {
   }
 
   @Test
-  void aPauseIsTold() {
+  void aPauseAndAResumeAreEvents() {
     var paused = healthy();
     paused.paused = true;
     assertThat(ClusterEvents.between(healthy().view(), paused.view()))

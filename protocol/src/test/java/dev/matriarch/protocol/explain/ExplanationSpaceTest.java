@@ -116,7 +116,7 @@ class ExplanationSpaceTest {
   }
 
   @Test
-  void whatEachAnswerMeansHoldsEverywhere() {
+  void everyVerdictMatchesItsDefinitionInAllStates() {
     var points = space();
     assertThat(points).hasSizeGreaterThan(50_000);
     for (var point : points) {

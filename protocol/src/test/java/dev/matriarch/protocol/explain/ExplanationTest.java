@@ -76,14 +76,14 @@ class ExplanationTest {
   }
 
   @Test
-  void theLeaderTellsHowLongItsLeaseLasts() {
+  void theLeaderReportsItsRemainingLease() {
     assertThat(leader(healthy(), A))
         .isEqualTo(Verdict.yes("it holds the lease for term 7 (2 s remaining)"));
     assertThat(leader(healthy(), B)).isEqualTo(Verdict.no("a is the leader"));
   }
 
   @Test
-  void whatIsWrongWithTheCommitsOfTheLeaderIsSaidByAnyMember() {
+  void everyMemberReportsFailingCommitsOfTheLeader() {
     var trouble = "no commit has succeeded for 10 s: it hangs";
     var here = healthy().hears(new One(A).primary().trouble(trouble));
     assertThat(leader(here, A))
@@ -95,7 +95,7 @@ class ExplanationTest {
   }
 
   @Test
-  void whyAStandbyDoesNotStreamIsSaidWhetherItCouldLeadOrNot() {
+  void theReasonWhyAStandbyDoesNotStreamIsGivenWhetherItIsEligibleOrNot() {
     var removed = "cannot follow: the leader has removed what it needs next";
     assertThat(candidate(new One(B).broken().trouble(removed)))
         .matches(Verdict::holds)
@@ -118,7 +118,7 @@ class ExplanationTest {
   }
 
   @Test
-  void aLeaderThatIsNotPromotedYetIsSaidToBe() {
+  void anElectedLeaderIsReportedAsNotYetPromoted() {
     var elected = healthy().leader(Optional.of(B));
     assertThat(leader(elected, B))
         .isEqualTo(
@@ -149,7 +149,7 @@ class ExplanationTest {
   }
 
   @Test
-  void whatALostLeaderToldStaysTheMeasureWhenItIsForgotten() {
+  void lagIsMeasuredAgainstTheLastPositionOfALostLeader() {
     var leaderless = healthy().leader(Optional.empty()).silent(A);
     leaderless.hears(new One(B).end(899)).hears(new One(C).end(950));
     leaderless.lost = Optional.of(new Position(3, new Lsn(1000)));
@@ -170,7 +170,7 @@ class ExplanationTest {
   }
 
   @Test
-  void whatKeepsAMemberFromLeadingIsSaid() {
+  void everyReasonForIneligibilityIsNamed() {
     assertThat(candidate(new One(B).tags(Map.of("nofailover", true))).because())
         .isEqualTo("its nofailover tag is set");
     assertThat(candidate(new One(B).tags(Map.of("failover_priority", 0))).because())
@@ -201,7 +201,7 @@ class ExplanationTest {
   }
 
   @Test
-  void severalObstaclesAreAllSaid() {
+  void allOfSeveralObstaclesAreNamed() {
     var told = new Ability(Set.of(Hindrance.MUTE, Hindrance.STOPPING), Optional.empty(), true);
     var b = new One(B).tags(Map.of("nofailover", true)).end(1).ability(Optional.of(told));
     assertThat(candidate(b).because().split("; "))
@@ -223,7 +223,7 @@ class ExplanationTest {
   }
 
   @Test
-  void whereTooFewAreLeftNobodyCouldBeElected() {
+  void withoutAQuorumNoMemberCouldBeElected() {
     var withoutC = healthy().silent(C);
     assertThat(candidate(withoutC, B))
         .isEqualTo(Verdict.no("no quorum without a (1 of 3 members reachable, 2 required)"));
@@ -242,7 +242,7 @@ class ExplanationTest {
   }
 
   @Test
-  void whereTooFewHaveTheCommitsNobodyCouldBeElected() {
+  void withTooFewMembersOfTheSynchronousSetNoMemberCouldBeElected() {
     var renewed = healthy().set(Optional.of(set(2, A, B, C))).hears(new One(C).incarnation(2));
     assertThat(candidate(renewed, B))
         .isEqualTo(
@@ -252,7 +252,7 @@ class ExplanationTest {
   }
 
   @Test
-  void aClusterWithoutARecordMayBeFoundedByAnybody() {
+  void anEmptyMemberCanBootstrapAClusterWithoutARecord() {
     var fresh = new Members().leader(Optional.empty()).hears(new One(B).empty());
     fresh.founded = false;
     assertThat(candidate(fresh, B).because())
@@ -273,7 +273,7 @@ class ExplanationTest {
   }
 
   @Test
-  void whatOneNodeAloneAcknowledgedNobodyLeavesBehind() {
+  void noMemberCouldReplaceALeaderWithoutASynchronousStandby() {
     assertThat(candidate(healthy().set(Optional.of(set(1, A))), B))
         .isEqualTo(
             Verdict.no(
@@ -281,7 +281,7 @@ class ExplanationTest {
   }
 
   @Test
-  void modeOffAsksNobodyToWait() {
+  void theVerdictSaysWhetherSynchronousModeIsOffOrChanging() {
     assertThat(synchronous(healthy(), SyncPolicy.ASYNCHRONOUS, B))
         .isEqualTo(Verdict.no("synchronous_mode is off"));
     assertThat(synchronous(healthy(), QUORUM, B).because())
@@ -297,7 +297,7 @@ class ExplanationTest {
   }
 
   @Test
-  void theLeaderTellsForWhomItsCommitsWait() {
+  void theLeaderReportsWhichStandbysItsCommitsWaitFor() {
     assertThat(synchronous(healthy().set(Optional.of(set(2, A, B, C))), QUORUM, A))
         .isEqualTo(
             Verdict.no(
@@ -311,7 +311,7 @@ class ExplanationTest {
   }
 
   @Test
-  void aMemberOfTheSetIsSynchronousAndDoubtsAreSaid() {
+  void aMemberOfTheSetIsSynchronousAndCaveatsAreNamed() {
     var members = healthy().set(Optional.of(set(2, A, B, C)));
     assertThat(synchronous(members, QUORUM, B))
         .isEqualTo(
@@ -329,7 +329,7 @@ class ExplanationTest {
   }
 
   @Test
-  void whyAStandbyIsNotInTheSetIsSaid() {
+  void theReasonWhyAStandbyIsNotInTheSetIsGiven() {
     var base = Optional.of(set(2, A, B));
     assertThat(outside(new One(C).witness()))
         .isEqualTo("it is a witness, which does not run PostgreSQL");
@@ -360,7 +360,7 @@ class ExplanationTest {
   }
 
   @Test
-  void dataThatWereMadeAnewAreNotTheOnesThatTheSetNames() {
+  void aReinitializedMemberIsNotTheOneThatTheSetNames() {
     var members = healthy().set(Optional.of(set(2, A, B))).hears(new One(B).incarnation(2));
     assertThat(synchronous(members, QUORUM, B))
         .isEqualTo(
@@ -412,7 +412,7 @@ class ExplanationTest {
   }
 
   @Test
-  void everyMemberIsExplainedWhetherHeardOrNotAndInOrder() {
+  void everyMemberIsExplainedInOrderWhetherReachableOrNot() {
     var explanation =
         Explanation.of(
             healthy().silent(C).view(), new Limits(0, SyncPolicy.ASYNCHRONOUS), Duration.ZERO);

@@ -33,7 +33,7 @@ class HealthAssessmentTest {
   }
 
   @Test
-  void aClusterInWhichAllStreamIsWell() {
+  void aClusterInWhichAllStandbysStreamIsHealthy() {
     var health = of(healthy());
     assertThat(health.headline()).isEqualTo("Healthy");
     assertThat(health.weight()).isEmpty();
@@ -73,7 +73,7 @@ class HealthAssessmentTest {
   }
 
   @Test
-  void whatIsWrongWithTheLeaderComesFirst() {
+  void problemsOfTheLeaderComeFirst() {
     var ill = healthy().hears(new One(A).primary().trouble("no commit has succeeded for 9 s"));
     assertThat(texts(ill.silent(C)))
         .startsWith("a: no commit has succeeded for 9 s")
@@ -99,7 +99,7 @@ class HealthAssessmentTest {
   }
 
   @Test
-  void aDiskThatFillsUpAndSlotsThatKeepMuchAreTold() {
+  void lowDiskSpaceAndSlotsThatRetainMuchWalAreReported() {
     var full = new Ability(Set.of(), Optional.empty(), false);
     assertThat(texts(healthy().hears(new One(B).ability(Optional.of(full)))))
         .containsExactly("b is low on disk space: fewer than 16 more WAL segments fit");
@@ -188,7 +188,7 @@ class HealthAssessmentTest {
   }
 
   @Test
-  void aPauseIsAWarningAndTellsHowToEndIt() {
+  void aPauseIsAWarningThatSaysHowToResume() {
     var paused = healthy();
     paused.paused = true;
     assertThat(of(paused).concerns().getFirst().advice())

@@ -98,7 +98,7 @@ class LeaderLossTest {
   }
 
   @Test
-  void whereNobodyCouldLeadTheReasonIsSaid() {
+  void theReasonIsGivenIfNoFailoverIsPossible() {
     assertThat(text(healthy().set(Optional.of(set(1, A)))))
         .isEqualTo("If a failed now, no failover would be possible: it has no synchronous standby");
     assertThat(text(healthy().silent(C)))
@@ -117,7 +117,7 @@ class LeaderLossTest {
   }
 
   @Test
-  void inAPauseNobodyTakesOver() {
+  void aPausedClusterWouldNotFailOver() {
     var paused = healthy();
     paused.paused = true;
     assertThat(text(paused))
@@ -125,7 +125,7 @@ class LeaderLossTest {
   }
 
   @Test
-  void aMemberAloneHasNobodyToFollowIt() {
+  void aSingleMemberClusterCouldNotFailOver() {
     var alone = healthy().silent(B).silent(C);
     alone.all = List.of(A);
     alone.voters = Members.votersAmong(alone.all, A);

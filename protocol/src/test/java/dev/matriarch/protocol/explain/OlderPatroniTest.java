@@ -27,7 +27,7 @@ class OlderPatroniTest {
   }
 
   @Test
-  void itIsNotSaidToBeCutOffWhereItsVersionDoesNotTell() {
+  void aPatroniThatReportsNoReplicationStateIsNotShownAsNotStreaming() {
     var silent = mixed().hears(new One(B).patroni("3.0.2").broken());
     assertThat(ClusterConditions.of(silent.view(), limits(SyncMode.OFF), NOW)).isEmpty();
     var telling = mixed().hears(new One(C).patroni("4.0.0").broken());
@@ -58,7 +58,7 @@ class OlderPatroniTest {
   }
 
   @Test
-  void itIsSaidOfTheMemberWithTheWayOut() {
+  void aPatroniWithoutQuorumModeIsReportedWithAdvice() {
     var explained = Explanation.of(mixed().view(), limits(SyncMode.QUORUM), NOW).members();
     assertThat(explained.get(1).candidate().because())
         .endsWith(

@@ -38,7 +38,7 @@ class OutageTest {
   }
 
   @Test
-  void theReasonWhyNobodyLeadsIsOneLine() {
+  void theReasonForHavingNoLeaderIsOneLine() {
     assertThat(reason(healthy().silent(B).silent(C)))
         .isEqualTo("no quorum (1 of 3 members reachable, 2 required); unreachable: b, c");
     assertThat(reason(healthy())).isEqualTo("a or b or c can be elected");

@@ -61,7 +61,7 @@ class SetupConditionsTest {
   }
 
   @Test
-  void onlyAServerWithTheClustersDataTellsItsVersion() {
+  void onlyAServerWithTheClustersDataDeterminesTheVersion() {
     var members = Members.healthy().silent(C);
     members.heard.put(A, server(A, "another", 17).build());
     members.heard.put(B, server(B, Members.SYSTEM, 15).build());

@@ -23,7 +23,7 @@ class FormationTest {
   private static final Duration LONG = Duration.ofSeconds(10);
 
   @Test
-  void firstOfAllMembersFoundsAtOnce() {
+  void firstOfAllMembersBootstrapsAtOnce() {
     var view = view("a", life("a"), Map.of(n("b"), life("b"), n("c"), life("c")), Duration.ZERO);
     assertThat(Formation.decide(view)).isEqualTo(new Action.Bootstrap());
   }
@@ -38,7 +38,7 @@ class FormationTest {
   }
 
   @Test
-  void aNodeThatIsAloneNeverFounds() {
+  void aNodeThatIsAloneNeverBootstraps() {
     assertThat(Formation.decide(view("a", life("a"), Map.of(), LONG))).isEqualTo(new Action.Wait());
   }
 
@@ -60,7 +60,7 @@ class FormationTest {
   }
 
   @Test
-  void whoeverIsNotKnownToThoseWhomItKnowsBeginsAnew() {
+  void aNodeThatItsPeersHaveDroppedRestarts() {
     var a = life("a2", "a2", "b");
     var b = life("b", "a2", "b");
     var forgotten = life("c", "a", "b", "c");

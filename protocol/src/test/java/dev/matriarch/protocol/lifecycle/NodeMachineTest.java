@@ -48,7 +48,7 @@ class NodeMachineTest {
   private DrivenNode node = DrivenNode.undecided();
 
   @Test
-  void aMemberThatHasToldOfNoPostgresIsAWitnessAlsoWhenItIsSilent() {
+  void aMemberThatReportedNoPostgresStaysAWitnessWhileItIsUnreachable() {
     assertThat(node.state.members().witnesses().contains(OTHER)).isFalse();
     node.members(Statuses.of(OTHER));
     node.members();
@@ -59,7 +59,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void crashesInARowAreCountedAlsoAfterALongLife() {
+  void consecutiveCrashesAreCountedAlsoAfterALongUptime() {
     node.see(primary());
     node.now = node.now.plus(Duration.ofHours(5));
     node.see(primary());
@@ -76,7 +76,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void aMinuteWithoutACrashIsANewBeginning() {
+  void aMinuteWithoutACrashResetsTheCrashCount() {
     node.see(primary());
     node.see(DOWN);
     node.begin(new Decision.StartPrimary(TIMELINE, "test"));
@@ -88,7 +88,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void anEndIsCountedOnceWhoeverSeesItFirst() {
+  void aCrashThatIsReportedSeveralTimesIsCountedOnce() {
     node.see(primary());
     node.take(new NodeInput.PostmasterExited(node.now, false));
     node.see(DOWN);
@@ -97,7 +97,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void theEndOfAStandbyIsNoCrash() {
+  void theExitOfAStandbyIsNotCountedAsACrash() {
     node.see(primary());
     node.see(standby());
     node.see(DOWN);
@@ -105,7 +105,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void thePromotionIsToldFromBeforeItsBeginUntilItsResultWasSeen() {
+  void aNodeReportsAsPrimaryThroughoutItsPromotion() {
     node.leads(record(TIMELINE));
     node.see(standby());
     assertThat(node.report().primaryOn()).isEmpty();
@@ -121,7 +121,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void aPromotionThatCameToNothingIsOverOnceThatWasSeen() {
+  void aNodeReportsAsPrimaryUntilItsFailedPromotionIsObserved() {
     for (var result : List.of(standby(), DOWN)) {
       node.see(standby());
       node.begin(new Decision.Promote(TIMELINE, TIMELINE, "test"));
@@ -133,7 +133,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void aPrimaryThatStartsForLongIsToldAllTheTime() {
+  void aNodeReportsAsPrimaryThroughoutASlowStart() {
     node.leads(record(TIMELINE));
     node.see(DOWN);
     assertThat(node.report().primaryOn()).isEmpty();
@@ -152,7 +152,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void anAgentThatFindsAPrimaryStartingOrHangingTellsTheRecordsTimeline() {
+  void anAgentThatFindsAPrimaryStartingOrHangingReportsTheRecordsTimeline() {
     for (var seen :
         List.of(
             new Seen.Starting(Optional.empty(), true),
@@ -166,7 +166,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void whatRunsIsNotTakenForStoppedWhateverItsFilesSay() {
+  void aRunningServerIsNotConsideredStoppedWhateverItsFilesSay() {
     node.see(primary());
     node.report();
     for (var seen : List.of(DOWN, new Seen.NoData(false), new Seen.Unusable("cannot be read"))) {
@@ -180,7 +180,7 @@ class NodeMachineTest {
 
   /** Otherwise the lease could not be released. */
   @Test
-  void whatWasKilledIsNoPrimaryThoughItsProcessIsStillThere() {
+  void aKilledServerIsNoPrimaryAlthoughItsProcessRemains() {
     node.leads(record(TIMELINE));
     node.see(primary());
     assertThat(node.report().primaryOn()).contains(TIMELINE);
@@ -193,7 +193,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void aStandbyThatLetsNobodyInAnyMoreDoesNotStand() {
+  void aStandbyThatIsShuttingDownIsIneligible() {
     node.see(standby());
     assertThat(node.report().promotable()).isTrue();
 
@@ -211,7 +211,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void aStandbyThatHangsIsNoPrimary() {
+  void aHungStandbyIsNotReportedAsPrimary() {
     node.see(primary());
     node.see(DOWN);
     node.see(new Seen.Unresponsive(Optional.empty(), "", false));
@@ -221,7 +221,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void dataThatAreRemadeHaveNoPosition() {
+  void aNodeReportsNoPositionDuringACloneOrRewind() {
     for (var decision :
         List.of(new Decision.Clone(OTHER, "test"), new Decision.Rewind(OTHER, "test"))) {
       node.see(standby());
@@ -239,7 +239,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void aNodeWhoseGuardianReportsAnObstacleDoesNotStand() {
+  void aNodeWhoseGuardianReportsAnObstacleIsIneligible() {
     node.see(standby());
     assertThat(node.report().promotable()).isTrue();
     node.guardian =
@@ -250,7 +250,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void aNodeWhosePositionIsNotKnownDoesNotStand() {
+  void aNodeWhosePositionIsUnknownIsIneligible() {
     node.see(DOWN);
     assertThat(node.report().promotable()).isFalse();
     node.see(new Seen.Starting(Optional.empty(), false));
@@ -263,7 +263,7 @@ class NodeMachineTest {
 
   /** The next leader need not wait for the old primary to restart. */
   @Test
-  void aPrimaryThatHasShutDownTellsWhatItHoldsAndDoesNotStand() {
+  void aPrimaryThatHasShutDownReportsItsPositionAndIsIneligible() {
     var end = new Position(TIMELINE, new Lsn(8));
     for (var how : Instance.Shutdown.values()) {
       node.lease(new LeaseView.Vacant(Optional.of(record(TIMELINE))));
@@ -290,7 +290,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void whatCannotBeRecoveredIsToBeCloned() {
+  void dataIsClonedAfterThreeConsecutiveFailedRecoveries() {
     node.lease(new LeaseView.Theirs(OTHER, record(TIMELINE)));
     recover(false);
     recover(true);
@@ -316,7 +316,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void whoStreamsWasJudgedWronglyIfItShouldNotFollow() {
+  void streamingCancelsAPendingRewindOrClone() {
     node.lease(new LeaseView.Theirs(OTHER, record(TIMELINE)));
     for (var rejoin : Rejoin.values()) {
       var walCompared =
@@ -331,7 +331,7 @@ class NodeMachineTest {
   }
 
   @Test
-  void whatHasJustComeFromThePrimaryIsTold() {
+  void aStandbyReportsWhetherItHasJustReceivedFromThePrimary() {
     node.lease(new LeaseView.Theirs(OTHER, record(TIMELINE)));
     node.see(streaming(TIMELINE, Duration.ofMillis(10)));
     assertThat(node.report().replication().receives()).isTrue();
@@ -368,7 +368,7 @@ class NodeMachineTest {
 
   /** Its processes may still be exiting, and refuse connections. */
   @Test
-  void aPrimaryThatIsBeingStoppedHasStoppedOnceAllIsWritten() {
+  void aPrimaryThatIsBeingStoppedCountsAsStoppedOnceAllWalIsWritten() {
     var refusing = new Seen.Starting(Optional.of(ID), true);
     var written = new NodeInput.ShutDown(node.now, ID, new Position(TIMELINE, new Lsn(7)));
     node.see(refusing, true, true);

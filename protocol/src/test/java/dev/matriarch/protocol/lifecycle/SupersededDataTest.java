@@ -30,7 +30,7 @@ class SupersededDataTest {
 
   @ParameterizedTest
   @ValueSource(strings = {Samples.ID, "8002"})
-  void itIsStoppedAndKeptUntilThereIsALeaderToCopy(String identifier) {
+  void supersededDataIsStoppedAndKeptUntilThereIsALeaderToClone(String identifier) {
     var record = replacedBy(identifier);
     node.lease(new LeaseView.Vacant(Optional.of(record)));
     node.see(Samples.standby());

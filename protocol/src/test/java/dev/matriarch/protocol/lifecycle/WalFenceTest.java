@@ -44,7 +44,7 @@ class WalFenceTest {
   private final DrivenNode node = DrivenNode.undecided();
 
   @Test
-  void aStandbyThatMayStreamIsNotToldToBeFenced() {
+  void aStandbyThatMayStreamIsNotReportedAsFenced() {
     synchronous();
     node.see(standby(Optional.of(SHOWN.lsn())));
     node.report();
@@ -54,7 +54,7 @@ class WalFenceTest {
   }
 
   @Test
-  void theFenceIsToldWithAllThatIsThere() {
+  void aCompletedFenceIsReportedWithTheMeasuredPosition() {
     synchronous();
     node.see(standby(Optional.of(SHOWN.lsn())));
     node.orders(FENCE);
@@ -68,7 +68,7 @@ class WalFenceTest {
   }
 
   @Test
-  void aFenceWhoseEndIsNotKnownIsToldWithoutAPosition() {
+  void aFenceWithAnUnknownEndOfWalIsReportedWithoutAPosition() {
     synchronous();
     node.see(standby(Optional.of(SHOWN.lsn())));
     node.orders(FENCE);
@@ -94,7 +94,7 @@ class WalFenceTest {
   }
 
   @Test
-  void aFailedFenceIsNone() {
+  void aFailedFenceIsNotReported() {
     synchronous();
     node.see(standby(Optional.of(SHOWN.lsn())));
     node.orders(FENCE);
@@ -104,7 +104,7 @@ class WalFenceTest {
   }
 
   @Test
-  void theEndOfTheOrderIsToldBeforeAnybodyIsFollowed() {
+  void aWithdrawnFenceIsNoLongerReportedBeforeTheStandbyFollows() {
     synchronous();
     node.see(standby(Optional.of(SHOWN.lsn())));
     node.orders(FENCE);
@@ -122,7 +122,7 @@ class WalFenceTest {
    * behind.
    */
   @Test
-  void whatAFenceHasMeasuredIsToldAsLongAsThatServerRuns() {
+  void theMeasuredPositionIsReportedUntilTheServerRestarts() {
     synchronous();
     var newer = new Position(SHOWN.timeline() + 1, SHOWN.lsn());
     node.begin(new Decision.Fence("test"));
@@ -139,7 +139,7 @@ class WalFenceTest {
   }
 
   @Test
-  void stoppedDataAreFencedAndTheirEndIsUnknown() {
+  void aStoppedServerIsReportedAsFencedWithoutAPosition() {
     synchronous();
     node.see(new Seen.Down(ID, new Position(3, Lsn.ZERO), Instance.Shutdown.PRIMARY_UNCLEAN));
     node.orders(FENCE);
@@ -151,7 +151,7 @@ class WalFenceTest {
   }
 
   @Test
-  void aStartThatFollowsBreaksTheFence() {
+  void aStartWithAnUpstreamIsNotReportedAsFencedAndIsStopped() {
     synchronous();
     node.see(new Seen.Down(ID, new Position(3, Lsn.ZERO), Instance.Shutdown.STANDBY));
     node.begin(new Decision.StartStandby(Optional.of(OTHER), "test"));
@@ -161,7 +161,7 @@ class WalFenceTest {
   }
 
   @Test
-  void aCopyThatIsUnderWayGoesOnAndFollowsNobody() {
+  void aFencedCloneContinuesButMayNotStartStreaming() {
     synchronous();
     node.see(new Seen.NoData(false));
     node.begin(new Decision.Clone(OTHER, "test"));
@@ -174,7 +174,7 @@ class WalFenceTest {
   }
 
   @Test
-  void aCopyThatIsAboutToFollowIsStopped() {
+  void aFenceStopsACloneThatIsAboutToStream() {
     synchronous();
     node.see(new Seen.NoData(false));
     node.begin(new Decision.Clone(OTHER, "test"));
@@ -188,7 +188,7 @@ class WalFenceTest {
   }
 
   @Test
-  void whatWasNotReadYetIsNoPositionInSynchronousMode() {
+  void inSynchronousModeAStandbyWithUnknownReceivedWalReportsNoPosition() {
     node.see(standby(Optional.empty()));
     assertThat(node.report().position()).isPresent();
     synchronous();
@@ -201,7 +201,7 @@ class WalFenceTest {
    * Standbys that connect during the promotion get all received WAL, including a partial record.
    */
   @Test
-  void aPromotionIsToldWithAPositionOnlyIfNothingIsBehindIt() {
+  void aPromotionReportsAPositionOnlyIfTheWalEndsAtARecordBoundary() {
     for (var whole : List.of(true, false)) {
       synchronous();
       node.see(standby(Optional.of(SHOWN.lsn())));
@@ -215,7 +215,7 @@ class WalFenceTest {
   }
 
   @Test
-  void aClosedGateDoesNotHoldForTheNextCopy() {
+  void aFenceDuringARewindDoesNotKeepTheNextCloneFromStreaming() {
     synchronous();
     node.begin(new Decision.Rewind(OTHER, "test"));
     node.orders(FENCE);

@@ -14,7 +14,8 @@ class WalNameTest {
     "2, 0x1FFF00000, 1, 000000020000000100000FFF",
     "2, 0x1C0000000, 1024, 000000020000000100000003"
   })
-  void aNameStandsForItsFirstToItsLastByte(int timeline, long start, long megabytes, String name) {
+  void aSegmentNameCoversItsFirstToItsLastByte(
+      int timeline, long start, long megabytes, String name) {
     var size = megabytes << 20;
 
     assertThat(WalName.segment(timeline, start, size)).isEqualTo(name);

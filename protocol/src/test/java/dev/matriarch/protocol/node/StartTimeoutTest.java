@@ -217,7 +217,7 @@ class StartTimeoutTest {
   }
 
   @Test
-  void aStartThatBeganOnAFullDiskCountsForTheFullDisk() {
+  void aStartThatBeganOnAFullDiskIsAttributedToTheDisk() {
     var full = Downtime.NONE.after(MINE, CRASHED, IDLE, WalDiskState.FULL, seconds(1));
     var starting = full.after(MINE, CRASHED, STARTING, WalDiskState.AVAILABLE, seconds(60));
     assertThat(starting.room()).isEqualTo(WalDiskState.FULL);

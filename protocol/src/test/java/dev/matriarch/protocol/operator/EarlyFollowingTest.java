@@ -43,7 +43,7 @@ class EarlyFollowingTest {
   }
 
   @Test
-  void whereCommitsWouldWaitForItNobodyGoesOver() {
+  void noStandbyFollowsEarlyIfCommitsWouldWaitForIt() {
     assertThat(standbys(set(3, A, B, C), streaming(B), streaming(C))).isEmpty();
   }
 

@@ -36,7 +36,7 @@ class ScheduleRulesTest {
   }
 
   @Test
-  void whoLeadsAndWhetherTheClusterIsPausedCountsWhenItIsDueOnly() {
+  void theLeaderAndThePauseAreCheckedOnlyWhenTheSwitchoverIsDue() {
     assertThat(ScheduleRules.judge(FROM_A, B, true, DUE.minusSeconds(1)))
         .isEqualTo(new Verdict.Wait());
     dropped(ScheduleRules.judge(FROM_A, B, false, DUE), "the leader is b, not a");

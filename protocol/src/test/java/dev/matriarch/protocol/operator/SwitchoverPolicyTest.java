@@ -49,7 +49,7 @@ class SwitchoverPolicyTest {
   private Optional<SyncSet> sync = Optional.empty();
 
   @Test
-  void theNamedStandbyIsTakenWhoeverIsAhead() {
+  void theNamedStandbyIsChosenEvenIfAnotherIsAhead() {
     streaming(B, 9_500).streaming(C, WRITTEN);
     assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
   }
@@ -74,7 +74,7 @@ class SwitchoverPolicyTest {
   }
 
   @Test
-  void withoutANameTheOneThatLacksLeastIsTaken() {
+  void withoutANameTheStandbyWithTheLeastLagIsChosen() {
     streaming(B, 9_500).streaming(C, 9_600);
     assertThat(judge(Kind.SWITCHOVER)).isEqualTo(new Verdict.HandOver(C));
   }
@@ -88,7 +88,7 @@ class SwitchoverPolicyTest {
   }
 
   @Test
-  void thatAStandbyStreamsIsTakenFromTheSendersOfTheLeaderToo() {
+  void aStandbyAlsoCountsAsStreamingIfTheLeaderHasAWalSenderForIt() {
     others.put(B, status(B, Optional.empty(), 0, Tags.NONE, ADDRESS));
     assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refusedWith("b is not streaming"));
     confirmed.put(B, new Lsn(WRITTEN));
@@ -96,7 +96,7 @@ class SwitchoverPolicyTest {
   }
 
   @Test
-  void whatTheLeaderSawOfAStandbyIsNewerThanItsOwnWord() {
+  void theLagOfAStandbyIsTakenFromTheLeadersNewerObservation() {
     streaming(B, 1);
     assertThat(judge(Kind.SWITCHOVER, B)).satisfies(awaitsB("lags by 9999 bytes"));
     confirmed.put(B, new Lsn(WRITTEN));
@@ -121,7 +121,7 @@ class SwitchoverPolicyTest {
   }
 
   @Test
-  void aStandbyWhoseDataWereCopiedAnewIsNotTheMemberOfTheSet() {
+  void aReinitializedStandbyIsNotAMemberOfTheSet() {
     streaming(B, WRITTEN);
     mode = SyncMode.QUORUM;
     sync = Optional.of(new SyncSet(Set.of(new Incarnation(A, 1), new Incarnation(B, 7)), 2));
@@ -148,7 +148,7 @@ class SwitchoverPolicyTest {
   }
 
   @Test
-  void whoCannotLeadIsRefusedWithTheReason() {
+  void anIneligibleCandidateIsRefusedWithTheReason() {
     assertThat(judge(Kind.SWITCHOVER))
         .satisfies(
             refused("switchover is not possible: cluster does not have members except leader"));
@@ -200,7 +200,7 @@ class SwitchoverPolicyTest {
   }
 
   @Test
-  void oneThatCouldNotBeElectedIsRefusedBeforeAnythingIsStopped() {
+  void aCandidateThatCouldNotBeElectedIsRefusedBeforeAnythingIsStopped() {
     var why = "the watchdog is required, and it is not there";
     var ability = new Ability(Set.of(), Optional.empty(), true, Optional.of(why));
     var streams = Optional.of("streaming");
@@ -227,7 +227,7 @@ class SwitchoverPolicyTest {
   }
 
   @Test
-  void theOutcomeIsToldInPatronisWords() {
+  void theOutcomeIsReportedInPatronisWords() {
     assertThat(OperatorAnswer.done(Kind.SWITCHOVER, B, B).text())
         .isEqualTo("Successfully switched over to \"b\"");
     assertThat(OperatorAnswer.done(Kind.FAILOVER, B, B).text())

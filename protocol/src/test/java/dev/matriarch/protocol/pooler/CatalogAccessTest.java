@@ -25,7 +25,7 @@ class CatalogAccessTest {
     "2, function, a, false, REVOKE",
     "2, catalog, absent, true, REVOKE"
   })
-  void itIsRevokedOnceNoPgBouncerCanNeedIt(
+  void catalogAccessIsRevokedOnceNoPgBouncerCanNeedIt(
       int version, String query, String member, boolean hasRules, CatalogAccess expected) {
     var logins =
         Optional.of(new PoolerReport.Logins(true, query.equals("catalog")))

@@ -67,7 +67,7 @@ class PoolerRulesTest {
   }
 
   @Test
-  void itResumesOnlyAfterPgBouncerShowsTheNewPrimary() {
+  void pgBouncerIsResumedOnlyAfterItShowsTheNewPrimary() {
     pause(DONE);
     goal = new PoolerGoal(NEW, Optional.empty(), false);
     expect(PoolerAction.Route.class, new PoolerResult.Routed(OLD));

@@ -17,7 +17,7 @@ class ObservationTest {
   private final Observation before = standby(7, 1, new Position(3, new Lsn(100))).received(END);
 
   @Test
-  void whatHasComeInMeanwhileIsNotForgotten() {
+  void aStaleObservationDoesNotMoveThePositionBack() {
     assertThat(position(before)).isEqualTo(END);
     var look = standby(7, 1, new Position(3, new Lsn(100)));
     assertThat(position(look.notBehind(before))).isEqualTo(END);

@@ -44,7 +44,7 @@ class MajorityRecoveryTest {
   }
 
   @Test
-  void theSurvivorVotesAloneInTermsThatNobodyElseReaches() {
+  void theSurvivorBecomesTheOnlyVoterInANewRangeOfTerms() {
     var recovered = MajorityRecovery.of(survivor(), Bench.known(A));
     var record = recovered.record().orElseThrow();
     assertThat(record.voters().hasMajority(Set.of(survivor().voter()))).isTrue();
@@ -81,7 +81,7 @@ class MajorityRecoveryTest {
   }
 
   @Test
-  void aNodeWithoutAClusterHasNothingToGoOnWith() {
+  void aNodeWithoutARecordCannotRecoverTheCluster() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> MajorityRecovery.of(FRESH, Bench.known(A)));
   }

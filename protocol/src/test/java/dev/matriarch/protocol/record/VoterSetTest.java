@@ -23,18 +23,18 @@ class VoterSetTest {
   }
 
   @Test
-  void nobodyVotesTwice() {
+  void aDuplicateVoteCountsOnce() {
     assertThat(voters().hasMajority(List.of(A_VOTES, A_VOTES))).isFalse();
   }
 
   @Test
-  void aStoreThatTheListDoesNotNameDoesNotCount() {
+  void aStoreIdThatTheListDoesNotNameDoesNotCount() {
     assertThat(voters().hasMajority(List.of(A_VOTES, NEW_C))).isFalse();
     assertThat(voters().with(NEW_C).hasMajority(List.of(A_VOTES, NEW_C))).isTrue();
   }
 
   @Test
-  void aMemberThatWasNeverHeardCountsForNobody() {
+  void aMemberWithAnUnknownStoreIdCountsForTheSizeButHasNoVote() {
     var unheard = VoterSet.withUnknownStores(List.of(A, B, C)).with(A_VOTES);
     assertThat(unheard.majority()).isEqualTo(2);
     assertThat(unheard.hasMajority(List.of(A_VOTES, B_VOTES))).isFalse();

@@ -15,7 +15,7 @@ class ActiveStandbyNamesTest {
   private record Acknowledgement(Set<String> on) {}
 
   @Test
-  void fromNobodyTheWayLeadsOverAStandbyThatDoesNotExist() {
+  void enablingSynchronousReplicationPassesThroughThePlaceholderStandby() {
     var unset = only(StandbyNames.NONE);
     assertThat(unset.next(any(1, "a"))).isEqualTo(StandbyNames.HOLD);
     var holding = unset.with(any(1, "a"), StandbyNames.HOLD);
@@ -25,7 +25,7 @@ class ActiveStandbyNamesTest {
   }
 
   @Test
-  void onceTheValueWasTakenAwayAWaitingCommitProvesNothing() {
+  void afterTheSettingWasEmptiedAWaitingCommitProvesNothing() {
     var gone = only(any(1, "a")).with(StandbyNames.NONE, StandbyNames.NONE);
     assertThat(gone.waitingIsProof()).isFalse();
     assertThat(gone.with(any(1, "a"), any(1, "a")).waitingIsProof()).isFalse();
@@ -42,7 +42,7 @@ class ActiveStandbyNamesTest {
   }
 
   @Test
-  void fewerNamesWithASmallerNumberAreReachedOverNobodysAcknowledgement() {
+  void aChangeOfNamesAndCountPassesThroughAValueThatHoldsCommits() {
     var both = only(any(2, "a", "B"));
     assertThat(both.next(any(1, "A"))).isEqualTo(any(2, "A"));
     assertThat(both.with(any(1, "A"), any(2, "A")).next(any(1, "A"))).isEqualTo(any(2, "A"));

@@ -16,7 +16,7 @@ class FailureToleranceTest {
   }
 
   @Test
-  void aGrownClusterIsToldToRaiseTheCount() {
+  void aGrownClusterGetsAdviceToRaiseTheCount() {
     assertThat(advice(5, 1, SyncMode.QUORUM, 1).orElseThrow())
         .contains("after 2 of its 5 members", "synchronous_node_count=2");
     assertThat(advice(4, 0, SyncMode.QUORUM, 1)).isEmpty();
@@ -25,7 +25,7 @@ class FailureToleranceTest {
   }
 
   @Test
-  void aShrunkClusterIsToldToLowerItOnceNoStandbyIsSpare() {
+  void aShrunkClusterGetsAdviceToLowerTheCountOnceNoStandbyIsSpare() {
     assertThat(advice(4, 0, SyncMode.QUORUM, 2)).isEmpty();
     assertThat(advice(3, 0, SyncMode.QUORUM, 2).orElseThrow())
         .contains("every standby", "synchronous_node_count=1");

@@ -27,7 +27,7 @@ class StandbyNamesTest {
 
   /** Patroni looks standbys up by member name. */
   @Test
-  void dataThatStandForTheirMemberHaveItsName() {
+  void aStandbyWithoutAnIncarnationNumberHasItsMemberName() {
     var leader = Incarnation.ofMember(new NodeId("a"));
     var set = new SyncSet(Set.of(leader, Incarnation.ofMember(new NodeId("b"))), 2);
     var setting = new SyncSetting.Members(set, true);
@@ -40,7 +40,7 @@ class StandbyNamesTest {
   }
 
   @Test
-  void nobodyAndThePlaceholderAreReadBack() {
+  void theEmptySettingAndThePlaceholderAreReadBack() {
     assertThat(text(new SyncSetting.Unset())).isEmpty();
     assertThat(text(new SyncSetting.Held())).isEqualTo("ANY 1 (\"matriarch holds commits\")");
     assertReadBack(new SyncSetting.Unset());
@@ -87,7 +87,7 @@ class StandbyNamesTest {
   }
 
   @Test
-  void whatPostgresAcceptsIsRead() {
+  void valuesThatPostgresAcceptsAreParsed() {
     assertRead("b", new StandbyNames(true, 1, List.of("b")));
     assertRead("b, \"C d\"", new StandbyNames(true, 1, List.of("b", "C d")));
     assertRead("2 (b, c)", new StandbyNames(true, 2, List.of("b", "c")));
@@ -102,7 +102,7 @@ class StandbyNamesTest {
   }
 
   @Test
-  void whatPostgresRefusesIsNotRead() {
+  void valuesThatPostgresRejectsAreNotParsed() {
     for (var text :
         List.of(
             " ",

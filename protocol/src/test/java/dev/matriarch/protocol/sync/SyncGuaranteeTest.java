@@ -51,7 +51,7 @@ class SyncGuaranteeTest {
 
   /** With two members and one copy, an election would need both. */
   @Test
-  void oneCopyIsThatOfTheLeaderAlone() {
+  void aSetWithOneCopyHasOnlyOneMember() {
     assertThatThrownBy(() -> new SyncSet(Set.copyOf(NODES.subList(0, 2)), 1))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("1 copies on 2 members");
@@ -65,7 +65,7 @@ class SyncGuaranteeTest {
   }
 
   @Test
-  void directoryMadeAnewIsNotTheMemberItReplaces() {
+  void aReinitializedDirectoryIsNotTheMemberItReplaces() {
     var old = new SyncSet(Set.of(NODES.get(0), NODES.get(1)), 2);
     var anew = new SyncSet(Set.of(NODES.get(0), new Incarnation(NODES.get(1).node(), 77)), 2);
     assertThat(SyncGuarantee.holds(LEADER, Optional.of(anew), Optional.of(old))).isFalse();

@@ -50,7 +50,7 @@ class SyncPlanSafetyTest {
 
   /** Random faults and policy changes among five nodes; then the faults stop. */
   @Test
-  void noFaultLosesACommitOrStopsThePlanForEver() {
+  void noFaultLosesACommitOrBlocksThePlanPermanently() {
     var elections = 0;
     var remade = 0;
     for (var seed = 0; seed < 1500; seed++) {

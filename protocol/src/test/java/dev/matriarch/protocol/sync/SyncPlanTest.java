@@ -24,7 +24,7 @@ class SyncPlanTest extends SyncViews {
   }
 
   @Test
-  void provenSettingThatIsNotInForceAnyMoreIsNotProposed() {
+  void provenSettingThatIsNoLongerInEffectIsNotProposed() {
     var set = set(2, "a", "b");
     assertWaits(
         ONE,
@@ -32,7 +32,7 @@ class SyncPlanTest extends SyncViews {
   }
 
   @Test
-  void settingInForceThatNobodyWatchesIsBroughtAgain() {
+  void settingInEffectThatIsNotWatchedIsAppliedAgain() {
     var set = set(2, "a", "b");
     var seen = view(ASYNCHRONOUS, first(set), well("b"));
     var postgres = new SyncView.Postgres(Set.of(first(set)), first(set), Optional.empty(), false);
@@ -93,7 +93,7 @@ class SyncPlanTest extends SyncViews {
   }
 
   @Test
-  void moreCopiesBeginWithPostgresAndFewerWithTheRecord() {
+  void raisingTheCopiesBeginsWithPostgresAndLoweringThemWithTheRecord() {
     var two = set(2, "a", "b", "c");
     var three = set(3, "a", "b", "c");
     assertAsks(ANY_TWO, view(Optional.of(two), any(two), well("b"), well("c")), any(three));
@@ -101,7 +101,7 @@ class SyncPlanTest extends SyncViews {
   }
 
   @Test
-  void copiesAreKeptWhileThoseWhomAnElectionWouldNeedThenAreNotThere() {
+  void copiesAreNotReducedWhileTheStandbysAreOnlyBrieflyDisconnected() {
     var three = set(3, "a", "b", "c");
     var since = NOW.minusMillis(10);
     var b = standby("b", false, 0, since, Map.of());
@@ -111,7 +111,7 @@ class SyncPlanTest extends SyncViews {
   }
 
   @Test
-  void newLeaderDropsNobodyBeforeTheMembersHadTimeToConnect() {
+  void newLeaderDropsNoMemberBeforeTheMembersHadTimeToConnect() {
     var five = set(3, "a", "b", "c", "d", "e");
     var since = NOW.minusMillis(10);
     var nosync = standby("b", false, 0, since, Map.of("nosync", true));
@@ -131,7 +131,7 @@ class SyncPlanTest extends SyncViews {
   }
 
   @Test
-  void whoseDirectoryWasMadeAnewLeavesBeforeWhoIsOnlyAway() {
+  void replacedIncarnationLeavesTheSetBeforeADisconnectedMember() {
     var five = set(3, "a", "b", "c", "d", "e");
     assertProposes(
         ANY,
@@ -140,7 +140,7 @@ class SyncPlanTest extends SyncViews {
   }
 
   @Test
-  void leaderLeftAloneDegradesAndReturnsInOneChange() {
+  void leaderWithoutStandbysLeavesAndRegainsSynchronyInOneChangeEach() {
     var both = set(2, "a", "b");
     var alone = set(1, "a");
     assertProposes(ONE, view(Optional.of(both), first(both), gone("b")), alone);
@@ -149,7 +149,7 @@ class SyncPlanTest extends SyncViews {
   }
 
   @Test
-  void exchangeIsTwoChangesAndKeepsTheCopies() {
+  void replacingAStandbyTakesTwoChangesAndKeepsTheCopies() {
     var old = set(2, "a", "b");
     var union = set(2, "a", "b", "c");
     var standbys = new Standby[] {gone("b"), well("c")};
@@ -167,7 +167,7 @@ class SyncPlanTest extends SyncViews {
   }
 
   @Test
-  void thoseThatAreNotThereLeaveFirst() {
+  void disconnectedMembersLeaveTheSetFirst() {
     var old = set(3, "a", "b", "c", "d");
     var tagged = well("b", 0, Map.of("nosync", true));
     assertProposes(
@@ -193,7 +193,7 @@ class SyncPlanTest extends SyncViews {
   }
 
   @Test
-  void changeWaitsUntilTheLastSettingIsInForce() {
+  void changeWaitsUntilTheLastSettingIsInEffect() {
     var old = set(2, "a", "b", "c");
     var settings = List.of(first(set(2, "a", "b")), any(old));
     assertWaits(
@@ -231,7 +231,7 @@ class SyncPlanTest extends SyncViews {
   }
 
   @Test
-  void recordThatDoesNotNameTheseDataIsLeftAlone() {
+  void recordThatNamesAnotherIncarnationOfTheLeaderIsLeftAlone() {
     assertWaits(ONE, view(Optional.of(set(2, "a2", "b")), UNSET, well("b")));
   }
 
@@ -266,7 +266,7 @@ class SyncPlanTest extends SyncViews {
   }
 
   @Test
-  void strictModeReplacesADirectoryMadeAnewWithoutACommitOnOneNode() {
+  void strictModeReplacesAReinitializedStandbyWithoutACommitOnOneNode() {
     var old = set(2, "a", "b");
     var anew = set(2, "a", "b2");
     var standbys = new Standby[] {gone("b"), well("b2")};
@@ -284,7 +284,7 @@ class SyncPlanTest extends SyncViews {
   }
 
   @Test
-  void incarnationThatStreamsEndsThePatienceWithTheOldOne() {
+  void newIncarnationThatStreamsEndsTheGracePeriodOfTheOldOne() {
     var old = set(2, "a", "b");
     var reconnecting = standby("b", false, 0, NOW, Map.of());
     assertProposes(ONE, view(Optional.of(old), first(old), reconnecting, well("b2")), set(1, "a"));

@@ -24,28 +24,28 @@ class SyncPolicyTest {
 
   /** The record that includes b may be chosen after the restart, and b may then be elected. */
   @Test
-  void commitsGoOnToWaitForAMemberThatIsJustBeingAdded() {
+  void afterARestartCommitsStillWaitForAMemberThatIsBeingAdded() {
     var last = new SyncSetting.Members(BOTH, false);
     assertThat(policy(SyncMode.QUORUM, false).settingAtRestart(LEADER, Optional.of(ALONE), last))
         .isEqualTo(last);
   }
 
   @Test
-  void whatKeepsNoPromiseOfTheRecordIsReplaced() {
+  void aSettingThatDoesNotGuaranteeTheRecordIsReplacedAtARestart() {
     var quorum = policy(SyncMode.QUORUM, false);
     assertThat(quorum.settingAtRestart(LEADER, Optional.of(BOTH), new SyncSetting.Unset()))
         .isEqualTo(new SyncSetting.Members(BOTH, false));
   }
 
   @Test
-  void inStrictModeNobodyCommitsAlone() {
+  void inStrictModeALeaderWithoutAStandbyHoldsCommitsAfterARestart() {
     var strict = policy(SyncMode.QUORUM, true);
     assertThat(strict.settingAtRestart(LEADER, Optional.of(ALONE), new SyncSetting.Unset()))
         .isEqualTo(new SyncSetting.Held());
   }
 
   @Test
-  void withoutTheModeCommitsWaitForNobody() {
+  void inAsynchronousModeTheSettingIsEmptyAfterARestart() {
     var last = new SyncSetting.Members(BOTH, false);
     assertThat(SyncPolicy.ASYNCHRONOUS.settingAtRestart(LEADER, Optional.empty(), last))
         .isEqualTo(new SyncSetting.Unset());

@@ -20,14 +20,14 @@ class SyncRouteTest extends SyncViews {
   }
 
   @Test
-  void oneStandbyForAnotherLeadsOverWhatBothSetsShare() {
+  void replacingAStandbyPassesThroughTheIntersectionOfBothSets() {
     assertThat(next(set(2, "a", "b"), set(2, "a", "c"))).isEqualTo(set(1, "a"));
     assertThat(next(set(1, "a"), set(2, "a", "c"))).isEqualTo(set(2, "a", "c"));
     assertThat(next(set(3, "a", "b", "c"), set(3, "a", "b", "d"))).isEqualTo(set(2, "a", "b"));
   }
 
   @Test
-  void eachStepIsSafeAndTheWayEndsFromAnySet() {
+  void eachStepIsSafeAndTheTargetIsReachedFromAnySet() {
     var wholes = List.of(set(1, "a"), set(2, "a", "b"), set(2, "a", "c"), set(3, "a", "b", "c"));
     var any =
         List.of(set(2, "a", "b", "c"), set(2, "a", "b", "c", "d"), set(3, "a", "b", "c", "d", "e"));

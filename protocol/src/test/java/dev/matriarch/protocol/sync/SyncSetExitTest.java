@@ -23,14 +23,14 @@ class SyncSetExitTest {
   }
 
   @Test
-  void whomCommitsCanDoWithoutIsStoppedAtOnce() {
+  void aStandbyThatCommitsDoNotNeedIsStoppedAtOnce() {
     assertThat(judge(Optional.empty(), B, Optional.empty())).isEqualTo(Verdict.FREE);
     assertThat(judge(set(2, A, B, C), B, Optional.empty())).isEqualTo(Verdict.FREE);
     assertThat(judge(set(2, A, C), B, Optional.empty())).isEqualTo(Verdict.FREE);
   }
 
   @Test
-  void whomTheyNeedWaitsUntilItIsOutButNotForEver() {
+  void aStandbyThatCommitsNeedWaitsALimitedTimeToLeaveTheSet() {
     assertThat(judge(set(2, A, B), B, Optional.empty())).isEqualTo(Verdict.WAIT);
     assertThat(judge(set(2, A, B, C), B, SOON)).isEqualTo(Verdict.WAIT);
     assertThat(judge(set(2, A, C), B, SOON)).isEqualTo(Verdict.OUT);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class SyncTargetTest extends SyncViews {
   @Test
-  void memberThatReconnectsWithinThePatienceStays() {
+  void memberThatReconnectsWithinTheGracePeriodStays() {
     var both = Optional.of(set(2, "a", "b"));
     var within = standby("b", false, 0, NOW.minus(SyncPolicy.GRACE_PERIOD).plusMillis(1), Map.of());
     var after = standby("b", false, 0, NOW.minus(SyncPolicy.GRACE_PERIOD), Map.of());
@@ -43,7 +43,7 @@ class SyncTargetTest extends SyncViews {
   }
 
   @Test
-  void newcomerWhoseDataMayGetAnotherNumberIsNotTaken() {
+  void standbyWhoseIncarnationMayChangeIsNotAdded() {
     var unsettled =
         new Standby(incarnation("c"), true, false, new Lsn(9), Optional.empty(), Tags.NONE);
     assertAsks(ONE, view(ASYNCHRONOUS, UNSET, well("b"), unsettled), first(set(2, "a", "b")));

@@ -22,12 +22,12 @@ class LastWrittenTest {
           entry(1, A, Optional.empty()), entry(2, B, Optional.of(1)), entry(3, C, Optional.of(1)));
 
   @Test
-  void whatSomebodyHoldsWasBegunAndOverruledWhatWasThereBefore() {
+  void aTimelineThatAMemberHoldsSupersedesEarlierOnes() {
     assertThat(LastWritten.timelines(HISTORY, Map.of(A, at(3), B, at(2)))).containsExactly(3);
   }
 
   @Test
-  void whatALaterOneLeftWasBegun() {
+  void theParentOfALaterTimelineCountsAsWritten() {
     var more = List.of(HISTORY.get(0), HISTORY.get(2), entry(4, A, Optional.of(3)));
     assertThat(LastWritten.timelines(more, Map.of(A, at(1)))).containsExactly(3);
   }
@@ -39,13 +39,13 @@ class LastWrittenTest {
   }
 
   @Test
-  void whatNobodyTellsOfMayHaveBeenBegun() {
+  void aTimelineWhoseLeaderHasNotReportedMayHaveBeenWritten() {
     assertThat(LastWritten.timelines(HISTORY, Map.of(A, at(1), B, at(2)))).containsExactly(3, 2);
     assertThat(LastWritten.timelines(HISTORY, Map.of(A, at(1)))).containsExactly(3, 2, 1);
   }
 
   @Test
-  void whatItsLeaderDoesNotHoldWasNotBegun() {
+  void aTimelineThatItsLeaderDoesNotHoldWasNotWritten() {
     assertThat(LastWritten.timelines(HISTORY, Map.of(B, at(2), C, at(1)))).containsExactly(2);
     assertThat(LastWritten.timelines(HISTORY, Map.of(A, at(1), B, at(1)))).containsExactly(3, 1);
   }

@@ -29,7 +29,7 @@ class RestoreLimitTest {
   }
 
   @Test
-  void whoIsOnALaterTimelineReadsNoEarlierOne() {
+  void theLimitOmitsTimelinesBeforeTheStandbysOwn() {
     assertThat(limit.endsFrom(2)).isEqualTo(Map.of(2, new Lsn(300)));
     assertThat(limit.endsFrom(4)).isEmpty();
   }

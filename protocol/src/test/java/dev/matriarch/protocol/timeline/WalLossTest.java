@@ -21,12 +21,12 @@ class WalLossTest {
   }
 
   @Test
-  void whatLiesOnAnOlderTimelineWasNotAcknowledgedBeyondTheFork() {
+  void walOfAnOlderTimelineBeyondTheForkIsNoLoss() {
     assertThat(WalLoss.bytes(at(2, 510), at(1, 9_000), HISTORY)).isZero();
   }
 
   @Test
-  void whatTheWinnerHoldsBeyondTheForkDoesNotCount() {
+  void theWinnersWalBeyondTheForkDoesNotReduceTheLoss() {
     assertThat(WalLoss.bytes(at(1, 400), at(2, 600), HISTORY)).isEqualTo(200);
     assertThat(WalLoss.bytes(at(1, 590), at(2, 600), HISTORY)).isEqualTo(100);
     assertThat(WalLoss.bytes(at(1, 990), at(3, 900), HISTORY)).isEqualTo(400);
@@ -39,7 +39,7 @@ class WalLossTest {
 
   /** Timeline 3 left 1 at 600, before its winner had received anything of 2. */
   @Test
-  void whatTheWinnerHoldsOfATimelineThatWasPassedOverDoesNotCount() {
+  void theWinnersWalOnAnAbandonedTimelineDoesNotReduceTheLoss() {
     var history = List.of(fork(1, 0), fork(2, 500, 1), fork(3, 600, 1));
     assertThat(WalLoss.bytes(at(2, 900), at(3, 700), history)).isEqualTo(200);
     assertThat(WalLoss.bytes(at(1, 550), at(3, 700), history)).isEqualTo(150);
@@ -54,7 +54,7 @@ class WalLossTest {
       List.of(fork(1, 0), fork(2, 500, 1), fork(3, 900, 1));
 
   @Test
-  void whatLiesOnAnOlderTimelineCountsIfALaterOneWentOnFromIt() {
+  void walOfAnOlderTimelineCountsIfTheLastTimelineForkedFromIt() {
     var last = List.of(3);
     assertThat(WalLoss.bytes(at(2, 600), at(1, 850), REVIVED, last)).isEqualTo(350);
     assertThat(WalLoss.bytes(at(2, 600), at(1, 9_000), REVIVED, last)).isEqualTo(400);
@@ -77,7 +77,7 @@ class WalLossTest {
   }
 
   @Test
-  void whoseWayIsNotKnownMayLackEverything() {
+  void aWinnerWithAnUnknownHistoryMayLackEverything() {
     assertThat(WalLoss.bytes(at(7, 900), at(2, 600), HISTORY, List.of(3)))
         .isEqualTo(Long.MAX_VALUE);
   }

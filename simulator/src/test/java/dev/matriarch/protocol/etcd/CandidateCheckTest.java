@@ -76,14 +76,14 @@ class CandidateCheckTest {
   }
 
   @Test
-  void forWhoHasMoreWalAndCouldLead() {
+  void aCandidateDefersOnlyToAnEligibleMemberWithMoreWal() {
     assertThat(judged(true, CLUSTER)).isInstanceOf(RaceVerdict.Defer.class);
     assertThat(judged(false, CLUSTER)).isInstanceOf(RaceVerdict.Campaign.class);
   }
 
   /** By LSN alone, which is all that Patroni compares, this node would go first. */
   @Test
-  void forWhoHasMoreOfTheLogAlthoughThisOneEndsLater() {
+  void aCandidateDefersToANewerTimelineAlthoughItsOwnLsnIsHigher() {
     var newer = new Position(2, new Lsn(200));
 
     assertThat(judged(standby(1, 300), newer, true, CLUSTER))
@@ -93,7 +93,7 @@ class CandidateCheckTest {
   }
 
   @Test
-  void forAPrimaryThatStillSendsWalUntilTheBackoffEnds() {
+  void aCandidateWaitsForAPrimaryThatStillSendsWalUntilTheBackoffEnds() {
     var idle = standby(1, 100);
     var streaming =
         new LocalPostgres(
@@ -147,7 +147,7 @@ class CandidateCheckTest {
   }
 
   @Test
-  void notForWhoHasDataOfAnotherCluster() {
+  void aCandidateDoesNotDeferToDataOfAnotherCluster() {
     assertThat(judged(true, "7000000000000000002")).isInstanceOf(RaceVerdict.Campaign.class);
   }
 }

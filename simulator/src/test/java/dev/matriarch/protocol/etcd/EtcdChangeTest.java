@@ -43,7 +43,7 @@ class EtcdChangeTest {
   }
 
   @Test
-  void whoIsToldThatAChangeIsDoneFindsItSo() {
+  void aConfirmedChangeIsVisibleToItsProposerAtOnce() {
     var b = bench.starts("b", standby(2, 100));
     var id = b.asks(configure(SECOND_ONE, FIRST));
 
@@ -53,7 +53,7 @@ class EtcdChangeTest {
   }
 
   @Test
-  void aChangeUndoesNobodyElses() {
+  void aChangeBasedOnAnOutdatedConfigurationIsRefused() {
     var b = bench.starts("b", standby(2, 100));
     a.asks(configure(SECOND_ONE, FIRST));
     var id = b.asks(configure(Map.of("n", 2), FIRST));
@@ -64,7 +64,7 @@ class EtcdChangeTest {
   }
 
   @Test
-  void aChangeWhoseAnswerIsLostIsFoundDone() {
+  void aChangeWhoseResponseIsLostIsConfirmedLater() {
     a.deafTo = has(EtcdChange.Configure.class);
     var id = a.asks(configure(SECOND_ONE, FIRST));
     assertThat(a.verdicts).doesNotContainKey(id);
@@ -75,7 +75,7 @@ class EtcdChangeTest {
   }
 
   @Test
-  void noAnswerIsNoRefusal() {
+  void anUnansweredChangeHasAnUnknownOutcome() {
     a.late = has(EtcdChange.Configure.class);
     var id = a.asks(configure(SECOND_ONE, FIRST));
     bench.passes(SECOND.multipliedBy(11));
@@ -84,7 +84,7 @@ class EtcdChangeTest {
   }
 
   @Test
-  void whatIsWrittenAgainMakesTheFirstOneLate() {
+  void aDelayedWriteIsRefusedAfterItsRetryHasSucceeded() {
     a.late = has(EtcdChange.Configure.class);
     var id = a.asks(configure(SECOND_ONE, FIRST));
     a.late = _ -> false;
@@ -95,7 +95,7 @@ class EtcdChangeTest {
   }
 
   @Test
-  void onlyTheLeaderSaysWhereItsTimelineBegan() {
+  void onlyTheLeaderRecordsTheForkOfItsTimeline() {
     var forked = new RecordChange.Forked(2, new Lsn(100), "2026-12-22T15:00:00Z", new TreeMap<>());
     var b = bench.starts("b", standby(2, 100));
     var refused = b.asks(forked);
@@ -111,7 +111,7 @@ class EtcdChangeTest {
   }
 
   @Test
-  void theVotesOfMembersAreNotTheStores() {
+  void aChangeOfVotersIsRefusedWithEtcd() {
     var id = a.asks(new RecordChange.LeaveJointConsensus());
 
     assertThat(a.verdicts.get(id)).isInstanceOf(Verdict.Refused.class);

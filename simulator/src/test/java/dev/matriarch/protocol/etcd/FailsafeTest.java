@@ -50,7 +50,7 @@ class FailsafeTest {
   }
 
   @Test
-  void goesOnForAsLongAsAllMembersAgree() {
+  void theLeaderContinuesWithoutEtcdWhileAllMembersAgree() {
     storeIsAway(true);
     for (var i = 0; i < 300; i++) {
       bench.passes(Duration.ofMillis(100));
@@ -69,7 +69,7 @@ class FailsafeTest {
   }
 
   @Test
-  void endsWithItsLeaseIfOneMemberDoesNotAnswer() {
+  void leadershipEndsWithTheLeaseIfOneMemberDoesNotAnswer() {
     storeIsAway(true);
     bench.nodes.remove(c.id);
 
@@ -79,7 +79,7 @@ class FailsafeTest {
   }
 
   @Test
-  void endsWithItsLeaseWithoutTheMode() {
+  void leadershipEndsWithTheLeaseWithoutFailsafeMode() {
     configure(Map.of("failsafe_mode", false));
     assertThat(bench.store.keys().failsafe().modified()).isZero();
     assertThat(b.machine.failsafeAnswer(b.state)).isEqualTo(FailsafeAnswer.OFF);
@@ -92,7 +92,7 @@ class FailsafeTest {
 
   /** The successor can reach etcd, and the leader cannot. */
   @Test
-  void whoHasAgreedWaitsForAnotherLease() {
+  void aMemberThatAcceptedAFailsafeRequestWaitsBeforeItLeads() {
     a.cutOff = true;
     bench.passes(TTL.multipliedBy(3));
     assertThat(a.leads()).isTrue();
@@ -104,7 +104,7 @@ class FailsafeTest {
   }
 
   @Test
-  void whoIsNotAskedDoesNotStand() {
+  void aMemberOutsideTheFailsafeKeyDoesNotCampaign() {
     a.cutOff = true;
     var d = bench.starts("d", standby(2, 500));
     b.cutOff = true;
@@ -122,7 +122,7 @@ class FailsafeTest {
    * bootstrap.
    */
   @Test
-  void nobodyIsNamedBeforeTheClusterIsMade() {
+  void theFailsafeKeyIsNotWrittenBeforeTheBootstrap() {
     var young = new EtcdBench();
     var first = young.starts("a", standby(1, 100));
     young.untilLeads(first);
@@ -142,7 +142,7 @@ class FailsafeTest {
    * the old and the new list.
    */
   @Test
-  void aMemberWhoseNameMayBeWrittenIsAskedAsWell() {
+  void aMemberThatMayBeInTheFailsafeKeyMustAgreeToo() {
     a.deafTo = has(EtcdChange.PutFailsafe.class);
     var d = bench.starts("d", standby(2, 100));
     bench.passes(Duration.ofMillis(100));
@@ -156,13 +156,13 @@ class FailsafeTest {
   }
 
   @Test
-  void aPrimaryAgreesToNobody() {
+  void aPrimaryAcceptsNoFailsafeRequest() {
     assertThat(a.machine.failsafeAnswer(a.state)).isEqualTo(FailsafeAnswer.LEADS);
     assertThat(b.machine.failsafeAnswer(b.state)).isEqualTo(FailsafeAnswer.ACCEPTED);
   }
 
   @Test
-  void whoHasReadOldNamesDoesNotGetTheKey() {
+  void aCandidateThatReadAnOutdatedFailsafeKeyDoesNotGetTheLeaderKey() {
     bench.passes(SECOND);
     b.late = has(EtcdChange.PutLeader.class);
     bench.nodes.remove(a.id);
@@ -179,7 +179,7 @@ class FailsafeTest {
 
   /** Patroni members wait only for the configured {@code ttl}, and would take over too early. */
   @Test
-  void besideMembersOfPatroniOnlyTheLeaderCutsTheTtl() {
+  void besidePatroniMembersOnlyTheLeaderShortensTheTtl() {
     var status = StatusBuilder.standby(new NodeId("p"), 90).build();
     var lease = bench.store.grant(Duration.ofMinutes(1), bench.now).id();
     assertThat(bench.store.announce(new MemberKey(status, false, lease))).isTrue();
@@ -199,7 +199,7 @@ class FailsafeTest {
   }
 
   @Test
-  void theMembersGrantNoLongerLeaseThanTheSettingsMayAskForSoon() {
+  void aPendingShorterTtlLimitsTheFailsafeLease() {
     a.late = has(EtcdChange.Configure.class);
     a.asks(new RecordChange.Configure(Map.of("ttl", 2, "failsafe_mode", true), 2_000));
     storeIsAway(true);
@@ -215,7 +215,7 @@ class FailsafeTest {
    * still wait.
    */
   @Test
-  void nobodyIsNamedWhileTheOthersGrantTheLease() {
+  void noMemberIsAddedToTheFailsafeKeyWhileFailsafeIsActive() {
     a.late = has(EtcdChange.PutStatus.class); // renewals fail, so the leader asks the members
     bench.passes(TTL.minus(SECOND));
     assertThat(a.machine.facts(a.state, bench.now).failsafeActive()).isTrue();

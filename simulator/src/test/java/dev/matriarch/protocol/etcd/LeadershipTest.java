@@ -61,7 +61,7 @@ class LeadershipTest {
   }
 
   @Test
-  void aNewClusterIsLedByWhoHasData() {
+  void aNewClusterIsLedByTheMemberWithData() {
     var b = bench.starts("b", empty());
     var a = bench.starts("a", standby(1, 100));
     bench.passes(TTL.minus(SECOND));
@@ -87,7 +87,7 @@ class LeadershipTest {
   }
 
   @Test
-  void theLeaderKeepsItsLeaseWhileTheStoreIsFull() {
+  void theLeaderKeepsItsLeaseWhileEtcdIsFull() {
     var a = settled();
     var term = record(a).term();
     bench.full = true;
@@ -100,7 +100,7 @@ class LeadershipTest {
   }
 
   @Test
-  void aReadConfirmsNoRenewalByAFormerLeaderOfTheStore() {
+  void aReadConfirmsNoRenewalByAFormerRaftLeader() {
     var a = settled();
     var until = a.until();
     var renewed = bench.store.keepAlive(a.state.lease().orElseThrow().id(), bench.now);
@@ -113,7 +113,7 @@ class LeadershipTest {
   }
 
   @Test
-  void membersWaitForALeaseThatWasRenewedWhileTheStoreWasFull() {
+  void membersWaitForALeaseThatWasRenewedWhileEtcdWasFull() {
     var a = settled();
     bench.full = true;
     bench.starts("b", standby(1, 100));
@@ -129,7 +129,7 @@ class LeadershipTest {
   }
 
   @Test
-  void theBestHeirLeadsOnceTheLeaseIsOver() {
+  void theBestCandidateLeadsOnceTheLeaseHasExpired() {
     var a = settled();
     dies(a);
 
@@ -141,7 +141,7 @@ class LeadershipTest {
   }
 
   @Test
-  void aLeaderCountsItsLeaseShorterThanTheStoreDoes() {
+  void aLeadersLeaseEndsLocallyBeforeItExpiresInEtcd() {
     var a = settled();
     a.cutOff = true;
 
@@ -156,7 +156,7 @@ class LeadershipTest {
 
   /** A stale read may just have been in flight during the write. */
   @Test
-  void anAnswerFromBeforeTheLastWriteCountsOnlyIfTheNextOneIsAsOld() {
+  void aReadOlderThanTheLastWriteCountsOnlyIfTheNextReadConfirmsIt() {
     var a = settled();
     var old = bench.store.keys();
     var written = new EtcdWrite.Outcome.Done(old.revision() + 1, old.raftTerm());
@@ -224,7 +224,7 @@ class LeadershipTest {
   }
 
   @Test
-  void whoGaveUpLeadsAgainIfNobodyElseCan() {
+  void aLeaderThatSteppedDownLeadsAgainIfNoOtherMemberCan() {
     var a = bench.starts("a", standby(1, 100));
     bench.untilLeads(a);
     a.takes(
@@ -237,7 +237,7 @@ class LeadershipTest {
 
   /** This includes an agent that first read the keys after the leader had stepped down. */
   @Test
-  void whoHasBegunAnewKnowsThatTheLastLeaderGaveUp() {
+  void aRestartedAgentDoesNotWaitForALeaderThatSteppedDown() {
     var a = settled();
     dies(node("b"));
     dies(node("c"));
@@ -249,7 +249,7 @@ class LeadershipTest {
   }
 
   @Test
-  void whoHasJustBegunWaitsForALeaderThatItNeverHeard() {
+  void aRestartedAgentWaitsForTheLeaseOfALeaderThatItNeverSaw() {
     var a = settled();
     a.cutOff = true;
     bench.store.revoke(a.state.lease().orElseThrow().id());
@@ -263,7 +263,7 @@ class LeadershipTest {
   }
 
   @Test
-  void aPrimaryWhoseAgentBeginsAnewGoesOn() {
+  void aPrimaryKeepsItsTimelineWhenItsAgentRestarts() {
     var a = settled();
     var timeline = record(a).timeline();
     var again = bench.starts("a", a.local);
@@ -275,7 +275,7 @@ class LeadershipTest {
   }
 
   @Test
-  void aPrimaryTakesTheKeyAgainThatTheStoreHasLost() {
+  void aPrimaryRetakesALeaderKeyThatEtcdHasLost() {
     var a = settled();
     var timeline = record(a).timeline();
     bench.store.revoke(a.state.lease().orElseThrow().id());
@@ -298,7 +298,7 @@ class LeadershipTest {
 
   /** Patroni's members take the key as soon as its lease is over. */
   @Test
-  void nobodyLeadsForLongerThanTheLeaseThatTheKeyGoesWith() {
+  void leadershipNeverOutlastsTheLeaseOfTheLeaderKey() {
     var a = settled();
     for (var ttl : List.of(TTL.multipliedBy(4), SECOND.multipliedBy(3), TTL)) {
       a.adopts(ttl);
@@ -383,7 +383,7 @@ class LeadershipTest {
   }
 
   @Test
-  void aLeaderCountsNoLongerLeaseThanOthersWaitFor() {
+  void aLeaderIgnoresAGrantedLeaseLongerThanTheOthersWaitFor() {
     bench.shortestGranted = TTL.multipliedBy(3);
     var a = settled();
     assertThat(bench.store.keys().status().value().orElseThrow().lease()).contains(TTL);
@@ -395,7 +395,7 @@ class LeadershipTest {
   }
 
   @Test
-  void anAnswerThatIsLostWhenTheKeyIsTakenCostsAMoment() {
+  void aLostResponseToTakingTheLeaderKeyDelaysTheWinnerOnlyBriefly() {
     dies(settled());
     var b = node("b");
     b.deafTo = has(EtcdChange.PutLeader.class);
@@ -410,7 +410,7 @@ class LeadershipTest {
 
   /** The reply is delayed, and another member holds the key by then. */
   @Test
-  void whoHasTakenTheKeyAndLostItFollows() {
+  void aWinnerThatLostTheLeaderKeyBeforeTheResponseFollows() {
     dies(settled());
     var b = node("b");
     b.deafTo =
@@ -433,7 +433,7 @@ class LeadershipTest {
   }
 
   @Test
-  void whatAnOldLeaderHasWrittenComesTooLate() {
+  void delayedWritesOfAFormerLeaderAreRefused() {
     var a = settled();
     a.late = _ -> true;
     a.takes(new EtcdInput.GiveUp(bench.now, Optional.empty(), Optional.empty(), Optional.empty()));
@@ -447,7 +447,7 @@ class LeadershipTest {
   }
 
   @Test
-  void whoseReleaseIsLostGivesUpAgain() {
+  void aReleaseWhoseResponseIsLostStillLetsAnotherMemberLeadAtOnce() {
     var a = settled();
     a.deafTo = has(EtcdChange.Delete.class);
     a.reports(standby(2, 100));
@@ -460,7 +460,7 @@ class LeadershipTest {
   }
 
   @Test
-  void followersOfASilentStoreKeepTheirLeader() {
+  void aFollowerThatCannotReachEtcdKeepsItsLeader() {
     settled();
     var b = node("b");
     b.cutOff = true;
@@ -471,7 +471,7 @@ class LeadershipTest {
   }
 
   @Test
-  void nobodyStandsInAPauseUnlessAnOperatorWantsIt() {
+  void noMemberCampaignsInAPauseUnlessAnOperatorForcesIt() {
     var a = settled();
     a.asks(new RecordChange.Configure(Map.of("pause", true), TTL.toMillis()));
     bench.passes(SECOND);
@@ -485,7 +485,7 @@ class LeadershipTest {
   }
 
   @Test
-  void noOrderMakesASecondPrimary() {
+  void aForcedFailoverCreatesNoSecondPrimary() {
     var a = settled();
     bench.store.revoke(a.state.lease().orElseThrow().id());
     a.cutOff = true;
@@ -500,7 +500,7 @@ class LeadershipTest {
   }
 
   @Test
-  void whoCannotBeEndedLetsItsLeaseRunOut() {
+  void aLeaderThatResignsLetsItsLeaseExpire() {
     var a = settled();
     a.takes(new EtcdInput.Resign(bench.now));
     assertThat(a.leads()).isFalse();
@@ -510,7 +510,7 @@ class LeadershipTest {
   }
 
   @Test
-  void aLeaderIsAskedToGoAndTakesTheWishAwayOnceItIsOver() {
+  void theLeaderReadsASwitchoverRequestAndDeletesItOnceItIsOver() {
     var a = settled();
     var wish =
         new FailoverKey(
@@ -527,7 +527,7 @@ class LeadershipTest {
   }
 
   @Test
-  void aWishForWhoLeadsAlreadyIsTakenAway() {
+  void aFailoverRequestForTheCurrentLeaderIsDeleted() {
     var a = settled();
     operatorWants(
         new FailoverKey(Optional.empty(), Optional.of(new NodeId("a")), Optional.empty()));

@@ -98,7 +98,7 @@ class PauseTest {
   }
 
   @Test
-  void itIsFreeOnceAllMembersKnowOfThePauseAndTheStoreSaysSo() {
+  void theDeadlineIsLiftedOnceAllMembersKnowOfThePauseAndEtcdRecordsThat() {
     pause(a, true);
     knowsOfIt(a);
     knowsOfIt(b);
@@ -141,7 +141,7 @@ class PauseTest {
 
   /** A delayed status write under the old lease would clear {@code unbound}. */
   @Test
-  void itBeginsUnderANewLease() {
+  void theDeadlineIsLiftedUnderANewLease() {
     pause(a, true);
     knowsOfIt(a);
     knowsOfIt(b);
@@ -157,7 +157,7 @@ class PauseTest {
   }
 
   @Test
-  void whoeverEndsThePauseTheOthersWaitUntilItIsBoundAgain() {
+  void afterAResumeMembersWaitUntilTheLastPrimaryHasADeadlineAgain() {
     pausedByAll();
     a.cutOff = true;
     resumeAsPatronictl();
@@ -178,7 +178,7 @@ class PauseTest {
   }
 
   @Test
-  void aStoreThatIsBackFindsItsPrimary() {
+  void aPausedPrimaryLeadsAgainAfterAnEtcdOutage() {
     pausedByAll();
     bench.nodes.values().forEach(it -> it.cutOff = true);
     bench.passes(TTL.multipliedBy(4));
@@ -192,7 +192,7 @@ class PauseTest {
   }
 
   @Test
-  void aPrimaryThatHasEndedIsInNobodysWay() {
+  void anotherMemberLeadsOnceTheLastLeaderReturnsAsAStandby() {
     pausedByAll();
     bench.nodes.remove(a.id);
     bench.passes(TTL.multipliedBy(2));
@@ -205,7 +205,7 @@ class PauseTest {
   }
 
   @Test
-  void anOperatorKnowsWhetherItRuns() {
+  void anOperatorCanForceAFailoverWhileTheLastLeaderIsUnreachable() {
     pausedByAll();
     bench.nodes.remove(a.id);
     bench.passes(TTL.multipliedBy(2));

@@ -99,7 +99,7 @@ class SynchronousLeadershipTest {
   }
 
   @Test
-  void allReadTheSetThatTheLeaderHasWritten() {
+  void allMembersReadTheSetThatTheLeaderHasWritten() {
     var a = settled(SyncMode.QUORUM, 2, "a", "b", "c");
 
     assertThat(stored()).contains(key(1, "a", "b", "c"));
@@ -174,7 +174,7 @@ class SynchronousLeadershipTest {
   }
 
   @Test
-  void whatAnOldLeaderWritesLateChangesNothing() {
+  void aDelayedChangeOfTheSetByAFormerLeaderIsRefused() {
     var a = settled(SyncMode.PRIORITY, 2, "a", "b");
     a.late = SynchronousLeadershipTest::isOfSet;
     a.asks(new RecordChange.SetSyncSet(Optional.of(set(2, "a", "c"))));
@@ -197,7 +197,7 @@ class SynchronousLeadershipTest {
   }
 
   @Test
-  void nobodyLeadsWhoMayLackCommits() {
+  void aMemberThatMayLackCommitsDoesNotLead() {
     settled(SyncMode.PRIORITY, 2, "a", "b");
     dies("a");
     dies("b");
@@ -238,7 +238,7 @@ class SynchronousLeadershipTest {
 
   /** The last leader has every acknowledged commit. */
   @Test
-  void theLastLeaderMayLeadAlsoAlone() {
+  void theLastLeaderMayLeadWithoutAnyOtherMember() {
     var a = settled(SyncMode.QUORUM, 2, "a", "b", "c");
     a.reports(standby(2, 150));
     dies("b");
@@ -249,7 +249,7 @@ class SynchronousLeadershipTest {
   }
 
   @Test
-  void whoHoldsAsMuchAsEnoughOthersLeads() {
+  void theMemberWithTheMostWalInAReadQuorumLeads() {
     settled(SyncMode.QUORUM, 2, "a", "b", "c");
     node("c").reports(standby(2, 150));
     dies("a");
@@ -261,7 +261,7 @@ class SynchronousLeadershipTest {
   }
 
   @Test
-  void oneOfThreeAloneMayLackCommits() {
+  void aSingleSurvivorOfAQuorumOfThreeDoesNotLead() {
     settled(SyncMode.QUORUM, 2, "a", "b", "c");
     dies("a");
     dies("b");
@@ -274,7 +274,7 @@ class SynchronousLeadershipTest {
 
   /** Such a standby could confirm commits to the old leader after it has reported its position. */
   @Test
-  void whoStillReceivesWalDoesNotCount() {
+  void aStandbyThatStillReceivesWalDoesNotCountForTheReadQuorum() {
     settled(SyncMode.QUORUM, 2, "a", "b", "c");
     node("b").confirms = true;
     node("c").reports(standby(2, 150));
@@ -291,7 +291,7 @@ class SynchronousLeadershipTest {
    * The older timeline is longer, but counts only up to the fork, which is not in the history yet.
    */
   @Test
-  void moreOfAnOlderTimelineIsLess() {
+  void aNewerTimelineWinsAgainstAHigherLsnOnAnOlderOne() {
     settled(SyncMode.QUORUM, 2, "a", "b", "c");
     node("b").reports(standby(2, 110));
     node("c").reports(standby(1, 150));
@@ -303,7 +303,7 @@ class SynchronousLeadershipTest {
   }
 
   @Test
-  void standbysReceiveNothingWhileNobodyLeads() {
+  void standbysAreFencedWhileThereIsNoLeader() {
     var a = settled(SyncMode.QUORUM, 2, "a", "b", "c");
     assertThat(orders(node("b")).fenceFor()).isEmpty();
     dies("a");
@@ -318,7 +318,7 @@ class SynchronousLeadershipTest {
   }
 
   @Test
-  void dataStandForTheirMember() {
+  void dataIsIdentifiedByItsMemberNameInsteadOfANumber() {
     settled(SyncMode.QUORUM, 2, "a", "b", "c");
     var b = node("b");
 
@@ -506,7 +506,7 @@ class SynchronousLeadershipTest {
   }
 
   @Test
-  void anOperatorWhoNamesNoLeaderTakesTheLossIntoAccount() {
+  void aManualFailoverPromotesAMemberThatMayLackCommits() {
     settled(SyncMode.PRIORITY, 2, "a", "b");
     dies("a");
     dies("b");
@@ -529,7 +529,7 @@ class SynchronousLeadershipTest {
    * members.
    */
   @Test
-  void aClusterThatIsMadeAnewForgetsTheOldSet() {
+  void aNewBootstrapDeletesTheOldSet() {
     bench.mode = SyncMode.PRIORITY;
     var a = bench.starts("a", standby(1, 100));
     bench.untilLeads(a);
@@ -571,7 +571,7 @@ class SynchronousLeadershipTest {
    * then.
    */
   @Test
-  void anOrderToLeadWhateverIsLostIsOverOnceAnotherLeads() {
+  void aManualFailoverRequestIsDeletedOnceAnotherMemberLeads() {
     settled(SyncMode.QUORUM, 2, "a", "b");
     dies("a");
     dies("c");

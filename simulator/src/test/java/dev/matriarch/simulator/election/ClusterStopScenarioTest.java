@@ -16,7 +16,8 @@ class ClusterStopScenarioTest {
 
   @ParameterizedTest
   @CsvSource({"false, 0", "false, 1", "false, 2", "true, 0", "true, 1", "true, 2"})
-  void itTakesOnePromotionAndLosesNoWal(boolean synchronous, int resumedAt) {
+  void stoppingAndStartingTheClusterTakesOnePromotionAndLosesNoWal(
+      boolean synchronous, int resumedAt) {
     var cluster = new ScriptedCluster(synchronous);
     var world = cluster.world;
     if (synchronous) {

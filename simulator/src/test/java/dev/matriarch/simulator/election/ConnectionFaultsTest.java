@@ -51,7 +51,7 @@ class ConnectionFaultsTest {
   }
 
   @Test
-  void inAsynchronousModeAnUnreachablePrimaryStaysAndTheRefusalGivesTheWayOut() {
+  void inAsynchronousModeAnUnreachablePrimaryStaysAndTheRefusalGivesAdvice() {
     var leader = start("off");
     leader.postgres.faults.portBlocked = true;
     assertLeftAlone(40);

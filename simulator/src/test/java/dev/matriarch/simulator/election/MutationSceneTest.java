@@ -203,7 +203,7 @@ class MutationSceneTest {
   }
 
   @Test
-  void aFenceForAnotherBallotIsNone() {
+  void aFenceForAnotherBallotDoesNotCount() {
     assertThat(isPromisedWithTheFenceOfAnother(Mutation.NONE)).isFalse();
     assertThat(isPromisedWithTheFenceOfAnother(Mutation.FENCE_OF_ANOTHER_BALLOT)).isTrue();
   }
@@ -214,7 +214,7 @@ class MutationSceneTest {
   }
 
   @Test
-  void aFenceThatWasTakenBackIsNone() {
+  void aWithdrawnFenceDoesNotCount() {
     assertThat(isPromisedWithAFenceOfBefore(Mutation.NONE)).isFalse();
     assertThat(isPromisedWithAFenceOfBefore(Mutation.FENCE_THAT_WAS_TAKEN_BACK)).isTrue();
   }
@@ -228,7 +228,7 @@ class MutationSceneTest {
   }
 
   @Test
-  void whoHasPromisedANewerBallotGrantsNothing() {
+  void aVoterThatHasPromisedANewerBallotGrantsNothing() {
     assertThat(isGrantedBelowThePromise(Mutation.NONE)).isFalse();
     assertThat(isGrantedBelowThePromise(Mutation.GRANTS_DESPITE_A_NEWER_PROMISE)).isTrue();
   }
@@ -397,7 +397,7 @@ class MutationSceneTest {
   }
 
   @Test
-  void whoeverLeavesAcknowledgesNothingAloneMeanwhile() {
+  void aStandbyThatIsLeavingTheSetCannotConfirmACommitAlone() {
     assertThat(isOneThatLeavesEnough(Mutation.NONE)).isFalse();
     assertThat(isOneThatLeavesEnough(Mutation.VALUES_MIXED)).isTrue();
   }
@@ -426,7 +426,7 @@ class MutationSceneTest {
   }
 
   @Test
-  void dataThatEndBeforeWhatWasToldAreAnotherIncarnation() {
+  void dataWithLessWalThanWasReportedIsAnotherIncarnation() {
     assertThat(isTheSameMemberWithLess(Mutation.NONE)).isFalse();
     assertThat(isTheSameMemberWithLess(Mutation.SHORTER_WAL_KEEPS_ITS_NAME)).isTrue();
   }
@@ -464,7 +464,7 @@ class MutationSceneTest {
   }
 
   @Test
-  void aDirectoryThatWasMadeAnewIsNotTheMemberItReplaces() {
+  void aReinitializedDirectoryIsNotTheMemberItReplaces() {
     var madeAnew = new Incarnation(C, 2);
     assertThat(winsWith(madeAnew, Mutation.NONE)).isFalse();
     assertThat(winsWith(madeAnew, Mutation.INCARNATION_IGNORED)).isTrue();
@@ -506,7 +506,7 @@ class MutationSceneTest {
   }
 
   @Test
-  void whoHasPromisedANewerBallotDoesNotBeginToLead() {
+  void aCandidateThatHasPromisedANewerBallotDoesNotBeginToLead() {
     assertThat(leadsBelowItsPromise(Mutation.NONE)).isFalse();
     assertThat(leadsBelowItsPromise(Mutation.PROMOTED_UNDER_A_NEWER_PROMISE)).isTrue();
   }
@@ -558,7 +558,7 @@ class MutationSceneTest {
           REPLACED_LEADER_CAMPAIGNS   | synchronous-deposed-leader-returns          | was an election
           STOPPED_FOR_A_DEPOSED_PRIMARY | synchronous-deposed-leader-restarts       | but PostgreSQL
           """)
-  void aSituationEndsBadlyWithoutItsRule(Mutation off, String file, String how) throws IOException {
+  void aScenarioFailsWithoutItsRule(Mutation off, String file, String how) throws IOException {
     var situation = ScenarioTest.read(file);
     assertThatThrownBy(() -> Scenario.play(situation, off))
         .isInstanceOf(AssertionError.class)

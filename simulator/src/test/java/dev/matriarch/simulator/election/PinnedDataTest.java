@@ -79,7 +79,7 @@ class PinnedDataTest {
   }
 
   @Test
-  void upgradedDataFoundsTheClusterAgainAfterTheLossOfAllVoterState() {
+  void upgradedDataBootstrapsTheClusterAgainAfterTheLossOfAllVoterState() {
     hosts.getLast().postgres.provided(Wal.initial("upgraded"), true, 7);
 
     assertThat(cluster.settle()).isEqualTo(hosts.getLast());

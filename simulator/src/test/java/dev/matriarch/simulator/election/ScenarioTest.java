@@ -47,7 +47,7 @@ class ScenarioTest {
   }
 
   @TestFactory
-  Stream<DynamicTest> situationsGoAsTheFilesTell() throws IOException {
+  Stream<DynamicTest> everyScenarioFileMeetsItsExpectations() throws IOException {
     return files().stream()
         .map(it -> DynamicTest.dynamicTest(name(it), it.toUri(), () -> goesAsTold(it)));
   }
@@ -124,7 +124,7 @@ class ScenarioTest {
           expect ttl 7s                    | but the ttl is 5000 ms
           expect reason boredom            | but the reason is
           """)
-  void whatGoesOtherwiseThanExpectedFails(String expectation, String message) {
+  void anUnmetExpectationFailsTheScenario(String expectation, String message) {
     var text = ScenarioText.parse(SMALL.formatted("", "0s " + expectation));
     assertThatThrownBy(() -> Scenario.play(text))
         .isInstanceOf(AssertionError.class)

@@ -26,7 +26,7 @@ class StandbyCopyTest {
   }
 
   @Test
-  void withoutTheRuleThatFailoverLosesCommits() {
+  void withoutTheRuleAFailoverAfterACopyConfirmedLosesCommits() {
     var cluster = new ScriptedCluster(true, Mutation.COPY_TAKEN_FOR_THE_MEMBER);
     assertThatThrownBy(() -> failOverBehindACopy(cluster, STRICT))
         .isInstanceOf(Violation.class)

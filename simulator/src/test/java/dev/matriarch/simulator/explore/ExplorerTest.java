@@ -121,7 +121,7 @@ class ExplorerTest {
 
   @Test
   @Order(2)
-  void theScenesReachWhatIsDangerous() {
+  void theExplorationReachesEveryDangerousState() {
     assertThat(SEEN.keySet()).isEqualTo(EnumSet.allOf(Sight.class));
   }
 

@@ -202,7 +202,7 @@ final class LoggingTest {
   }
 
   @Test
-  void anotherStartGoesOnInTheSameFile() throws IOException {
+  void aRestartedAgentAppendsToTheSameFile() throws IOException {
     Files.writeString(folder.resolve("matriarch.log"), "of an earlier start\n");
     apply(false, Optional.of(folder), 4, LARGE);
     warn();
@@ -265,7 +265,7 @@ final class LoggingTest {
   }
 
   @Test
-  void aDirectoryThatCannotBeWrittenIsSaidAndTheLogStaysOnStandardError() throws IOException {
+  void anUnwritableDirectoryIsReportedAndTheLogStaysOnStandardError() throws IOException {
     var file = Files.writeString(folder.resolve("file"), "");
     apply(false, Optional.of(file), 4, LARGE);
     warn();

@@ -20,7 +20,7 @@ final class SettingsTextTest {
           Map.of("parameters", Map.of("work_mem", "4MB", "auto_explain.log_nested", "on")));
 
   @Test
-  void whatIsWrittenIsReadAsTheSame() {
+  void settingsAreReadBackUnchanged() {
     var texts =
         List.of(
             "on",
@@ -76,7 +76,7 @@ final class SettingsTextTest {
         "'# nothing\n\n' | x.yml is empty. Use {} to remove all keys.",
         "'- a' | x.yml: line 1: The file must consist of keys and values",
       })
-  void whatIsWrongIsNamedWithItsPlace(String text, String message) {
+  void anErrorNamesItsLocation(String text, String message) {
     assertThatThrownBy(() -> SettingsText.read("x.yml", text))
         .isInstanceOf(CliFailure.class)
         .hasMessageStartingWith(message);

@@ -49,7 +49,7 @@ class TopScreenTest {
   }
 
   @Test
-  void whatMattersMostComesFirst() {
+  void theMostImportantInformationComesFirst() {
     assertThat(plain(shown(new Size(100, 24), Optional.empty())))
         .startsWith(
             """
@@ -70,7 +70,7 @@ class TopScreenTest {
   }
 
   @Test
-  void anOutdatedPictureHasNoHeadline() {
+  void anOutdatedStatusHasNoHeadline() {
     var trouble = Optional.of("no member is reachable");
     assertThat(plain(TopScreen.lines(picture(), trouble, "", Optional.empty(), new Size(100, 24))))
         .startsWith("main: State unknown (no member is reachable)")
@@ -78,14 +78,14 @@ class TopScreenTest {
   }
 
   @Test
-  void beforeTheFirstPictureItSaysThatItAsks() {
+  void beforeTheFirstStatusTheScreenSaysThatItIsConnecting() {
     var nothing = MissingNode.getInstance();
     var lines = TopScreen.lines(nothing, Optional.empty(), "", Optional.empty(), new Size(80, 24));
     assertThat(lines.getFirst()).isEqualTo("connecting to the agents …");
   }
 
   @Test
-  void itFitsAnyTerminalAndKeepsTheQuestion() {
+  void theScreenFitsAnyTerminalAndKeepsThePrompt() {
     for (var size : List.of(new Size(20, 5), new Size(3, 1), new Size(200, 60))) {
       var lines = shown(size, Optional.of("Restart db2? [y/N]"));
       assertThat(lines).hasSize(size.rows());

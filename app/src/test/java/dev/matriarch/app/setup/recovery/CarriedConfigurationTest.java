@@ -49,7 +49,7 @@ class CarriedConfigurationTest {
           false);
 
   @Test
-  void whatWouldBlockASmallerClusterElsewhereIsLeftOutAndNamed() {
+  void settingsThatCouldBlockASmallerClusterElsewhereAreOmittedAndNamed() {
     var carried = carry(false, "10.1.0.1");
 
     assertThat(carried.config())

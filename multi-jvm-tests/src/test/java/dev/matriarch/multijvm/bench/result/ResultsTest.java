@@ -69,7 +69,7 @@ class ResultsTest {
   }
 
   @Test
-  void whatNeverHappenedMissesItsGoal() {
+  void aFigureThatWasNeverMeasuredMissesItsGoal() {
     var results = new Results(Mode.QUORUM, Timeouts.DEFAULT);
     results.add(
         run(
@@ -148,7 +148,7 @@ class ResultsTest {
   }
 
   @Test
-  void eachPhaseHasItsMedianWhereANewPrimaryToldIt() {
+  void eachReportedPhaseHasItsMedian() {
     var results = new Results(Mode.QUORUM, Timeouts.DEFAULT);
     results.add(lost(Map.of("leader_lost", 500.0)));
     assertThat(new Results(Mode.QUORUM, Timeouts.DEFAULT).phases()).isEmpty();
@@ -169,7 +169,7 @@ class ResultsTest {
   }
 
   @Test
-  void whatTheAgentsCannotDoYetIsNoFailure() {
+  void anUnsupportedScenarioIsNoFailure() {
     var results = new Results(Mode.OFF, Timeouts.DEFAULT);
     results.add(run(Scenario.SWITCHOVER, new Outcome.NotSupported("POST /switchover: 501")));
     assertThat(results.table()).contains("not supported, see below").doesNotContain("**");

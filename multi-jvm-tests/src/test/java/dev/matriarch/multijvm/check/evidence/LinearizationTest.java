@@ -49,7 +49,7 @@ class LinearizationTest {
   }
 
   @Test
-  void itFindsAnOrderExactlyWhereTryingAllOfThemDoes() {
+  void theSearchAgreesWithBruteForce() {
     var random = new Random(20);
     var results = new EnumMap<Result, Integer>(Result.class);
     for (var number = 0; number < 20_000; number++) {
@@ -72,7 +72,7 @@ class LinearizationTest {
   }
 
   @Test
-  void manyUnknownAccessesThatNobodyHasSeenCostNothing() {
+  void manyUnobservedWritesWithUnknownOutcomeAddNoSearchSteps() {
     var accesses = new ArrayList<Access>();
     for (var value = 1; value <= 1000; value++) {
       accesses.add(new Access(new Effect.Write(value), value, Access.NEVER));

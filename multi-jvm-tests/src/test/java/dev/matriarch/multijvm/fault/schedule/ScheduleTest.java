@@ -83,7 +83,7 @@ class ScheduleTest {
   }
 
   @Test
-  void whatLosesDataHappensAlone() {
+  void aFaultThatLosesDataHasARoundOfItsOwn() {
     assertThat(rounds(new Schedule(12, ALL, 5), 1000))
         .filteredOn(round -> round.faults().stream().anyMatch(it -> it.kind().isAlone()))
         .isNotEmpty()

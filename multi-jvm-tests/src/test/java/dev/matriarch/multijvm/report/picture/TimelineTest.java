@@ -94,7 +94,7 @@ class TimelineTest {
   }
 
   @Test
-  void itIsWellFormedAndEverythingIsInside() throws Exception {
+  void theSvgIsWellFormedAndAllShapesAreWithinItsBounds() throws Exception {
     var picture = parse(minute().svg());
     var root = picture.getDocumentElement();
     var width = Double.parseDouble(root.getAttribute("width"));
@@ -130,7 +130,7 @@ class TimelineTest {
   }
 
   @Test
-  void whatBeganBeforeOrEndsAfterIsCutOff() throws Exception {
+  void spansAndMarksOutsideThePeriodAreClipped() throws Exception {
     var lane =
         new Lane(
             "node1",

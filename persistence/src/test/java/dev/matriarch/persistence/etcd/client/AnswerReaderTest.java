@@ -27,7 +27,7 @@ class AnswerReaderTest {
   }
 
   @Test
-  void whoWasForgottenLogsInAgain() {
+  void anInvalidTokenRequiresANewLogin() {
     for (var text :
         new String[] {
           "{\"code\":16,\"message\":\"etcdserver: invalid auth token\"}",

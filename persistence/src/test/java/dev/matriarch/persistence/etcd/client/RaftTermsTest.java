@@ -17,7 +17,7 @@ class RaftTermsTest {
   }
 
   @Test
-  void whoMissedTheNewestElectionDoesNotCount() {
+  void aResponseFromAnOlderRaftTermIsRejected() {
     assertThat(counts("a", 2)).isTrue();
     assertThat(counts("a", 4)).isTrue();
     assertThat(counts("a", 3)).isFalse();

@@ -86,7 +86,7 @@ class ServiceRecordsTest {
   }
 
   @Test
-  void aSuffixTellsClustersOfOneDomainApart() {
+  void aSuffixDistinguishesClustersOfOneDomain() {
     assertThat(find("one.test", Optional.of("db")).orElseThrow().members())
         .containsExactly(URI.create("https://db.one.test:2379"));
   }

@@ -154,7 +154,7 @@ class KeyFormsTest {
   }
 
   @Test
-  void whatAnAgentOfOursSaysIsReadAsItWasSaid() {
+  void aMatriarchMemberKeyIsReadBackUnchanged() {
     var status = full(PgRole.REPLICA, true);
     assertThat(readBack(new EtcdChange.Announce(status, LEASE)).members())
         .containsExactly(Map.entry(N2, new MemberKey(status, true, LEASE)));
@@ -194,7 +194,7 @@ class KeyFormsTest {
 
   /** A word that this version does not know makes the rest of it useless. */
   @Test
-  void whatOursSayInAnUnknownFormIsReadFromPatronisFields() {
+  void aMemberKeyWithAnUnknownValueIsReadFromPatronisFields() {
     var text =
         text(new EtcdChange.Announce(full(PgRole.REPLICA, true), LEASE))
             .replace("\"MUTE\"", "\"DEAF\"");
@@ -333,7 +333,7 @@ class KeyFormsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "{}", "null", "{\"leader\":null}", ":"})
-  void nobodyIsNamedInAnEmptyOrder(String text) {
+  void anEmptyFailoverKeyNamesNoMember(String text) {
     assertThat(read("failover", text).failover().value()).contains(FailoverKey.NONE);
   }
 
@@ -352,7 +352,7 @@ class KeyFormsTest {
   }
 
   @Test
-  void whatMakesNoSenseIsThereAndHasNoValue() {
+  void anUnreadableKeyExistsButHasNoValue() {
     for (var text :
         List.of("{", "7", "[[1]]", "[[\"a\",1,\"\"]]", "\"x\"", "{\"leaving\":{\"n1\":\"?\"}}")) {
       var keys =

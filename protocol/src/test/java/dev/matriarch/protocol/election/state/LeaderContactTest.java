@@ -18,14 +18,14 @@ class LeaderContactTest {
   }
 
   @Test
-  void aRoughLinkEarnsHalfAsMuchMoreThanItsWidestGap() {
+  void theTimeoutGrowsToOneAndAHalfTimesTheWidestHeartbeatGap() {
     var rough = heard(fresh, 500);
     assertThat(isLost(rough, at(500 + 599))).isFalse();
     assertThat(isLost(rough, at(500 + 600))).isTrue();
   }
 
   @Test
-  void gapsThatWidenByHalfAreAllBorne() {
+  void graduallyWideningGapsCauseNoSuspicion() {
     var starved = fresh;
     for (var gap = 450; gap < 2_000; gap += gap * 2 / 5) {
       var end = starved.lastAt().plusMillis(gap);
@@ -35,7 +35,7 @@ class LeaderContactTest {
   }
 
   @Test
-  void manyGapsOfOneWidthAreBorneAfterAFewAlarms() {
+  void repeatedLongGapsCauseOnlyAFewSuspicions() {
     var starved = fresh;
     var alarms = 0;
     for (var ms = 100 + 1_300; ms < 60_000; ms += 1_300) {
@@ -46,7 +46,7 @@ class LeaderContactTest {
   }
 
   @Test
-  void patienceEndsAtFourTimesTheSuspicionTime() {
+  void theTimeoutGrowsToAtMostFourTimesTheSuspicionTime() {
     var rough = fresh;
     for (var ms = 60_000; ms <= 300_000; ms += 60_000) {
       rough = heard(rough, ms);
@@ -56,7 +56,7 @@ class LeaderContactTest {
   }
 
   @Test
-  void anOutageCountsAsMuchAsWasBorneOfIt() {
+  void anOutageCountsAsAGapNoLongerThanTheTimeout() {
     var healed = heard(fresh, 8_100);
     assertThat(isLost(healed, at(8_100 + 749))).isFalse();
     assertThat(isLost(healed, at(8_100 + 750))).isTrue();
@@ -73,7 +73,7 @@ class LeaderContactTest {
   }
 
   @Test
-  void aWideGapFadesAway() {
+  void theTimeoutReturnsToNormalAfterRegularHeartbeats() {
     var leaderContact = heard(heard(heard(fresh, 590), 1_290), 2_290);
     assertThat(isLost(leaderContact, at(2_290 + 1_499))).isFalse();
     for (var ms = 2_390; ms <= 12_290; ms += 100) {
@@ -83,13 +83,13 @@ class LeaderContactTest {
   }
 
   @Test
-  void theTimeWithoutALeaderIsNoGap() {
+  void theTimeWithoutALeaderDoesNotExtendTheTimeout() {
     var next = fresh.withNewLeader(at(9_000)).heard(at(9_100), Optional.empty(), SUSPICION);
     assertThat(isLost(next, at(9_600))).isTrue();
   }
 
   @Test
-  void theTimeSinceTheStartIsNoGap() {
+  void theTimeSinceStartupDoesNotExtendTheTimeout() {
     var first = LeaderContact.since(at(0)).heard(at(1_500), Optional.empty(), SUSPICION);
     assertThat(isLost(first, at(2_000))).isTrue();
   }

@@ -69,7 +69,7 @@ class WriteRulesTest {
   }
 
   @Test
-  void itHandsOverOnceThereWasRoomAfterTheEnd() {
+  void aCrashedLeaderStepsDownOnceANewDiskCheckFindsFreeSpace() {
     measured(ROOM);
     see(DOWN);
     assertThat(verdict())
@@ -81,7 +81,7 @@ class WriteRulesTest {
   }
 
   @Test
-  void whatWasAskedBeforeTheEndIsAskedAgain() {
+  void aDiskCheckThatBeganBeforeTheCrashIsRepeated() {
     see(DOWN);
     measured(ROOM);
     assertThat(verdict()).isInstanceOf(WritePathVerdict.AwaitDiskCheck.class);
@@ -97,7 +97,7 @@ class WriteRulesTest {
   }
 
   @Test
-  void whoStayedOnAFullDiskStartsInPlaceOnceThereIsRoom() {
+  void aLeaderThatStayedOnAFullDiskStartsInPlaceOnceSpaceIsFreed() {
     see(DOWN);
     node.take(new NodeInput.SpaceMeasured(node.now, Optional.of(FULL)));
     assertThat(verdict()).isInstanceOf(WritePathVerdict.RemainLeader.class);
@@ -111,7 +111,7 @@ class WriteRulesTest {
   }
 
   @Test
-  void aStartThatHasFailedRestsHoweverMuchRoomThereIs() {
+  void aFailedStartBacksOffEvenWithFreeSpace() {
     node.members();
     measured(ROOM);
     see(DOWN);
@@ -125,7 +125,7 @@ class WriteRulesTest {
   }
 
   @Test
-  void aDiskThatDoesNotAnswerIsNotWaitedForForLong() {
+  void aHungDiskCheckDelaysTheStepDownOnlyBriefly() {
     measured(ROOM);
     see(DOWN);
     node.now = node.now.plusMillis(200);

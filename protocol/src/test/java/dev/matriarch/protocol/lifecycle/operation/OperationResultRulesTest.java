@@ -45,7 +45,7 @@ class OperationResultRulesTest {
   }
 
   @Test
-  void aConfigurationThatWasNotAppliedIsShownUntilOneIs() {
+  void aFailureToApplyTheConfigurationIsShownUntilItIsApplied() {
     failed(Operation.CONFIGURE, "read-only file system");
     node.see(Samples.streaming(3));
     succeeded(Operation.PROMOTE);
@@ -78,7 +78,7 @@ class OperationResultRulesTest {
   }
 
   @Test
-  void aCopySaysWhyItIsMade() {
+  void aCloneOrRewindReportsItsReason() {
     node.begin(new Decision.Clone(B, "no data"));
     assertThat(node.state.work().rebuilding())
         .contains(new Rebuilding(false, B, "no data", Rebuilding.Amount.UNKNOWN));
@@ -128,7 +128,7 @@ class OperationResultRulesTest {
   }
 
   @Test
-  void whyACopyHasFailedIsSaidUntilAServerRuns() {
+  void theCauseOfAFailedCloneIsShownUntilAServerRuns() {
     failed(
         Operation.CLONE,
         """
@@ -151,7 +151,7 @@ class OperationResultRulesTest {
   }
 
   @Test
-  void aCopyThatFailsAgainAndAgainIsTriedLessAndLess() {
+  void aCloneThatKeepsFailingIsRetriedWithExponentialBackoff() {
     var first = Duration.ofSeconds(2);
     assertThat(waitAfterFailedClone()).isEqualTo(first);
     assertThat(waitAfterFailedClone()).isEqualTo(first.multipliedBy(2));

@@ -33,7 +33,7 @@ class RestartRulesTest {
   }
 
   @Test
-  void itIsDoneOnceTheNewServerWasObserved() {
+  void aRestartIsDoneOnceTheNewServerWasObserved() {
     stop();
     node.end();
     assertThat(node.answers()).isEmpty();

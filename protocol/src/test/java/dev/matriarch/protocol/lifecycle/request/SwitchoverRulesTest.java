@@ -111,7 +111,7 @@ class SwitchoverRulesTest {
   }
 
   @Test
-  void itWaitsUntilAStreamingStandbyIsInTheQuorum() {
+  void aSwitchoverWaitsUntilAStreamingStandbyIsInTheQuorum() {
     leadsQuorumWithoutC();
     ask(TO_B, false);
     assertThat(operations()).isEmpty();
@@ -121,7 +121,7 @@ class SwitchoverRulesTest {
   }
 
   @Test
-  void itWaitsForTheQuorumAtMostTwoSeconds() {
+  void aSwitchoverWaitsForTheQuorumAtMostTwoSeconds() {
     leadsQuorumWithoutC();
     ask(TO_B, false);
     node.pass(Duration.ofSeconds(2));
@@ -129,7 +129,7 @@ class SwitchoverRulesTest {
   }
 
   @Test
-  void itDoesNotWaitForAStandbyThatIsDown() {
+  void aSwitchoverDoesNotWaitForAStandbyThatIsDown() {
     leadsQuorumWithoutC();
     node.members(B_STREAMS, Statuses.cutOff(new Incarnation(C, 3), AT, "0/9"));
     ask(TO_B, false);
@@ -222,7 +222,7 @@ class SwitchoverRulesTest {
   }
 
   @Test
-  void aRefusalAfterTheStandbysMovedWithdrawsTheOrder() {
+  void aRefusalAfterTheStandbysMovedCancelsTheirMove() {
     ask(TO_B, false);
     checkpointEnds(true);
     node.members(B_IS_CUT_OFF, C_FOLLOWS_B);
@@ -231,7 +231,7 @@ class SwitchoverRulesTest {
   }
 
   @Test
-  void aSuccessorThatIsLostWhileTheStandbysMoveWithdrawsTheOrder() {
+  void losingTheSuccessorWhileTheStandbysMoveCancelsTheSwitchover() {
     ask(TO_B, false);
     checkpointEnds(true);
     node.present = Set.of(A, C);
@@ -379,14 +379,14 @@ class SwitchoverRulesTest {
   }
 
   @Test
-  void itWaitsUntilTheSuccessorIsWarm() {
+  void aSwitchoverWaitsUntilTheSuccessorIsWarm() {
     waitsForPrewarming();
     node.members(warming(1), C_STREAMS);
     assertThat(operations()).containsExactly(CHECKPOINT);
   }
 
   @Test
-  void itWaitsForPrewarmingAtMostHalfAMinute() {
+  void aSwitchoverWaitsForPrewarmingAtMostHalfAMinute() {
     waitsForPrewarming();
     node.pass(Duration.ofSeconds(29));
     assertThat(operations()).isEmpty();

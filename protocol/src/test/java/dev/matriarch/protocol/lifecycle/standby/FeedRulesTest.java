@@ -39,7 +39,7 @@ class FeedRulesTest {
   }
 
   @Test
-  void outsideTheSynchronousSetItPromisesWithoutAFenceAndWithoutAPosition() {
+  void aDelayedStandbyOutsideTheSetPromisesWithoutAFenceOrAPosition() {
     var node = delayedInElection(C);
 
     assertThat(node.state.work().busy()).isEmpty();
@@ -48,7 +48,7 @@ class FeedRulesTest {
   }
 
   @Test
-  void whileTheSetNamesItItIsFencedLikeAnyStandby() {
+  void aDelayedStandbyInTheSetIsFencedLikeAnyStandby() {
     var node = delayedInElection(A);
 
     assertThat(node.state.work().busy()).contains(Operation.FENCE);
@@ -56,7 +56,7 @@ class FeedRulesTest {
   }
 
   @Test
-  void whenItsDelayIsRemovedItReportsNoPositionBeforeItIsFenced() {
+  void aStandbyWhoseDelayIsRemovedReportsNoPositionBeforeItIsFenced() {
     var node = delayedInElection(C);
 
     node.tags = Tags.NONE;

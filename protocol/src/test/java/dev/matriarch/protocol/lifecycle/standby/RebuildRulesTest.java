@@ -135,7 +135,7 @@ class RebuildRulesTest {
   }
 
   @Test
-  void aConnectedStandbyIsAwaitedAlthoughItsPositionStandsStill() {
+  void aConnectedStandbyIsAwaitedAlthoughItsPositionDoesNotAdvance() {
     var connected = standby(0).streaming().build();
 
     assertThat(secondsUntilRewind(_ -> connected)).isEqualTo(TIMEOUT_SECONDS);

@@ -44,12 +44,12 @@ class CatchUpRulesTest {
   }
 
   @Test
-  void soIsOneThatCouldReplaceTheMember() {
+  void aStandbyThatCouldReplaceTheMemberIsAwaitedUntilTheTimeout() {
     assertThat(secondsUntilAlone(second -> replaying(C, second))).isEqualTo(15);
   }
 
   @Test
-  void soIsOneThatReceivesWalOverASlowLink() {
+  void aStandbyThatReceivesWalOverASlowLinkIsAwaitedUntilTheTimeout() {
     var catchup = new SyncView.Standby(MEMBER, false, false, Lsn.ZERO, Optional.empty(), Tags.NONE);
     assertThat(secondsUntilAlone(_ -> replaying(B, 0).streaming(), catchup)).isEqualTo(15);
   }

@@ -42,17 +42,17 @@ class ForeignStandbyRulesTest {
   }
 
   @Test
-  void soIsASecondConnection() {
+  void aSecondConnectionWithTheSameNameIsReported() {
     assertThat(secondsUntilMisused(_ -> idle().streaming(), MEMBER, MEMBER)).contains(3);
   }
 
   @Test
-  void soIsOneOfAMemberThatStreamsFromAnother() {
+  void aConnectionOfAMemberThatStreamsFromAnotherIsReported() {
     assertThat(secondsUntilMisused(_ -> idle().streaming().upstream(C), MEMBER)).contains(3);
   }
 
   @Test
-  void soIsEarlierDataThatTheSetStillHas() {
+  void aConnectionOfEarlierDataThatIsStillInTheSetIsReported() {
     assertThat(secondsUntilMisused(_ -> idle().streaming().incarnation(2), MEMBER)).contains(3);
   }
 
@@ -69,23 +69,23 @@ class ForeignStandbyRulesTest {
   }
 
   @Test
-  void norIsAServerThatStreamsBeforeItAcceptsConnections() {
+  void aServerThatStreamsBeforeItAcceptsConnectionsIsNoMismatch() {
     assertThat(secondsUntilMisused(second -> second < 2 ? idle() : starting(), MEMBER)).isEmpty();
   }
 
   @Test
-  void norIsTheLastReportOfAnAgentThatIsGone() {
+  void theLastReportOfAnUnreachableAgentIsNoMismatch() {
     node.present = Set.of(A, C);
     assertThat(secondsUntilMisused(_ -> idle(), MEMBER)).isEmpty();
   }
 
   @Test
-  void norIsAPatroniMemberWithoutAReplicationState() {
+  void aPatroniMemberWithoutAReplicationStateIsNoMismatch() {
     assertThat(secondsUntilMisused(_ -> idle().ability(Optional.empty()), MEMBER)).isEmpty();
   }
 
   @Test
-  void norIsANameThatCannotConfirmCommits() {
+  void aNameThatCannotConfirmCommitsIsNoMismatch() {
     assertThat(secondsUntilMisused(_ -> idle(), Incarnation.ofMember(B))).isEmpty();
   }
 

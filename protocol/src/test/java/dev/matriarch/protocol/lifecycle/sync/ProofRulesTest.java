@@ -66,7 +66,7 @@ class ProofRulesTest {
   }
 
   @Test
-  void otherPromisesProveNothing() {
+  void aPromiseBeyondTheForkOrForAnotherTimelineBallotOrIncarnationProvesNothing() {
     assertThat(
             Map.of(
                 "beyond the fork", afterPromise(5, STANDBY, PARENT, 101, true),

@@ -65,7 +65,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aServerThatWaitsForItsClientsToGoIsLeftToThemForTheTimeoutOnly() {
+  void aSmartShutdownIsToleratedOnlyUntilTheTimeout() {
     assertThat(failing(Fault.ENDING, TIMEOUT).judge())
         .isEqualTo(
             new WritePathVerdict.StepDown(
@@ -142,7 +142,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void crashesOfAFullDiskAreNoReasonToGiveUpOnceThereIsRoom() {
+  void crashesOnAFullDiskAloneDoNotReachTheCrashLimit() {
     var crashes = 0;
     for (var crash = 0; crash < 10; crash++) {
       crashes = WritePathRules.crashesAfter(crashes, true);
@@ -277,7 +277,7 @@ class WritePathRulesTest extends HaPolicySpace {
   }
 
   @Test
-  void aServerThatCannotBeEndedCostsTheLeaseAndIsNotWaitedFor() {
+  void aLeaderWhoseServerCannotBeStoppedResignsAtOnce() {
     var lease = mine(Optional.of(OURS));
     var hung = new Instance.Unresponsive(Optional.of(OURS), true, Duration.ZERO);
     assertThat(

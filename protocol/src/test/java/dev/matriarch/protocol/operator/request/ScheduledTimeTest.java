@@ -33,7 +33,7 @@ class ScheduledTimeTest {
     "2027-02-30T02:00Z, false, is not a valid time",
     "'', false, is not a valid time",
   })
-  void whatIsWrongIsSaid(String written, boolean lacksZone, String why) {
+  void anInvalidTimeIsRefusedWithTheReason(String written, boolean lacksZone, String why) {
     assertThat(ScheduledTime.parse(written, NOW))
         .isInstanceOfSatisfying(
             ScheduledTime.Invalid.class,

@@ -25,7 +25,7 @@ class FailoverLogTest {
   private static final NodeId A = new NodeId("a");
 
   @Test
-  void theCourseIsToldOnceItIsComplete() {
+  void theSummaryIsRecordedOnceTheFailoverIsComplete() {
     var record = record(3);
     assertThat(log(failover(3, Failover.State.ATTACHING)).unrecorded(record)).isEmpty();
     var complete = log(failover(3, Failover.State.COMPLETE));
@@ -39,12 +39,12 @@ class FailoverLogTest {
   }
 
   @Test
-  void whatBeganNoTimelineOfTheRecordIsNotTold() {
+  void aFailoverToATimelineThatTheRecordLacksIsNotRecorded() {
     assertThat(log(failover(4, Failover.State.COMPLETE)).unrecorded(record(3))).isEmpty();
   }
 
   @Test
-  void oneThatWasFollowedToNoEndIsToldAsThat() {
+  void aFailoverWhoseEndWasNotObservedIsRecordedAsSuch() {
     var told = log(failover(2, Failover.State.LOST)).unrecorded(record(3)).orElseThrow();
     assertThat(told.summary().state()).isEqualTo("not followed to its end");
   }

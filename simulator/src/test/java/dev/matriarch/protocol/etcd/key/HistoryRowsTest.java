@@ -38,7 +38,7 @@ class HistoryRowsTest {
   }
 
   @Test
-  void aTimelineThatNobodyToldOfGetsItsOwnFork() {
+  void anUnrecordedTimelineGetsItsForkFromTheHistoryFile() {
     var rows = written(List.of(), 3, 2, way(Map.of(1, 100, 2, 300)));
 
     assertThat(rows)
@@ -64,7 +64,7 @@ class HistoryRowsTest {
   }
 
   @Test
-  void withoutPostgresOwnFileItIsLeftOut() {
+  void anUnrecordedTimelineIsOmittedWithoutAHistoryFile() {
     var rows = written(List.of(), 3, 2, way(Map.of()));
 
     assertThat(rows)
@@ -74,7 +74,7 @@ class HistoryRowsTest {
 
   /** Member a led on timeline 2 and died. Unaware of that, b forked timeline 3 from 1. */
   @Test
-  void dataOfATimelineThatIsNotOnTheWayAreNotTakenForPartOfIt() {
+  void anAbandonedTimelineIsNotTreatedAsAnAncestor() {
     var ofA = new HistoryRow(1, new Lsn(100), "won", Optional.of(AT), Optional.of(new NodeId("a")));
     var rows = written(List.of(ofA), 3, 1, way(Map.of(1, 300)));
     var entries = HistoryRows.entries(rows, Map.of());
@@ -90,7 +90,7 @@ class HistoryRowsTest {
   }
 
   @Test
-  void whatIsToldAgainChangesNothing() {
+  void recordingAForkAgainChangesNothing() {
     var once = written(List.of(), 3, 2, way(Map.of(1, 100, 2, 300)));
 
     assertThat(written(once, 3, 2, way(Map.of(1, 100, 2, 300)))).isEqualTo(once);

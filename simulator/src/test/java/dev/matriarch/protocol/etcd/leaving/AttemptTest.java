@@ -127,7 +127,7 @@ class AttemptTest {
   }
 
   @Test
-  void anAgentThatLivesInAnEarlierAttemptHasNoVoteUntilItHasBegunTheNewOne() {
+  void anAgentInAnEarlierAttemptHasNoVoteUntilItBeginsTheNewOne() {
     begins(B, FIRST, false);
     begins(A, SECOND, false);
     passes(LONG);
@@ -139,7 +139,7 @@ class AttemptTest {
   }
 
   @Test
-  void withItsFirstVoteTheMajorityWouldBeLostForGood() {
+  void withoutTheRuleAVoteFromAnEarlierAttemptLosesTheMajorityPermanently() {
     begins(B, FIRST, true);
     begins(A, SECOND, true);
     passes(LONG);

@@ -212,7 +212,7 @@ class LeavingMachineTest {
   }
 
   @Test
-  void itIsRefusedWhileASwitchoverWaitsOrTheClusterIsPaused() {
+  void leavingIsRefusedWhileASwitchoverWaitsOrTheClusterIsPaused() {
     assertThat(machine.obstacle(state, now)).isEmpty();
     write(
         new EtcdChange.PutFailover(
@@ -225,7 +225,7 @@ class LeavingMachineTest {
   }
 
   @Test
-  void itIsRefusedWhileAMemberIsCopied() {
+  void leavingIsRefusedWhileAMemberIsCloned() {
     var copy = new Rebuilding(false, A, "no data", Rebuilding.Amount.UNKNOWN);
     write(new EtcdChange.Announce(status(B, Optional.of(copy)), lease));
     looks(true);
@@ -240,7 +240,7 @@ class LeavingMachineTest {
 
   /** With a different set, the members could elect a standby that lacks commits. */
   @Test
-  void theSynchronousSetGoesOverAsItIs() {
+  void leavingWaitsUntilEtcdAndTheRecordHaveTheSameSynchronousSet() {
     write(new EtcdChange.PutSync(new SyncKey(Optional.of(A), Set.of(B), 0)));
     looks(true);
     isBeside();
@@ -257,7 +257,7 @@ class LeavingMachineTest {
   }
 
   @Test
-  void aLeaderThatCannotNoteItCallsItOffAndMayBeAskedAgain() {
+  void aLeaderThatCannotSaveTheAttemptCancelsItAndAcceptsANewRequest() {
     takes(new LeavingInput.Asked(now));
     carriesOut();
     looks(true);
@@ -293,7 +293,7 @@ class LeavingMachineTest {
   }
 
   @Test
-  void theMarkWaitsForAllMembersAndForALeaseThatIsAsLongAsTheGuardians() {
+  void theMarkerWaitsForAllMembersAndForALeaseThatCoversTheGuardiansDeadline() {
     isBeside();
     now = now.plusSeconds(1);
     takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plus(TTL), Set.of(A))));
@@ -309,7 +309,7 @@ class LeavingMachineTest {
   }
 
   @Test
-  void onceTheMarkIsSentTheGuardianGoesByTheEarlierLease() {
+  void onceTheMarkerIsSentTheGuardianGetsTheEarlierOfBothLeases() {
     isBeside();
     now = now.plusSeconds(1);
     var own = now.plus(TTL);
@@ -321,7 +321,7 @@ class LeavingMachineTest {
   }
 
   @Test
-  void aMarkThatIsLateDoesNotSurviveThatItWasCalledOff() {
+  void aDelayedMarkerIsRefusedAfterTheAttemptWasCanceled() {
     isBeside();
     now = now.plusSeconds(1);
     takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plus(TTL), Set.of(A, B))));
@@ -333,7 +333,7 @@ class LeavingMachineTest {
   }
 
   @Test
-  void whoKnowsOfTheMarkGoesByTheMembersAlone() {
+  void aMemberThatHasReadTheMarkerUsesOnlyTheBuiltInElection() {
     isBeside();
     var own = byMembers(now.plus(TTL), Set.of(A, B));
     takes(new LeavingInput.ElectionViewChanged(now, own));
@@ -347,7 +347,7 @@ class LeavingMachineTest {
   }
 
   @Test
-  void whoHasVotedInAnEarlierAttemptBeginsAnewBeforeItGoesByTheMembers() {
+  void aMemberThatVotedInAnEarlierAttemptRestartsBeforeItLeavesEtcd() {
     write(
         new EtcdChange.Leave(new LeavingKey(Map.of(A, new Endpoint("a", 7400)))),
         new EtcdChange.PutLeader(LeaderKey.LEFT, 0));
@@ -359,7 +359,7 @@ class LeavingMachineTest {
   }
 
   @Test
-  void whoWasNoMemberIsToldWhatToWriteIntoItsFile() {
+  void aMemberThatWasLeftOutLogsTheMemberListToConfigure() {
     write(
         new EtcdChange.Leave(new LeavingKey(Map.of(B, new Endpoint("b", 7400)))),
         new EtcdChange.PutLeader(LeaderKey.LEFT, 0));
@@ -369,7 +369,7 @@ class LeavingMachineTest {
   }
 
   @Test
-  void whoFindsNoStoreAfterItWasInvitedIsToldWhatToWriteShouldTheOthersHaveLeft() {
+  void anInvitedMemberThatCannotReachEtcdLogsTheMemberListToConfigure() {
     var note = new LeavingNote(1, Map.of(A, new Endpoint("a", 7400)), false);
     state = LeavingState.started(Optional.of(note), now);
     takes(new LeavingInput.LocalChanged(now, LocalPostgres.UNKNOWN));
@@ -381,7 +381,7 @@ class LeavingMachineTest {
   }
 
   @Test
-  void aFollowerCannotBeElectedBesideTheStore() {
+  void aFollowerIsIneligibleInTheBuiltInElectionWhileEtcdIsInUse() {
     isBeside();
     assertThat(state.reportedLocal().orElseThrow().promotable()).isTrue();
     var theirs =

@@ -13,7 +13,7 @@ class HeardMembersTest {
   private static final NodeId A = new NodeId("a");
 
   @Test
-  void aStandbyIsComparedWithWhatWasHeardBeforeItWasLookedAt() {
+  void aStandbyIsComparedWithTheLeadersPositionFromBeforeItsObservation() {
     var heard = HeardMembers.NOBODY;
     heard = heard.looked(leader(A, "0/100"));
     assertThat(heard.endOf(A)).as("heard while it was looked at").isEmpty();
@@ -24,7 +24,7 @@ class HeardMembersTest {
   }
 
   @Test
-  void whatAnEarlierLeaderHadDoesNotCount() {
+  void thePositionOfAnEarlierLeaderDoesNotCount() {
     var heard = HeardMembers.NOBODY;
     heard = heard.looked(leader(A, "0/100"));
     heard = heard.looked(leader(new NodeId("b"), "0/50"));

@@ -20,7 +20,7 @@ class TasksTest {
   }
 
   @Test
-  void settingsAreWrittenOnceAndAgainWhenTheyChangeOrItFailed() {
+  void settingsAreWrittenOnceAndAgainAfterAChangeOrAFailure() {
     assertThat(tasks.next(OLD, false))
         .as("nobody knows what is there")
         .contains(NodeTask.CONFIGURE);
@@ -41,7 +41,7 @@ class TasksTest {
   }
 
   @Test
-  void aRestartIsDoneWithTheStopAndACopyWithTheCopy() {
+  void aRestartTaskEndsWithTheStopAndARebuildTaskWithTheClone() {
     tasks = tasks.begun(Operation.CONFIGURE, OLD);
     tasks = tasks.ask(NodeTask.RESTART);
     assertThat(tasks.next(OLD, false)).contains(NodeTask.RESTART);

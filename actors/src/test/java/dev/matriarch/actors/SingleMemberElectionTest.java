@@ -37,7 +37,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A single-member cluster that elects itself, on the real clock. */
-class LonelyElectionTest {
+class SingleMemberElectionTest {
   private static final NodeId A = new NodeId("a");
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -72,7 +72,7 @@ class LonelyElectionTest {
   }
 
   @Test
-  void itLeadsRenewsChangesTheRecordAndGivesUp() {
+  void aSingleMemberIsElectedRenewsItsLeaseChangesTheRecordAndStepsDown() {
     election.tell(new Election.Requested(new LeadershipRequest.Report(local(Optional.empty()))));
     var first = (LeaseView.Mine) await(LeaseView.Mine.class::isInstance);
     assertThat(first.record().leader()).contains(A);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** The processes that remain when a server with a hung disk is killed. */
 @Tag("postgres")
-class HeldProcessTest {
+class StuckProcessTest {
   private static final Duration SOON = Duration.ofMillis(200);
 
   private static int commit(TestInstance instance) {
@@ -42,7 +42,7 @@ class HeldProcessTest {
         "a backend waits for its disk",
         () -> {
           found.clear();
-          committing(instance).filter(HeldProcessTest::waits).ifPresent(found::add);
+          committing(instance).filter(StuckProcessTest::waits).ifPresent(found::add);
           return !found.isEmpty();
         });
     return found.getFirst();
@@ -68,7 +68,7 @@ class HeldProcessTest {
   }
 
   @Test
-  void whoWaitsForItsDiskIsNotHeldBeforeItWasKilled() throws Exception {
+  void aBackendThatWaitsForItsDiskCountsAsStuckOnlyAfterSigkill() throws Exception {
     try (var disk = FrozenDisk.make();
         var instance = TestInstance.in(disk.root)) {
       instance.primary();
@@ -92,8 +92,7 @@ class HeldProcessTest {
 
   @Tag("timing")
   @Test
-  void aServerWhoseDiskHangsIsStoppedThoughItDoesNotGoAwayAndNothingStartsInItsPlace()
-      throws Exception {
+  void aServerWithAHungDiskCountsAsStoppedButBlocksAStartUntilItExits() throws Exception {
     try (var disk = FrozenDisk.make();
         var instance = TestInstance.in(disk.root)) {
       instance.primary();

@@ -20,11 +20,11 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** When a node defers to another candidate, and for how long. */
-class LettingGoFirstTest {
+class CandidateDeferralTest {
   private final Bench node = Bench.following(B);
 
   @Test
-  void whoLacksALittleThatAnAbleVoterHoldsLetsItGoFirstOnce() {
+  void aCandidateYieldsOnceToAnEligibleVoterWithSlightlyMoreWal() {
     node.stands().hears(promise(101, true));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.stands().hears(promise(101, true));
@@ -32,7 +32,7 @@ class LettingGoFirstTest {
   }
 
   @Test
-  void whoIsLetGoFirstIsAskedToStand() {
+  void aYieldingCandidateAsksOnlyTheBetterVoterToCampaign() {
     node.stands();
     var ballot = node.ballot();
     node.hears(promise(101, true));
@@ -42,7 +42,7 @@ class LettingGoFirstTest {
   }
 
   @Test
-  void whoIsAskedToStandDoesSoAtOnce() {
+  void aVoterCampaignsAtOnceWhenItsCandidateYields() {
     node.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), false));
     assertThat(node.state.role()).as("it rests").isInstanceOf(ElectionRole.Idle.class);
     node.hears(new ElectionMessage.Yield(ballot(6, C)));
@@ -51,7 +51,7 @@ class LettingGoFirstTest {
   }
 
   @Test
-  void nobodyStandsForAnotherCandidateThanThePromisedOrBesideALeader() {
+  void aYieldIsIgnoredForAnotherBallotOrOnceThereIsALeader() {
     node.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), false));
     node.hears(new ElectionMessage.Yield(ballot(5, C)));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
@@ -61,7 +61,7 @@ class LettingGoFirstTest {
   }
 
   @Test
-  void aBetterOneIsLetGoFirstAgainOnceALeaderWasHeard() {
+  void aCandidateYieldsAgainAfterThereWasANewLeader() {
     node.stands().hears(promise(101, true));
     var again = Bench.value(ballot(9, B), 1, Bench.record(9, B, 3));
     node.hears(new ElectionMessage.Accept(again));
@@ -70,7 +70,7 @@ class LettingGoFirstTest {
   }
 
   @Test
-  void nobodyIsLetGoFirstWhoCannotLeadOrHoldsNoMore() {
+  void aCandidateDoesNotYieldToAnIneligibleVoterOrOneWithoutMoreWal() {
     node.stands().hears(promise(101, false));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Accepting.class);
     var level = Bench.following(B).stands();
@@ -79,13 +79,13 @@ class LettingGoFirstTest {
   }
 
   @Test
-  void anOperatorsNodeLetsNobodyGoFirst() {
+  void aForcedCandidateDoesNotYield() {
     node.takes(new ElectionInput.Force(node.now, "by hand", false)).hears(promise(101, true));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Accepting.class);
   }
 
   @Test
-  void whoIsFencedForAnotherDoesNotStandMeanwhile() {
+  void aVoterThatIsFencedForACandidateWaitsBeforeItsOwnPreVote() {
     var voter = Bench.synchronous(set(2, A, B, C)).reports(held(100, Optional.empty()));
     voter.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), true));
     var step = ElectionTiming.FAST.rankStep();
@@ -96,7 +96,7 @@ class LettingGoFirstTest {
   }
 
   @Test
-  void whoOnlyAskedAroundRestsNoLongerThanWhoDidNothing() {
+  void aPromiseDuringAPreVoteDelaysTheNextOneByOneStepOnly() {
     node.ticksAfter(100);
     assertThat(node.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
     node.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), false));
@@ -105,7 +105,7 @@ class LettingGoFirstTest {
   }
 
   @Test
-  void whoHadALeaderAMomentAgoIsAskedAgain() {
+  void thePreVoteIsResentToAMemberThatStillHadALeader() {
     node.ticksAfter(100);
     var round = ((ElectionRole.PreVoting) node.state.role()).round();
     node.hears(opinion(C, round, false, Bench.nothing(C)));
@@ -117,7 +117,7 @@ class LettingGoFirstTest {
   }
 
   @Test
-  void withALongHeartbeatItIsAskedAgainBeforeTheWaitForTheLeaderEnds() {
+  void withTheDefaultTimingThePreVoteIsResentAfterTheResendInterval() {
     var stored = Bench.stored(Bench.value(Bench.ballot(5, B), 1, Bench.record(5, B, 3)));
     var asking = new Bench(stored, ElectionTiming.DEFAULT).reports(Bench.standby(100));
     asking.ticksAfter(60_000);

@@ -29,7 +29,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Which member bootstraps a new cluster, and from whose data. */
-class FoundingTest {
+class BootstrapElectionTest {
   private static final LocalPostgres EMPTY =
       new LocalPostgres(
           true,
@@ -42,7 +42,7 @@ class FoundingTest {
           LocalPostgres.Replication.NONE);
 
   @Test
-  void aNewClusterIsFoundedByAMajorityOfTheConfiguredMembers() {
+  void aNewClusterIsBootstrappedByAMajorityOfTheConfiguredMembers() {
     var first = new Bench(VoterState.fresh(A, Bench.store(A), 1));
     first.reports(EMPTY);
     first.stands().hears(promise(C, first.ballot(), Optional.empty()));
@@ -53,7 +53,7 @@ class FoundingTest {
   }
 
   @Test
-  void anEmptyNodeDoesNotFoundAClusterBesideDataOfAnother() {
+  void anEmptyNodeDoesNotBootstrapIfAnotherMemberHasData() {
     var empty = new Bench(VoterState.fresh(A, Bench.store(A), 1));
     empty.reports(EMPTY);
     empty.stands();
@@ -71,7 +71,7 @@ class FoundingTest {
   }
 
   @Test
-  void anEmptyNodeFoundsWithoutAnUnheardMemberOnlyAfterAWholeTtl() {
+  void anEmptyNodeBootstrapsWithoutAnUnreachableMemberOnlyAfterAWholeTtl() {
     var empty = canvassingEmpty();
     var began = empty.now;
     empty.hears(opinion(B, round(empty), true, Bench.nothing(B)));
@@ -96,7 +96,7 @@ class FoundingTest {
   }
 
   @Test
-  void anEmptyNodeFoundsAtOnceWhenAllAreHeardAndNobodyHasData() {
+  void anEmptyNodeBootstrapsAtOnceWhenAllMembersReplyWithoutData() {
     var empty = canvassingEmpty();
     empty.hears(opinion(B, round(empty), true, Bench.nothing(B)));
     empty.hears(opinion(C, round(empty), true, Bench.nothing(C)));
@@ -104,7 +104,7 @@ class FoundingTest {
   }
 
   @Test
-  void aMemberThatHasNotLookedYetIsAskedAgainAndCountsAsUnheard() {
+  void aMemberThatHasNotInspectedItsDataIsAskedAgainAndCountsAsUnreachable() {
     var empty = canvassingEmpty();
     var blind = new Candidacy(C, false, Optional.empty(), false, Optional.empty(), 1, false);
     empty.hears(opinion(B, round(empty), true, Bench.nothing(B)));
@@ -118,7 +118,7 @@ class FoundingTest {
   }
 
   @Test
-  void anEmptyNodeLeavesTheFoundingToOneWithDataThatItsPositionIsNotKnownOfYet() {
+  void anEmptyNodeLeavesTheBootstrapToAMemberWithDataOfUnknownPosition() {
     var empty = canvassingEmpty();
     var stopped = new Candidacy(C, false, Optional.of(true), false, Optional.empty(), 1, false);
     empty.hears(opinion(C, round(empty), true, stopped));
@@ -126,7 +126,7 @@ class FoundingTest {
   }
 
   @Test
-  void aStandbyOfNoClusterLeavesTheFoundingToARunningPrimary() {
+  void aStandbyWithoutARecordLeavesTheBootstrapToARunningPrimary() {
     var standby = canvassing(standby(100));
     var primary = new Candidacy(C, true, Optional.of(true), true, at(3, 100), 1, false);
     standby.hears(opinion(B, round(standby), true, Bench.nothing(B)));
@@ -135,7 +135,7 @@ class FoundingTest {
   }
 
   @Test
-  void aStandbyOfNoClusterFoundsNoneWhileAMemberWithoutAgentSendsItWal() {
+  void aStandbyWithoutARecordDoesNotBootstrapWhileAMemberWithoutAgentSendsItWal() {
     var standby = new Bench(VoterState.fresh(A, Bench.store(A), 1));
     standby.reports(streamingFrom(C)).stands();
     assertThat(standby.state.role()).isInstanceOf(ElectionRole.Idle.class);
@@ -144,7 +144,7 @@ class FoundingTest {
   }
 
   @Test
-  void aStandbyOfNoClusterWaitsAWholeTtlForAnUnheardMember() {
+  void aStandbyWithoutARecordWaitsAWholeTtlForAnUnreachableMember() {
     var standby = canvassing(standby(100));
     standby.hears(opinion(B, round(standby), true, Bench.nothing(B))).ticksAfter(5_000);
     assertThat(standby.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
@@ -211,7 +211,7 @@ class FoundingTest {
   }
 
   @Test
-  void anEmptyNodeDoesNotEvenStandWhenANodeWithDataIsHeard() {
+  void anEmptyNodeDoesNotCampaignIfAMemberWithDataReplies() {
     var empty = canvassingEmpty();
     var round = round(empty);
     empty.hears(opinion(B, round, true, Bench.nothing(B)));

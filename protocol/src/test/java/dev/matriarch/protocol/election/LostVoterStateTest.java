@@ -23,12 +23,12 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Voters that have lost their voter state file but kept their data directory. */
-class ForgetfulVoterTest {
+class LostVoterStateTest {
   private static final long EARLIER = 77;
   private final Bench node = new Bench(VoterState.fresh(A, Bench.store(A), 1));
 
   @Test
-  void aStoreThatIsNewBesideNumberedDataSaysSo() {
+  void aNewVoterStateBesideEarlierDataReportsAPossiblyLostRecord() {
     node.reports(held(Optional.of(EARLIER)));
     assertThat(promised().forgetful()).isTrue();
     assertThat(node.machine.mayHaveLostRecord(node.state)).isTrue();
@@ -42,14 +42,14 @@ class ForgetfulVoterTest {
   }
 
   @Test
-  void beforeAnybodyHasLookedItMayHaveForgotten() {
+  void aVoterMayHaveLostARecordUntilItsIncarnationIsKnown() {
     assertThat(promised().forgetful()).isTrue();
     node.reports(held(Optional.empty()));
     assertThat(promised().forgetful()).as("its number cannot be read").isTrue();
   }
 
   @Test
-  void aStoreThatIsAsNewAsItsDataHasForgottenNothing() {
+  void aNewVoterStateBesideNewDataHasLostNoRecord() {
     node.reports(held(Optional.of(0L)));
     assertThat(promised().forgetful()).isFalse();
     assertThat(node.machine.orders(node.state, node.now).incarnation()).isPresent();
@@ -81,7 +81,7 @@ class ForgetfulVoterTest {
   }
 
   @Test
-  void whoHasARecordHasNotForgottenIt() {
+  void aVoterThatHasARecordHasLostNone() {
     var knows = new Bench(Bench.stored(value(ballot(5, B), 1, record(5, B, 3))));
     knows.reports(held(Optional.of(EARLIER)));
     assertThat(knows.state.voter().predecessor()).isEmpty();
@@ -90,7 +90,7 @@ class ForgetfulVoterTest {
   }
 
   @Test
-  void aMajorityThatMayHaveForgottenFoundsNothing() {
+  void aPromiseFromAVoterThatMayHaveLostARecordMakesTheBootstrapWaitForAll() {
     node.reports(held(Optional.of(0L)));
     node.stands().hears(forgetful(C));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
@@ -123,14 +123,14 @@ class ForgetfulVoterTest {
   }
 
   @Test
-  void whoMayHaveForgottenFoundsNothingWithAMajority() {
+  void aCandidateThatMayHaveLostARecordDoesNotBootstrapWithOnlyAMajority() {
     node.reports(held(Optional.of(EARLIER)));
     node.stands().hears(Bench.promise(C, node.ballot(), Optional.empty()));
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   @Test
-  void aRecordIsFollowedWhoeverHasForgottenIt() {
+  void aCandidateThatHasLostItsRecordAdoptsThatOfTheOthers() {
     node.reports(held(Optional.of(EARLIER)));
     node.stands();
     var known = value(ballot(5, B), 1, record(5, B, 3));

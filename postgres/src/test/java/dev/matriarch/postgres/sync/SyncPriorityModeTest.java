@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** {@code FIRST} values, as priority mode sets them, with two of three standbys. */
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
-class SyncInOrderTest {
+class SyncPriorityModeTest {
   private static final Incarnation LEADER = incarnation("a", 1);
   private static final Incarnation B = incarnation("Bob's \"other\", b", 0xBL);
   private static final Incarnation C = incarnation("c", -1);
@@ -65,7 +65,7 @@ class SyncInOrderTest {
   }
 
   @Test
-  void commitsWaitForBothThatAreNamedAndNotForTheThird() throws Exception {
+  void commitsWaitForBothNamedStandbysAndNotForTheThird() throws Exception {
     var agent = cluster.agent(TIMING);
     inForce(agent.apply(first(B, C)));
     assertThat(primary.query("SHOW synchronous_standby_names"))
@@ -110,7 +110,7 @@ class SyncInOrderTest {
    * The rollout must verify that the removed standby no longer counts, and that the new one does.
    */
   @Test
-  void whoLeavesIsNotWaitedForAnyMoreAndWhoComesIs() throws Exception {
+  void commitsWaitForTheAddedStandbyAndNoLongerForTheRemovedOne() throws Exception {
     var agent = cluster.agent(TIMING);
     inForce(agent.apply(first(B, C)));
     cluster.freeze(SyncCluster.receiver(c));
@@ -148,7 +148,7 @@ class SyncInOrderTest {
 
   /** With more names than required standbys, the synchronous ones can change at any time. */
   @Test
-  void twoOfThreeInOrderIsNoneOfOurValuesAndPromisesNothing() throws Exception {
+  void firstTwoOfThreeIsAForeignValueAndGuaranteesNothing() throws Exception {
     var agent = cluster.agent(TIMING);
     inForce(agent.apply(first(B, C)));
     untilProven(agent, first(B, C));
@@ -176,7 +176,7 @@ class SyncInOrderTest {
     return new StandbyNames(
         names.inOrder(),
         names.count(),
-        names.names().stream().map(SyncInOrderTest::inAnotherCase).toList());
+        names.names().stream().map(SyncPriorityModeTest::inAnotherCase).toList());
   }
 
   private static String inAnotherCase(String name) {

@@ -14,13 +14,13 @@ import org.junit.jupiter.api.Test;
  *
  * <p>{@code -Ddiagrams.update} rewrites it.
  */
-class StandingDiagramTest {
+class RoleDiagramTest {
   private static final Path PAGE = Path.of("../docs/development/election.md");
   private static final String BEGIN = "```mermaid\nstateDiagram-v2\n";
   private static final String END = "```";
 
   @Test
-  void thePictureShowsEveryWayThatNodesGo() throws IOException {
+  void theDiagramShowsEveryTransitionOfTheSimulationRuns() throws IOException {
     var ways = new TreeSet<>(Runs.ofFirstSeeds().moves());
     var page = Files.readString(PAGE);
     var from = page.indexOf(BEGIN) + BEGIN.length();

@@ -56,6 +56,9 @@ final class AgreementCheck {
     if (one.counter() != other.counter()) {
       differences.add("counters %d and %d".formatted(one.counter(), other.counter()));
     }
+    if (!one.lists().equals(other.lists())) {
+      differences.add("the lists");
+    }
     return differences;
   }
 

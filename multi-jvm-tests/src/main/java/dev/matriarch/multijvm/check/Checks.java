@@ -33,6 +33,7 @@ public final class Checks {
     violations.addAll(PlainReadCheck.of(evidence));
     violations.addAll(CounterCheck.of(evidence));
     violations.addAll(BankCheck.of(evidence));
+    violations.addAll(ListCheck.of(evidence));
     violations.addAll(MonotonicReadCheck.of(evidence));
     violations.addAll(DurableReadCheck.of(evidence));
     violations.addAll(OldPrimaryCheck.of(evidence));

@@ -76,6 +76,7 @@ final class DurableReadCheck {
           Kind.ReplicaRead _,
           Kind.Insert _,
           Kind.Transfer _,
+          Kind.ListAppend _,
           Kind.Balances _ -> {
         // It shows no value on a primary.
       }

@@ -46,6 +46,7 @@ final class PlainReadCheck {
           Kind.Insert _,
           Kind.Increment _,
           Kind.Transfer _,
+          Kind.ListAppend _,
           Kind.Balances _,
           Kind.ReplicaRead _ -> {
         // It writes no register.
@@ -85,6 +86,7 @@ final class PlainReadCheck {
           Kind.Insert _,
           Kind.Increment _,
           Kind.Transfer _,
+          Kind.ListAppend _,
           Kind.Balances _,
           Kind.ReplicaRead _ -> {
         // It reads no register.

@@ -68,7 +68,12 @@ final class RegisterCheck {
       case Kind.RegisterCas(var register, _, _) -> OptionalInt.of(register);
       case Kind.RegisterRead(var register, var confirmed) ->
           confirmed ? OptionalInt.of(register) : OptionalInt.empty();
-      case Kind.Insert _, Kind.Increment _, Kind.Transfer _, Kind.Balances _, Kind.ReplicaRead _ ->
+      case Kind.Insert _,
+          Kind.Increment _,
+          Kind.Transfer _,
+          Kind.ListAppend _,
+          Kind.Balances _,
+          Kind.ReplicaRead _ ->
           OptionalInt.empty();
     };
   }
@@ -164,7 +169,12 @@ final class RegisterCheck {
       case Kind.RegisterWrite(_, var value) -> new Effect.Write(value);
       case Kind.RegisterCas(_, var expected, var value) -> new Effect.Swap(expected, value);
       case Kind.RegisterRead _ -> new Effect.Read(0);
-      case Kind.Insert _, Kind.Increment _, Kind.Transfer _, Kind.Balances _, Kind.ReplicaRead _ ->
+      case Kind.Insert _,
+          Kind.Increment _,
+          Kind.Transfer _,
+          Kind.ListAppend _,
+          Kind.Balances _,
+          Kind.ReplicaRead _ ->
           throw new IllegalStateException("not of a register: " + operation);
     };
   }

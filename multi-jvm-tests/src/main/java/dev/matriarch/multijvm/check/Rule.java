@@ -9,6 +9,7 @@ public enum Rule {
   REGISTERS_DECIDED("whether a register is linearizable can be decided"),
   COUNTER_COUNTS("each increment of the counter counts once, in order"),
   BALANCES_CONSTANT("all money together stays the same, and no account is overdrawn"),
+  LISTS_SERIALIZABLE("transactions on lists are strictly serializable"),
   ONE_WRITER("one node at a time acknowledges"),
   READ_IS_KEPT("what was read on a synchronous primary survives a failover"),
   READS_ADVANCE("one server never goes back in time"),

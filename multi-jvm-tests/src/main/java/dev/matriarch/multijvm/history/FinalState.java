@@ -21,10 +21,12 @@ public record FinalState(
     SortedSet<Long> keys,
     SortedMap<Integer, Long> registers,
     List<Long> accounts,
-    long counter) {
+    long counter,
+    SortedMap<Integer, List<Long>> lists) {
   public FinalState {
     keys = Collections.unmodifiableSortedSet(new TreeSet<>(keys));
     registers = Collections.unmodifiableSortedMap(new TreeMap<>((Map<Integer, Long>) registers));
     accounts = List.copyOf(accounts);
+    lists = Collections.unmodifiableSortedMap(new TreeMap<>(lists));
   }
 }

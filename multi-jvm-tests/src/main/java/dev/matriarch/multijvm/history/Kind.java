@@ -2,6 +2,7 @@ package dev.matriarch.multijvm.history;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import java.util.List;
 
 /** The kinds of client operation. Each names the {@link Value} that it returns. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
@@ -12,6 +13,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
   @JsonSubTypes.Type(value = Kind.RegisterRead.class, name = "read"),
   @JsonSubTypes.Type(value = Kind.RegisterCas.class, name = "cas"),
   @JsonSubTypes.Type(value = Kind.Transfer.class, name = "transfer"),
+  @JsonSubTypes.Type(value = Kind.ListAppend.class, name = "append"),
   @JsonSubTypes.Type(value = Kind.Balances.class, name = "balances"),
   @JsonSubTypes.Type(value = Kind.ReplicaRead.class, name = "look")
 })
@@ -41,6 +43,17 @@ public sealed interface Kind {
 
   /** Moves money between two accounts, serializably: {@link Value.Stored}. */
   record Transfer(int from, int to, long amount) implements Kind {}
+
+  /**
+   * Reads lists, and then appends an element that no other attempt has to lists, serializably:
+   * {@link Value.Lists}.
+   */
+  record ListAppend(List<Integer> reads, List<Integer> appends, long element) implements Kind {
+    public ListAppend {
+      reads = List.copyOf(reads);
+      appends = List.copyOf(appends);
+    }
+  }
 
   /** All accounts in one snapshot, on any node: {@link Value.Accounts}. */
   record Balances() implements Kind {}

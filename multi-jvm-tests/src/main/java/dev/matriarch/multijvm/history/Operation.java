@@ -36,7 +36,8 @@ public record Operation(
               Kind.Increment _,
               Kind.RegisterWrite _,
               Kind.RegisterCas _,
-              Kind.Transfer _ ->
+              Kind.Transfer _,
+              Kind.ListAppend _ ->
               true;
           case Kind.RegisterRead(var _, var confirmed) -> confirmed;
           case Kind.Balances _, Kind.ReplicaRead _ -> false;

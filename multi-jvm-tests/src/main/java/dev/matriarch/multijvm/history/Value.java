@@ -3,6 +3,7 @@ package dev.matriarch.multijvm.history;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.List;
+import java.util.Map;
 
 /** The result of an operation, with the server's timeline at that time. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "value")
@@ -10,6 +11,7 @@ import java.util.List;
   @JsonSubTypes.Type(value = Value.Stored.class, name = "stored"),
   @JsonSubTypes.Type(value = Value.Held.class, name = "held"),
   @JsonSubTypes.Type(value = Value.Accounts.class, name = "accounts"),
+  @JsonSubTypes.Type(value = Value.Lists.class, name = "lists"),
   @JsonSubTypes.Type(value = Value.Seen.class, name = "seen")
 })
 public sealed interface Value {
@@ -29,6 +31,13 @@ public sealed interface Value {
   record Accounts(List<Long> balances, int timeline) implements Value {
     public Accounts {
       balances = List.copyOf(balances);
+    }
+  }
+
+  /** The lists that a transaction has read, by number. */
+  record Lists(Map<Integer, List<Long>> read, int timeline) implements Value {
+    public Lists {
+      read = Map.copyOf(read);
     }
   }
 

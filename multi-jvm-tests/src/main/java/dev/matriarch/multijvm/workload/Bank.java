@@ -2,12 +2,10 @@ package dev.matriarch.multijvm.workload;
 
 import dev.matriarch.multijvm.history.InitialData;
 import dev.matriarch.multijvm.history.Kind;
-import dev.matriarch.multijvm.history.Outcome;
 import dev.matriarch.multijvm.history.Value;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 
@@ -34,7 +32,7 @@ final class Bank implements Work {
     var from = random.nextInt(InitialData.ACCOUNTS);
     var to = (from + 1 + random.nextInt(InitialData.ACCOUNTS - 1)) % InitialData.ACCOUNTS;
     var transfer = new Kind.Transfer(from, to, 1 + random.nextInt(20));
-    return new Request(transfer, connection -> transfer(connection, transfer));
+    return new Request(transfer, new Transaction(it -> transfer(it, transfer)));
   }
 
   /** Reads all balances in one statement, and so in one snapshot. */
@@ -47,29 +45,12 @@ final class Bank implements Work {
         Stream.of((Long[]) row.getArray(1).getArray()).toList(), row.getInt(2));
   }
 
-  private static Outcome transfer(Connection connection, Kind.Transfer transfer) {
-    Value stored;
-    try {
-      connection.setAutoCommit(false);
-      connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
-      var from = balance(connection, transfer.from());
-      var to = balance(connection, transfer.to());
-      var amount = Math.min(from, transfer.amount());
-      store(connection, transfer.from(), from - amount);
-      stored = store(connection, transfer.to(), to + amount);
-    } catch (SQLException e) {
-      end(connection);
-      return Answers.notCommitted(e);
-    }
-    try {
-      connection.clearWarnings();
-      connection.commit();
-      return Answers.committed(stored, Optional.ofNullable(connection.getWarnings()));
-    } catch (SQLException e) {
-      return Answers.broken(e);
-    } finally {
-      end(connection);
-    }
+  private static Value transfer(Connection connection, Kind.Transfer transfer) throws SQLException {
+    var from = balance(connection, transfer.from());
+    var to = balance(connection, transfer.to());
+    var amount = Math.min(from, transfer.amount());
+    store(connection, transfer.from(), from - amount);
+    return store(connection, transfer.to(), to + amount);
   }
 
   private static long balance(Connection connection, int account) throws SQLException {
@@ -93,26 +74,6 @@ final class Bank implements Work {
         answer.next();
         return Stored.of(answer);
       }
-    }
-  }
-
-  /** Rolls back any open transaction, and returns to autocommit. */
-  private static void end(Connection connection) {
-    try {
-      if (!connection.isClosed()) {
-        connection.rollback();
-        connection.setAutoCommit(true);
-      }
-    } catch (SQLException broken) {
-      abort(connection);
-    }
-  }
-
-  private static void abort(Connection connection) {
-    try {
-      connection.abort(Runnable::run);
-    } catch (SQLException gone) {
-      // The connection is closed either way.
     }
   }
 }

@@ -37,6 +37,7 @@ final class ClientPlan {
   private static final Duration PROBE_PAUSE = Duration.ofMillis(50);
   private static final Duration REGISTER_PAUSE = Duration.ofMillis(60);
   private static final Duration BANK_PAUSE = Duration.ofMillis(80);
+  private static final Duration LISTS_PAUSE = Duration.ofMillis(80);
   private static final Duration COUNTER_PAUSE = Duration.ofMillis(40);
   private static final Duration READER_PAUSE = Duration.ofMillis(50);
 
@@ -91,6 +92,10 @@ final class ClientPlan {
           node.place().namespace(),
           CANCELER_PAUSE,
           new Rows(keys, CANCEL));
+    }
+    var elements = new AtomicLong();
+    for (var number = 1; number <= 2; number++) {
+      follow("lists-" + number, LISTS_PAUSE, new Lists(elements, random()));
     }
     return clients;
   }

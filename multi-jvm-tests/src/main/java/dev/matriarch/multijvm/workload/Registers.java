@@ -99,7 +99,12 @@ final class Registers implements Work {
       case Kind.RegisterWrite(var register, var value) -> seen.put(register, value);
       case Kind.RegisterRead(var register, _) -> learn(register, operation);
       case Kind.RegisterCas(var register, _, _) -> learn(register, operation);
-      case Kind.Insert _, Kind.Increment _, Kind.Transfer _, Kind.Balances _, Kind.ReplicaRead _ ->
+      case Kind.Insert _,
+          Kind.Increment _,
+          Kind.Transfer _,
+          Kind.ListAppend _,
+          Kind.Balances _,
+          Kind.ReplicaRead _ ->
           throw new IllegalStateException("not of a register: " + operation);
     }
   }

@@ -83,6 +83,7 @@ record Tables(String schema) {
         INSERT INTO chaos_accounts SELECT id, %4$d FROM generate_series(0, %3$d) AS id;
         CREATE TABLE chaos_counter (id integer PRIMARY KEY, count bigint NOT NULL);
         INSERT INTO chaos_counter VALUES (0, 0);
+        CREATE TABLE chaos_lists (id integer PRIMARY KEY, elements bigint[] NOT NULL);
         GRANT USAGE ON SCHEMA %5$s TO chaos;
         GRANT ALL ON ALL TABLES IN SCHEMA %5$s TO chaos;
         """
@@ -166,9 +167,17 @@ record Tables(String schema) {
           connection,
           "SELECT count, %s FROM chaos_counter".formatted(TIMELINE),
           it -> last.addAll(List.of(it.getLong(1), it.getLong(2))));
+      var lists = new TreeMap<Integer, List<Long>>();
+      each(connection, "TABLE chaos_lists", it -> lists.put(it.getInt(1), Lists.elementsOf(it)));
       connection.commit();
       return new FinalState(
-          node.name(), Math.toIntExact(last.get(1)), keys, registers, accounts, last.getFirst());
+          node.name(),
+          Math.toIntExact(last.get(1)),
+          keys,
+          registers,
+          accounts,
+          last.getFirst(),
+          lists);
     } catch (SQLException e) {
       throw new IllegalStateException("cannot read %s: %s".formatted(node, e.getMessage()), e);
     }

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 
 /**
  * All clients of a run. Some row writers follow the primary, and each node has pinned writers and
- * readers. Other clients use registers, a counter and accounts. One more writer and one more reader
- * connect through HAProxy.
+ * readers. Other clients use registers, a counter, accounts and lists. One more writer and one more
+ * reader connect through HAProxy.
  */
 public final class Workloads implements AutoCloseable {
   private final List<JvmNode> nodes;

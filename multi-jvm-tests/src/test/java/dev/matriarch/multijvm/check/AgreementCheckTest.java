@@ -53,7 +53,8 @@ class AgreementCheckTest {
   @Test
   void anAccountThatDiffersIsFound() {
     var balances = List.of(99L, 101L, 100L, 100L, 100L, 100L, 100L, 100L);
-    var state = new FinalState("node2", 2, new TreeSet<>(), new TreeMap<>(), balances, 0);
+    var state =
+        new FinalState("node2", 2, new TreeSet<>(), new TreeMap<>(), balances, 0, new TreeMap<>());
     assertDiffers(script().end(state), "accounts [100");
   }
 

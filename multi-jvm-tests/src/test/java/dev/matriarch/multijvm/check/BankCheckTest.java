@@ -54,7 +54,8 @@ class BankCheckTest {
             new TreeSet<>(),
             new TreeMap<>(),
             List.of(100L, 100L, 100L, 100L, 100L, 100L, 100L, 99L),
-            0);
+            0,
+            new TreeMap<>());
     assertThat(new Script().end(poor).broken()).containsExactly(Rule.BALANCES_CONSTANT);
   }
 }

@@ -113,7 +113,13 @@ final class Script {
       String node, int timeline, Set<Long> keys, Map<Integer, Long> registers, long counter) {
     return end(
         new FinalState(
-            node, timeline, new TreeSet<>(keys), new TreeMap<>(registers), money(), counter));
+            node,
+            timeline,
+            new TreeSet<>(keys),
+            new TreeMap<>(registers),
+            money(),
+            counter,
+            new TreeMap<>()));
   }
 
   /** Adds a final state with only these rows. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -20,6 +21,7 @@ class HistoryTest {
           new Kind.RegisterRead(1, true),
           new Kind.RegisterCas(1, 2, 3),
           new Kind.Transfer(0, 7, 10),
+          new Kind.ListAppend(List.of(1), List.of(1, 2), 3),
           new Kind.Balances(),
           new Kind.ReplicaRead());
 
@@ -29,6 +31,7 @@ class HistoryTest {
           new Outcome.Ok(new Value.Held(-1, 3)),
           new Outcome.Ok(new Value.Accounts(List.of(1L, 2L), 3)),
           new Outcome.Ok(new Value.Seen(4, 1_700_000_000_000_000L, 3, true)),
+          new Outcome.Ok(new Value.Lists(Map.of(1, List.of(1L, 2L)), 3)),
           new Outcome.Canceled(new Value.Stored(3, 5)),
           new Outcome.Failed("40001 \"no\"\nwhy"),
           new Outcome.Unknown("the connection broke"));
@@ -50,7 +53,7 @@ class HistoryTest {
     var history = History.of(all());
     history.copied(new History.Copied(30, 3));
     var lines = history.lines();
-    assertThat(lines).hasSize(58).startsWith(history.origin(), history.copied());
+    assertThat(lines).hasSize(74).startsWith(history.origin(), history.copied());
     for (var operation : lines.subList(2, lines.size())) {
       assertThat(json.readValue(json.writeValueAsString(operation), Operation.class))
           .isEqualTo(operation);
@@ -99,8 +102,15 @@ class HistoryTest {
     var states =
         List.of(
             new FinalState(
-                "node1", 3, new TreeSet<>(Set.of(1L, 9L)), registers, List.of(1L, 2L), 7),
-            new FinalState("node2", 3, new TreeSet<>(), new TreeMap<>(), List.of(), 0));
+                "node1",
+                3,
+                new TreeSet<>(Set.of(1L, 9L)),
+                registers,
+                List.of(1L, 2L),
+                7,
+                new TreeMap<>(Map.of(1, List.of(4L)))),
+            new FinalState(
+                "node2", 3, new TreeSet<>(), new TreeMap<>(), List.of(), 0, new TreeMap<>()));
     assertThat(json.readValue(json.writeValueAsString(states), FinalState[].class))
         .containsExactlyElementsOf(states);
   }

@@ -80,7 +80,7 @@ class WorkloadsTest {
       assertThat(Checks.run(history, ends, Mode.OFF)).isEmpty();
       assertThat(withoutTheLast(history, ends)).isNotEmpty();
       assertOneAtATime(history.snapshot());
-      assertThat(clients(history)).hasSize(20);
+      assertThat(clients(history)).hasSize(22);
     }
   }
 

@@ -67,6 +67,8 @@ public record OperationText(History.Origin origin) {
           "register %d := %d if it is %d".formatted(register, value, expected);
       case Kind.Transfer(var from, var to, var amount) ->
           "transfer %d from %d to %d".formatted(amount, from, to);
+      case Kind.ListAppend(var reads, var appends, var element) ->
+          "read lists %s, append %d to lists %s".formatted(reads, element, appends);
       case Kind.Balances() -> "read all accounts";
       case Kind.ReplicaRead() -> "read the counter";
     };
@@ -88,6 +90,7 @@ public record OperationText(History.Origin origin) {
           "it is %d (timeline %d)".formatted(number, timeline);
       case Value.Accounts(var balances, var timeline) ->
           "%s (timeline %d)".formatted(balances, timeline);
+      case Value.Lists(var read, var timeline) -> "%s (timeline %d)".formatted(read, timeline);
       case Value.Seen(var count, var life, var timeline, var recovering) ->
           "it is %d (timeline %d, %s since %d)"
               .formatted(count, timeline, recovering ? "replica" : "primary", life);

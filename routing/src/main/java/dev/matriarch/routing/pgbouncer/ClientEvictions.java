@@ -128,14 +128,19 @@ record ClientEvictions(Console console, PendingUndo undo) {
     restoring.addAll(commands("RESUME", entries));
     restoring.add(PendingUndo.restoring(console, LOGIN_TIMEOUT));
     undo.record(restoring);
-    for (var command : commands("DISABLE", enabled)) {
-      var _ = console.run(command);
+    var closed = new ArrayList<>(entries);
+    for (var entry : enabled) {
+      // The console rejects the longest names. Their clients wait until TCP gives up.
+      if (console.ask(command("DISABLE", entry)).error().isPresent()) {
+        closed.remove(entry);
+      }
     }
+    var names = closed.stream().map(it -> it.getOrDefault("name", "")).collect(Collectors.toSet());
     // A live server finishes the lookups in progress within that time.
     Console.Condition isQuiet =
-        () -> !Console.await(PoolerRules.QUIET, () -> awaitsPassword(databases));
+        () -> !Console.await(PoolerRules.QUIET, () -> awaitsPassword(names));
     if (isQuiet.holds() || endLoginsUntil(isQuiet, HostClock.now())) {
-      for (var command : commands("KILL", entries)) {
+      for (var command : commands("KILL", closed)) {
         var _ = console.ask(command);
       }
     } else {
@@ -143,7 +148,7 @@ record ClientEvictions(Console console, PendingUndo undo) {
     }
     // New clients then wait for RESUME.
     for (var command : commands("ENABLE", enabled)) {
-      var _ = console.run(command);
+      var _ = console.ask(command);
     }
   }
 
@@ -160,8 +165,10 @@ record ClientEvictions(Console console, PendingUndo undo) {
   }
 
   private static List<String> commands(String verb, List<Map<String, String>> entries) {
-    return entries.stream()
-        .map(it -> verb + " " + DatabasesFile.quoted(it.getOrDefault("name", "")))
-        .toList();
+    return entries.stream().map(it -> command(verb, it)).toList();
+  }
+
+  private static String command(String verb, Map<String, String> entry) {
+    return verb + " " + DatabasesFile.quoted(entry.getOrDefault("name", ""));
   }
 }

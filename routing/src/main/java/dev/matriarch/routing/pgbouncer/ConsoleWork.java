@@ -284,13 +284,24 @@ final class ConsoleWork implements AutoCloseable {
     var isHeld = !undo.isEmpty();
     try {
       if (!isHeld) {
-        evictions().beforeReload(primary, text, loginFiles);
+        evictBeforeReload(primary, text);
       }
       reload(text, Optional.of(primary), false);
     } finally {
       if (!isHeld) {
         resume();
       }
+    }
+  }
+
+  /** No failure of it may keep PgBouncer on the previous primary. */
+  private void evictBeforeReload(Endpoint primary, String text) throws IOException {
+    var evictions = evictions();
+    try {
+      evictions.beforeReload(primary, text, loginFiles);
+    } catch (IOException e) {
+      LOG.warn("could not close PgBouncer's connections before the reload: {}", e.getMessage());
+      close();
     }
   }
 

@@ -128,6 +128,29 @@ class WaitingClientsTest {
 
   @ParameterizedTest
   @MethodSource(VERSIONS)
+  void aNameThatTheConsoleRejectsDoesNotDelayAFailover(String version) throws Exception {
+    var name = "a".repeat(62);
+    try (var server = start(version);
+        var link = new HostLink(server.host.endpoint())) {
+      server.host.execute("CREATE DATABASE " + name);
+      server.routeTo(link.address());
+      try (var other = connect(server, name);
+          var busy = connect(server, "postgres")) {
+        Sql.execute(other, "BEGIN");
+        Sql.execute(busy, "BEGIN");
+        link.fallSilent();
+        var query = beginQuery(busy);
+
+        server.routeTo(server.host.endpoint());
+
+        assertThat(query.get()).doesNotContain("timed out");
+        TestHost.eventually("a new client works", () -> beginRequest(server).get().equals("ok"));
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource(VERSIONS)
   void aMistypedDatabaseIsRefusedAndWorksOnceItExists(String version) throws Exception {
     try (var server = start(version);
         var other = connect(server, "postgres")) {

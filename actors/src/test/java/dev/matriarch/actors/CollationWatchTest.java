@@ -41,6 +41,15 @@ class CollationWatchTest {
           CREATE COLLATION public.unused (provider = icu, locale = 'de', version = '1.1');
           CREATE TABLE public.t (name text COLLATE public."Phone book" PRIMARY KEY)
           """);
+      // As for the built-in collation unicode, which exists from PostgreSQL 16 on.
+      execute(
+          host,
+          """
+          CREATE COLLATION public.pinned (provider = icu, locale = 'fr', version = '1.1');
+          CREATE INDEX ON public.t (name COLLATE public.pinned);
+          DELETE FROM pg_depend
+          WHERE refclassid = 'pg_collation'::regclass AND refobjid = 'public.pinned'::regcollation
+          """);
       if (hasDefault) {
         host.execute("UPDATE pg_database SET datcollversion = '1.2' WHERE datname = 'My shop'");
       }
@@ -57,6 +66,7 @@ class CollationWatchTest {
       var condition = problems.all().getFirst();
       assertThat(condition.text())
           .contains("database \"My shop\"", "collation public.\"Phone book\" (version 1.1, now ")
+          .contains("collation public.pinned (version 1.1, now ")
           .doesNotContain("unused");
       assertThat(condition.text().contains("the default collation (version 1.2, now "))
           .isEqualTo(hasDefault);

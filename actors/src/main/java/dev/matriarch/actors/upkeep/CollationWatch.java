@@ -44,13 +44,15 @@ public final class CollationWatch {
       WHERE datcollversion <> actual
       """;
 
-  /** Only those in use: initdb imports hundreds. */
+  /** Only those in use: initdb imports hundreds. pg_depend omits built-in ones, such as unicode. */
   private static final String NAMED =
       """
       WITH used AS MATERIALIZED (
         SELECT oid, format('%s.%I', collnamespace::regnamespace, collname) AS name, collversion
         FROM pg_collation WHERE collversion <> '' AND oid IN (
-          SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass AND deptype = 'n'))
+          SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass AND deptype = 'n'
+          UNION SELECT unnest(indcollation) FROM pg_index
+          UNION SELECT attcollation FROM pg_attribute))
       SELECT current_database(), 'collation ' || name, collversion, actual,
         format('ALTER COLLATION %s REFRESH VERSION', name)
       FROM used, pg_collation_actual_version(oid) actual

@@ -222,6 +222,31 @@ class ShippedHaproxyTest {
   }
 
   @Test
+  void aSecondHaproxyCannotShareThePortOfTheChecks() throws Exception {
+    var text = Files.readString(Path.of(SHIPPED, "haproxy.cfg")).replace("*:500", "*:510");
+    var file = Files.writeString(folder.resolve("second.cfg"), text);
+    var second =
+        network.start(
+            new ProcessBuilder(HAPROXY, "-db", "-f", "" + file).redirectErrorStream(true));
+    try {
+      assertThat(second.waitFor(SOON)).as("the second HAProxy has ended").isTrue();
+      assertThat(second.getInputStream())
+          .asString(StandardCharsets.UTF_8)
+          .contains("cannot bind socket", "127.0.0.1:7000");
+    } finally {
+      second.destroyForcibly();
+    }
+  }
+
+  @Test
+  void theDirectPortRefusesClientsWhileTwoMembersCountAsThePrimary() throws Exception {
+    member(2).show(primary());
+    awaitRoute(DIRECT, "12");
+
+    assertThat(open(DIRECT)).isNegative();
+  }
+
+  @Test
   void sessionsEndOnAStandbyThatIsCutOffFromTheMembers() throws Exception {
     member(2).show(cutOff());
 

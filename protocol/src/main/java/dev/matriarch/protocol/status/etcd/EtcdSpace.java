@@ -29,7 +29,7 @@ public record EtcdSpace(List<Server> servers, boolean hasAlarm) {
 
   public Optional<Condition> condition() {
     var cure =
-        "Start etcd with %s. To free the space, run `etcdctl compact REVISION` and `etcdctl defrag --cluster`"
+        "Start etcd with %s. To free the space, run `etcdctl compact --physical --command-timeout=10m REVISION` and `etcdctl defrag --cluster --command-timeout=10m`"
             .formatted(COMPACTION);
     if (hasAlarm) {
       return Optional.of(

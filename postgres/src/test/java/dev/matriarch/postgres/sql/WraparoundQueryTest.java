@@ -69,11 +69,21 @@ class WraparoundQueryTest {
   }
 
   private static void vacuumAll(Node node) throws Exception {
-    var login =
-        "--maintenance-db=host=127.0.0.1 port=%d user=postgres password='%s'"
-            .formatted(
-                node.port(), PgFixture.SUPERUSER.password().orElseThrow().replace("\\", "\\\\"));
-    run("vacuumdb", "--all", login);
+    var statement =
+        conditions(node).stream()
+            .findFirst()
+            .flatMap(Condition::advice)
+            .map(it -> it.replaceFirst(".*: ", ""));
+    for (var database : List.of("postgres", "template1")) {
+      var login =
+          "host=127.0.0.1 port=%d user=postgres password='%s' dbname=%s"
+              .formatted(
+                  node.port(),
+                  PgFixture.SUPERUSER.password().orElseThrow().replace("\\", "\\\\"),
+                  database);
+      // Autovacuum may have been faster.
+      statement.ifPresent(it -> run("psql", "-Xc", it, login));
+    }
     eventually(() -> conditions(node).isEmpty()); // template0 is left to autovacuum
   }
 
@@ -107,7 +117,7 @@ class WraparoundQueryTest {
       var alarm = exhaust(node, "INSERT INTO t VALUES (2)", "is not accepting commands");
 
       assertThat(alarm.text()).startsWith("PostgreSQL refuses all writes").contains("'orders'");
-      node.execute(alarm.advice().orElseThrow().replaceAll(".*run (SELECT .*\\)).*", "$1"));
+      node.execute(alarm.advice().orElseThrow().replaceAll(".*run (SELECT .*?\\)).*", "$1"));
       vacuumAll(node);
       node.execute("INSERT INTO t VALUES (3)");
     }

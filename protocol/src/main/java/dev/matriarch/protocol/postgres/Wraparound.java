@@ -19,7 +19,8 @@ public record Wraparound(Counter counter, String database, long used, long vacuu
   /** A transaction's multixacts cannot be queried, so its duration stands in for them. */
   private static final Duration LONG_TRANSACTION = Duration.ofHours(1);
 
-  private static final String VACUUM = "as a superuser: vacuumdb --all";
+  /** Truncating a table takes a transaction ID, and PostgreSQL 13 would try that. */
+  private static final String VACUUM = "in each database, as a superuser: VACUUM (TRUNCATE false)";
 
   /** What PostgreSQL can run out of. */
   public enum Counter {

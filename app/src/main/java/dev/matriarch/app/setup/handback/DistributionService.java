@@ -4,6 +4,7 @@ import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.setup.folder.PrivateFiles;
 import dev.matriarch.app.setup.host.HostLayout;
 import dev.matriarch.app.setup.host.HostPlan;
+import dev.matriarch.app.setup.host.PostgresShell;
 import dev.matriarch.postgres.conf.ConfLocation;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +29,9 @@ sealed interface DistributionService {
   /** What it needs in {@code postgresql.conf}. */
   Map<String, String> parameters();
 
+  /** Adds a step that fails if the service's own programs could not read this file. */
+  void check(HostPlan plan, Path configuration);
+
   /** Adds the steps that make this the only server on its port at boot. They can be repeated. */
   void register(HostPlan plan);
 
@@ -45,10 +49,11 @@ sealed interface DistributionService {
                 .formatted(major, layout.serverPackage(major)));
     return switch (layout) {
       case DEBIAN -> {
+        if (!Files.exists(Path.of("/usr/lib/postgresql/" + major, "bin/postgres"))) {
+          throw missing;
+        }
         var listing =
-            HostPlan.ask(HostPlan.asPostgres("pg_lsclusters", "--no-header"))
-                .filter(_ -> Files.exists(Path.of("/usr/lib/postgresql/" + major, "bin/postgres")))
-                .orElseThrow(() -> missing);
+            PostgresShell.run("list Debian's clusters", "pg_lsclusters --no-header", "", List.of());
         yield Debian.of(plan.etc("postgresql"), listing, place.dataDir(), major, scope, port);
       }
       case RED_HAT -> {
@@ -158,6 +163,17 @@ sealed interface DistributionService {
           "external_pid_file", "/var/run/postgresql/%d-%s.pid".formatted(major, name));
     }
 
+    /** Debian has its own parser, which rejects some valid values, such as {@code .9}. */
+    @Override
+    public void check(HostPlan plan, Path configuration) {
+      plan.add(() ->
+          PostgresShell.run(
+              "load the new configuration with Debian's tools (try quotes around the value)",
+              "pg_conftool \"$1\" show data_directory",
+              "",
+              List.of(configuration.toString())));
+    }
+
     @Override
     public void register(HostPlan plan) {
       var port = freePort;
@@ -189,6 +205,11 @@ sealed interface DistributionService {
     @Override
     public Map<String, String> parameters() {
       return Map.of();
+    }
+
+    @Override
+    public void check(HostPlan plan, Path configuration) {
+      // Only PostgreSQL reads the file.
     }
 
     @Override

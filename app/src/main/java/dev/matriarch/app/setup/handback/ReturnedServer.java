@@ -148,6 +148,7 @@ final class ReturnedServer {
     }
     var check = List.of(program(), "" + dataDir, "" + staged);
     plan.add(() -> PostgresShell.run("load the new configuration", CHECK, "", check));
+    service.check(plan, staged);
     plan.announce(
         "Its postgresql.conf is in %s. The other configuration files stay in %s."
             .formatted(service.directory(), place.directory()));

@@ -8,11 +8,14 @@ import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -77,7 +80,7 @@ public record HaproxyConfiguration(List<Server> servers) {
     var main =
         adapted("haproxy/haproxy.cfg", Optional.empty())
             .replaceFirst("(?m)^# Replace the addresses with those of your members. ", "# ");
-    if (areNamesInDns(Path.of("/etc/hosts"))) {
+    if (areNamesInDns(Path.of("/etc/hosts"), HaproxyConfiguration::resolves)) {
       main = followingDns(main);
     }
     if (pgBouncerPort.isEmpty()) {
@@ -87,8 +90,16 @@ public record HaproxyConfiguration(List<Server> servers) {
         + adapted("haproxy/pgbouncer.cfg", pgBouncerPort).replaceFirst(" Append this file .*", "");
   }
 
+  private static boolean resolves(String name) {
+    try {
+      return InetAddress.getAllByName(name).length > 0;
+    } catch (UnknownHostException _) {
+      return false;
+    }
+  }
+
   /** HAProxy's own resolver uses neither search domains nor the hosts file. */
-  boolean areNamesInDns(Path hostsFile) {
+  boolean areNamesInDns(Path hostsFile, Predicate<String> resolves) {
     var names =
         servers.stream()
             .map(it -> it.postgres().host().toLowerCase(Locale.ROOT))
@@ -100,6 +111,11 @@ public record HaproxyConfiguration(List<Server> servers) {
       return true;
     }
     if (names.isEmpty() || !names.stream().allMatch(it -> it.contains("."))) {
+      return false;
+    }
+    // A final dot turns off the search domains.
+    if (names.stream()
+        .anyMatch(it -> !it.endsWith(".") && resolves.test(it) && !resolves.test(it + "."))) {
       return false;
     }
     try {

@@ -40,13 +40,18 @@ public record StatementIsolation(SortedMap<String, String> required) {
         console.run("SHOW CONFIG", it -> TRACKED.equals(it.get("key"))).stream()
             .map(it -> it.getOrDefault("default", "0"))
             .findFirst();
-    return of(byDefault, own, databaseOptions);
+    return of(console.version(), byDefault, own, databaseOptions);
   }
 
   /** {@code byDefault} is empty if this version cannot track statements, and rejects the key. */
   static StatementIsolation of(
-      Optional<String> byDefault, OperatorFile own, Collection<String> databaseOptions) {
-    if (byDefault.isPresent() && !own.get(TRACKED).equals("0")) {
+      String version,
+      Optional<String> byDefault,
+      OperatorFile own,
+      Collection<String> databaseOptions) {
+    // 1.21 does not notice the DEALLOCATE ALL that psycopg sends, and then fails other clients.
+    var isUnsafe = version.startsWith("1.21.") && own.get(TRACKED).isEmpty();
+    if (byDefault.isPresent() && !isUnsafe && !own.get(TRACKED).equals("0")) {
       var needsKey = own.get(TRACKED).isEmpty() && byDefault.get().equals("0");
       return needsKey ? new StatementIsolation(new TreeMap<>(Map.of(TRACKED, TRACKED_MAX))) : NONE;
     }
@@ -84,7 +89,7 @@ public record StatementIsolation(SortedMap<String, String> required) {
 
   /** Whether these values, of a file or of {@code SHOW CONFIG}, suffice. */
   public boolean isIn(Map<String, String> values) {
-    // After an upgrade, one reload must replace the reset: 1.21 does not notice what that drops.
+    // After an upgrade, one reload replaces the reset by the tracking.
     return values.entrySet().containsAll(required.entrySet())
         || (required.containsKey(TRACKED) && resets(values));
   }

@@ -17,24 +17,30 @@ class StatementIsolationTest {
       delimiter = '|',
       textBlock =
           """
-          # default | the operator's line     | the agent's setting               | named statements
-              |                               | server_reset_query=DEALLOCATE ALL | false
-              | pool_mode = session           | server_reset_query=DISCARD ALL    | false
-              | server_reset_query_always = 1 | {}                                | false
-          0   |                               | {max_prepared_statements=200}     | true
-          0   | max_prepared_statements = 50  | {}                                | true
-          0   | server_reset_query_always = 1 | {max_prepared_statements=200}     | false
-          200 |                               | {}                                | true
-          200 | max_prepared_statements = 0   | server_reset_query_always=1       | false
+          # version | default | the operator's line     | the agent's setting               | named statements
+          1.18.0 |     |                               | server_reset_query=DEALLOCATE ALL | false
+          1.18.0 |     | pool_mode = session           | server_reset_query=DISCARD ALL    | false
+          1.18.0 |     | server_reset_query_always = 1 | {}                                | false
+          1.21.0 | 0   |                               | server_reset_query=DEALLOCATE ALL | false
+          1.21.0 | 0   | max_prepared_statements = 50  | {}                                | true
+          1.22.1 | 0   |                               | {max_prepared_statements=200}     | true
+          1.22.1 | 0   | max_prepared_statements = 50  | {}                                | true
+          1.22.1 | 0   | server_reset_query_always = 1 | {max_prepared_statements=200}     | false
+          1.24.1 | 200 |                               | {}                                | true
+          1.24.1 | 200 | max_prepared_statements = 0   | server_reset_query_always=1       | false
           """)
   void statementsAreTrackedOrElseDropped(
-      @Nullable String byDefault, @Nullable String line, String setting, boolean keeps) {
+      String version,
+      @Nullable String byDefault,
+      @Nullable String line,
+      String setting,
+      boolean keeps) {
     var own =
         OperatorFile.parse(
             List.of("[pgbouncer]", "pool_mode = transaction", Optional.ofNullable(line).orElse("")),
             new LoginFiles(Path.of("/nonexistent")));
 
-    var isolation = StatementIsolation.of(Optional.ofNullable(byDefault), own, List.of());
+    var isolation = StatementIsolation.of(version, Optional.ofNullable(byDefault), own, List.of());
 
     assertThat(isolation.required().toString()).contains(setting);
     var config = new HashMap<String, String>();

@@ -324,7 +324,7 @@ class WaitingClientsTest {
       assertThat(server.work.clients()).contains(2);
       var program = server.work.program().orElseThrow();
       assertThat(program.version()).matches("1\\.\\d\\d\\.\\d+").isEqualTo(console.version());
-      assertThat(program.preparedStatements()).isEqualTo(program.version().compareTo("1.21") > 0);
+      assertThat(program.preparedStatements()).isEqualTo(program.version().compareTo("1.22") > 0);
     }
   }
 

@@ -72,7 +72,7 @@ final class Hints {
       case LIBPQ, URL ->
           Optional.of(
               to.losesNamedStatements()
-                  ? "with PgBouncer before 1.21, turn off the driver's named prepared statements,"
+                  ? "with PgBouncer before 1.22, turn off the driver's named prepared statements,"
                       + " or they fail. For psycopg 3, asyncpg and pgx, use their own forms of"
                       + " --for, which do that."
                   : "for psycopg 3 and pgx 4, use --for psycopg or --for pgx4, or their prepared"

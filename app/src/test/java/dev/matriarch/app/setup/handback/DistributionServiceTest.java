@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.app.setup.host.HostPlan;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,6 +51,20 @@ class DistributionServiceTest {
     assertThatThrownBy(
             () -> DistributionService.requireFree(unit, "LoadState=masked", Optional.empty()))
         .hasMessageContaining("systemctl unmask " + unit);
+  }
+
+  @Test
+  void aValueThatOnlyDebianRejectsFailsTheCheck(@TempDir Path root) throws IOException {
+    Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwxr-xr-x"));
+    var file = root.resolve("postgresql.conf.plain");
+    var plan = new HostPlan(root);
+    DistributionService.Debian.of(root, "", root, 17, "main", 5432).check(plan, file);
+
+    Files.writeString(file, "data_directory = '/srv'\ncheckpoint_completion_target = '.9'\n");
+    plan.changeFiles();
+
+    Files.writeString(file, "data_directory = '/srv'\ncheckpoint_completion_target = .9\n");
+    assertThatThrownBy(plan::changeFiles).hasMessageContaining("invalid line 2");
   }
 
   @Test

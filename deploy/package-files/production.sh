@@ -26,7 +26,7 @@ copy_between_hosts() {
     in_home "$target" "d=\$(mktemp -d) && tar -C \$d -xp && mv \$d/* ${BASH_REMATCH[3]:-.}"
 }
 
-# type_on HOST COMMAND: confirms its questions, and stands in for scp and ssh.
+# type_on HOST COMMAND: answers its question with $answer or yes, and stands in for scp and ssh.
 type_on() {
   local remote='^ssh ([0-9.]+) (.*)$' pipe='^(.*) \| ssh ([0-9.]+) (.*)$' target
   [[ -n $2 ]] || die "there is no command for $1"
@@ -40,7 +40,7 @@ type_on() {
     target=$(host_at "${BASH_REMATCH[2]}")
     in_home "$1" "${BASH_REMATCH[1]}" | in_home "$target" "${BASH_REMATCH[3]}" | indent
   else
-    in_home "$1" "$2" <<<y 2>&1 | indent
+    in_home "$1" "$2" <<<"${answer:-y}" 2>&1 | indent
   fi
 }
 

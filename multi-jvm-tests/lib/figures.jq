@@ -134,7 +134,6 @@ def backup:
 def idleCost:
   compared("idle CPU time per member and minute"; "idle CPU per member, s a minute"; seconds),
   compared("the same with HAProxy's health checks"; "CPU per member with HAProxy, s a minute"; seconds),
-  compared("idle memory per member"; "idle memory per member (PSS), MiB"; "\(round) MiB"),
   compared("bootstrap of three members"; "bootstrap, s"; seconds);
 
 def headlines:
@@ -155,7 +154,10 @@ then error("a run lost a row, or had two primaries") else . end
   throughput: throughput, recovery: recovery, backup: backup,
   failover: failover, standby: standby, switchover: switchover, drivers: drivers, overhead: overhead,
   routes: routes, series: series, busy: busy, headlines: headlines,
-  cost: table(["", "Matriarch", "Patroni with its etcd member"]; idleCost, compared("`list`"; "list, s"; "\(. * 1000 | round) ms"))
+  cost: table(["", "Matriarch", "Patroni with its etcd member"];
+    idleCost,
+    compared("idle memory per member, if three share one machine"; "idle memory per member (PSS), MiB"; "\(round) MiB"),
+    compared("`list`"; "list, s"; "\(. * 1000 | round) ms"))
 } as $tables
 | $page
 | gsub("<!-- figures: (?<name>[a-z]+) -->\n(?<old>(?:[|].*\n)*(?:\n!.*svg[)]\n)?)";

@@ -189,6 +189,43 @@ procedure_clients() {
   look_at_cluster
 }
 
+restore_to_time() {
+  local target
+  follow production/backup 'listing and testing backups'
+  as_printed node1 'matriarch backup --test'
+  target=$(on_leader 'SELECT now()::timestamptz(0) + make_interval(secs => 1)')
+  sleep 2
+  ask "${dsn[direct]}" 'DELETE FROM pgbench_accounts'
+  on_leader 'SELECT pg_switch_wal()' >/dev/null
+  follow operation/restore 'the four steps'
+  type_on node1 "matriarch restore --to '$target'"
+  type_on node1 'matriarch backup --list    # on a cluster with one backup'
+  as_printed node1 'matriarch restore --replace-data    # on the leader'
+  await_production
+  await_routes
+  expect 'the rows are back' says direct 'SELECT count(*) FROM pgbench_accounts' 100000
+  as_printed node1 'matriarch restore --finish    # on the leader'
+}
+
+has_recovered() { [[ $(as_postgres "$1" -p 5433 -c 'SELECT pg_is_in_recovery()' 2>/dev/null) == f ]]; }
+
+accept_restored_data() {
+  local pg_ctl="runuser -u postgres -- $pg_bin/pg_ctl" node
+  follow operation/replacing-data 'accepting a backup that was restored by hand'
+  type_on node1 'matriarch backup'
+  ask "${dsn[direct]}" 'DELETE FROM pgbench_accounts'
+  type_on node2 "runuser -u postgres -- pgbackrest --stanza=main --pg1-path=$data.restored --type=immediate --target-action=promote restore"
+  type_on node2 "$pg_ctl start -D $data.restored -l /tmp/restored.log -o '-p 5433 -c archive_mode=off'"
+  await 60 has_recovered node2
+  type_on node2 "$pg_ctl stop -D $data.restored"
+  as_printed node1 'matriarch pause --wait    # on a running cluster'
+  for node in node1 node2; do type_on "$node" "$pg_ctl stop -D $data"; done
+  as_printed node1 'matriarch accept-data node2 --directory matriarch.restored'
+  await_production
+  await_routes
+  expect 'the rows are back' says direct 'SELECT count(*) FROM pgbench_accounts' 100000
+}
+
 # recover_alone HOST
 recover_alone() {
   follow operation/disaster-recovery 'loss of quorum'
@@ -197,6 +234,107 @@ recover_alone() {
   as_printed "$1" 'systemctl start matriarch'
   await 60 has_setting "$1" in_hot_standby off 2>>"$logs/client.log"
   expect 'the survivor commits' as_postgres "$1" -c 'CREATE TABLE alone ()'
+}
+
+lose_members() {
+  follow operation/members 'reinitializing a replica'
+  as_printed node1 'matriarch reinit node3 --wait'
+  await_healthy
+  follow operation/switchover "a manual failover, after the leader's host has died during a pause"
+  type_on node1 'matriarch pause --wait'
+  kill_host node2
+  await 60 lists unreachable >/dev/null
+  as_printed node1 'matriarch failover --candidate node3 --force'
+  type_on node1 'matriarch resume    # on a paused cluster'
+  nodes=(node1 node3)
+  await_healthy
+  kill_host node3
+  await 60 lists no_leader >/dev/null
+  type_on node1 'matriarch list    # on the survivor'
+  type_on node1 'matriarch explain    # on the survivor'
+  recover_alone node1
+}
+
+procedure_recovery() {
+  new_production_cluster
+  restore_to_time
+  accept_restored_data
+  lose_members
+}
+
+change_all_addresses() {
+  local node
+  follow operation/members 'changing all addresses at once'
+  edit_in_editor node1 '/ 10\.0\.0\./ { p; s/ 10\.0\.0\./ 10.1.0./; }'
+  in_home node1 'mkdir old && mv main/node? old'
+  expect_printed 'matriarch certificate add main node1=10.1.0.1'
+  for node in "${nodes[@]}"; do
+    type_on node1 "matriarch certificate add main $node=10.1.0.${node#node}"
+    in_home "$node" "rm -rf $node"
+    type_on node1 "scp -rp main/$node ${address[$node]}:"
+  done
+  as_printed node1 'matriarch stop-cluster'
+  on_each systemctl disable --now matriarch
+  for node in "${nodes[@]}" client; do move_host "$node" "${address[$node]/10.0./10.1.}"; done
+  for node in "${nodes[@]}"; do
+    on "$node" sed -i 's/10\.0\.0\./10.1.0./g' "$file"
+    type_on "$node" "matriarch install --certificates $node"
+    as_printed "$node" "matriarch --validate-config $file"
+    as_printed "$node" 'systemctl enable --now matriarch'
+  done
+  await 60 not lists unreachable >/dev/null
+  as_printed node1 'matriarch start-cluster'
+  type_on node1 'matriarch doctor'
+  type_on node1 'matriarch print-config haproxy >haproxy.cfg'
+  type_on node1 "scp -p haproxy.cfg ${address[client]}:/etc/haproxy/"
+  type_on client 'systemctl reload haproxy'
+  edit_in_editor node1 '/ 10\.0\.0\./ d'
+  await_production
+  await_routes
+  expect 'no member was cloned' not grep . <(find "$work"/node?/root"$data".* -maxdepth 0 2>/dev/null)
+  make_leader node2
+  make_leader node1
+  await_routes
+}
+
+rename_member() {
+  follow operation/members 'renaming a member'
+  remove_member node3 node1
+  type_on node3 "mv $data $data.node3"
+  type_and_keep node1 "matriarch member add db3=${address[node3]}"
+  update_haproxy node1
+  type_on node1 "scp -rp main/db3 ${address[node3]}:"
+  expect 'install refuses' not type_and_keep node3 'matriarch install db3 --start'
+  cat "$work/output" >&2
+  type_on node3 'mv /etc/matriarch/matriarch.yml /var/lib/matriarch/voter.json /root'
+  type_on node3 'matriarch install db3 --start'
+  nodes+=(node3)
+  await_production
+  expect 'db3 is a member' lists 'db3 .* streaming'
+}
+
+procedure_members() {
+  new_production_cluster
+  change_all_addresses
+  rename_member
+}
+
+procedure_new_name() {
+  local lines line
+  new_production_cluster
+  follow operation/members 'renaming the cluster'
+  on_each rm -rf /root/node2 /root/node3
+  follow_section migration/from-postgresql 'Returning to plain PostgreSQL'
+  mapfile -t lines < <(page_commands operation/members 'Renaming the cluster' | sed "s/ 17 / $major /")
+  for line in "${lines[@]}"; do type_on "${line##*# on }" "${line%%  *}"; done
+  type_on node1 "scp -p shop/client/* ${address[client]}:/etc/haproxy/"
+  type_on client 'systemctl restart haproxy'
+  await_healthy
+  await_routes
+  expect 'the cluster has the new name' lists 'Cluster: shop'
+  make_leader node2
+  await 60 says pooled 'SELECT count(*) FROM pgbench_accounts' 100000
+  say '  ok: the rows are there after a switchover'
 }
 
 rotate_logs() {

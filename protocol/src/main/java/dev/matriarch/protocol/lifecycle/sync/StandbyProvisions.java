@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle.sync;
 
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.commit.SyncProgress;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
@@ -27,6 +28,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** The synchronous standby names and the slots that this node provides as primary. */
 public final class StandbyProvisions {
@@ -165,10 +167,12 @@ public final class StandbyProvisions {
     return member.timeline().equals(Optional.of(node.timeline()));
   }
 
+  /** A proposed set counts too: it may have been chosen already, and is then applied next. */
   private static Set<String> awaited(NodeState node) {
     var names = new TreeSet<String>();
-    node.syncSet()
-        .ifPresent(set -> set.members().forEach(it -> names.add(SlotNames.of(it.node()))));
+    Stream.of(node.syncSet(), node.sync().proposal().flatMap(SyncProgress.Proposal::set))
+        .flatMap(Optional::stream)
+        .forEach(set -> set.members().forEach(it -> names.add(SlotNames.of(it.node()))));
     node.readings().sync().state().possible().forEach(it -> names.addAll(AwaitedSlots.of(it)));
     return names;
   }

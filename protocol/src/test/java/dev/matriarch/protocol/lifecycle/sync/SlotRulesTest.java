@@ -2,20 +2,43 @@ package dev.matriarch.protocol.lifecycle.sync;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.DrivenNode;
 import dev.matriarch.protocol.lifecycle.Samples;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.commit.SyncProgress;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.postgres.WalSpace;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.SyncSet;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class SlotRulesTest {
+  @Test
+  void theSlotOfAProposedStandbyIsAwaited() {
+    var primary = new DrivenNode();
+    primary.leadsAsPrimary(Samples.record(5, DrivenNode.A, 3));
+    assertThat(StandbyProvisions.slotView(primary.state).awaited()).isEmpty();
+
+    var set =
+        new SyncSet(Set.of(new Incarnation(DrivenNode.A, 1), new Incarnation(DrivenNode.B, 2)), 2);
+    var ballot = ((LeaseView.Mine) primary.state.lease()).ballot();
+    var turn = primary.turn();
+    turn.sync =
+        turn.sync.proposing(
+            Optional.of(
+                new SyncProgress.Proposal(ballot, true, Optional.of(set), Optional.empty())));
+
+    assertThat(StandbyProvisions.slotView(turn.node()).awaited()).contains("b");
+  }
+
   @Test
   void aSlotThatFillsTheDiskIsNamed() {
     var primary = DrivenNode.undecided();

@@ -65,8 +65,8 @@ public final class VirtualIpRules {
     if (until.isPresent()) {
       turn.emit(
           outlivesLease ? new NodeEffect.KeepAddress() : new NodeEffect.HoldAddress(until.get()));
-    } else if (node.orders().guardFor().isPresent()) {
-      // The pause is about to end, and the keeper may have no deadline.
+    } else if (node.orders().guardFor().isPresent() || turn.instance().isDown()) {
+      // After a pause the keeper may have no deadline, and another member may be elected soon.
       turn.emit(new NodeEffect.DropAddress());
     }
   }

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
@@ -90,6 +91,8 @@ public record CopyServer(PostgresHost host, Path directory, int major, boolean i
     if (RunningPostmaster.find(directory).isEmpty()) {
       launch(settings, variables);
     }
+    // At the end of a recovery, PostgreSQL reads earlier segments again.
+    var seen = new TreeSet<String>();
     while (true) {
       var server = RunningPostmaster.find(directory);
       if (server.isEmpty()) {
@@ -101,7 +104,10 @@ public record CopyServer(PostgresHost host, Path directory, int major, boolean i
       ServerProcesses.startup(server.get().process())
           .flatMap(ProcessId::commandLine)
           .flatMap(it -> SEGMENT.matcher(it).results().findFirst())
-          .ifPresent(it -> progress.accept(it.group()));
+          .ifPresent(it -> {
+            seen.add(it.group());
+            progress.accept(seen.last());
+          });
       Thread.sleep(POLL_EVERY);
     }
   }

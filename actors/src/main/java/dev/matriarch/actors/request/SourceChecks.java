@@ -61,7 +61,7 @@ public record SourceChecks(PostgresHost host, NodeView view) {
               case SourceServer.Search.Foreign(var why) ->
                   "The source is unusable: " + why + unknown;
               case SourceServer.Search.Unreachable(var why) ->
-                  "The source is unreachable: " + why.replaceFirst("\\.$", "") + unknown;
+                  "The source is unreachable: " + why + unknown;
             };
     return new OperatorAnswer(OperatorAnswer.Result.DONE, text);
   }

@@ -51,7 +51,7 @@ public record SourceServer(
         }
         standbys.add(server);
       } catch (SQLException e) {
-        failures.add("%s: %s".formatted(host, e.getMessage()));
+        failures.add("%s: %s".formatted(host, e.getMessage()).replaceFirst("\\.$", ""));
       }
     }
     return standbys.stream()

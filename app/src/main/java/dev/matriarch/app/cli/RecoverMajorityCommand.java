@@ -19,7 +19,6 @@ import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.MajorityRecovery;
@@ -173,7 +172,7 @@ public final class RecoverMajorityCommand extends ClusterCommand {
             .formatted(record.elected().map(NodeId::value).orElse("none"), record.timeline()));
     out.println(
         "Last reported WAL position: "
-            + survivor.reported().map(Position::toString).orElse("unknown"));
+            + survivor.reported().map(it -> it + ", at the last election").orElse("unknown"));
     out.println(
         "Commits are lost if they exist only on: "
             + others.stream().map(NodeId::value).collect(Collectors.joining(", ")));

@@ -91,7 +91,7 @@ abstract class RecommendedRoute extends WithApplications {
 
     assertSessionsEndedWithTheHost(through("dead leader", () -> powerOff(leader)));
 
-    assertNoError(on("pooled", through("return of the former leader", this::repairAndAwait)));
+    assertReturnCausesNoError("former leader");
   }
 
   @Test
@@ -117,6 +117,17 @@ abstract class RecommendedRoute extends WithApplications {
         .allMatch(it -> it.pause().compareTo(BEFORE_TCP) < 0);
   }
 
+  /**
+   * The pool of pgx 4 does not check idle connections, so it can report one that the fault has
+   * ended at any later time.
+   */
+  private void assertReturnCausesNoError(String role) {
+    assertNoError(
+        on("pooled", through("return of the " + role, this::repairAndAwait)).stream()
+            .filter(it -> it.application().driver() != Driver.PGX4)
+            .toList());
+  }
+
   protected final void repairAndAwait() {
     repair();
     cluster.awaitReady();
@@ -135,7 +146,7 @@ abstract class RecommendedRoute extends WithApplications {
             on("read", through("standby still cut off", () -> Await.pause(BEYOND_CONNECT_TIMEOUT))))
         .flatMap(Experience::servers)
         .doesNotContain(standby.place().host());
-    assertNoError(on("pooled", through("return of the standby", this::repairAndAwait)));
+    assertReturnCausesNoError("standby");
   }
 
   private void cutOff(JvmNode standby) {

@@ -106,6 +106,24 @@ class ConnectionFaultsTest {
   }
 
   @Test
+  void aStandbyStaysUnreachableWhenTheOnlyReachableServerStops() {
+    var leader = start("quorum");
+    var standbys = cluster.others(leader);
+    standbys.forEach(it -> it.postgres.faults.portBlocked = true);
+    standbys.forEach(it -> cluster.await(_ -> codes(it).contains("standby_unreachable")));
+
+    leader.agent.ask(world.change(true, world.setup.ttlMs()));
+    pass(2);
+    leader.postgres.stop(true);
+    pass(20);
+    assertThat(standbys).allMatch(it -> codes(it).contains("standby_unreachable"));
+
+    standbys.forEach(it -> it.postgres.faults.portBlocked = false);
+    pass(20);
+    assertThat(standbys).noneMatch(it -> codes(it).contains("standby_unreachable"));
+  }
+
+  @Test
   void nothingIsRepairedInAPause() {
     var leader = start("quorum");
     leader.agent.ask(world.change(true, world.setup.ttlMs()));

@@ -41,7 +41,7 @@ public final class ReachRules {
   public static void advance(NodeTurn turn) {
     var reach = turn.health.reach();
     // A server that does not answer its own host has another problem, or is overloaded.
-    var isCutOff = turn.health.logins().accepted().isPresent() && isBlamed(turn.node());
+    var isCutOff = turn.health.logins().accepted().isPresent() && isBlamed(turn.node(), turn.now);
     var since = Optional.of(reach.cutOffSince().orElse(turn.now)).filter(_ -> isCutOff);
     turn.health = turn.health.with(new Reach(reach.peers(), since));
   }
@@ -49,9 +49,12 @@ public final class ReachRules {
   /**
    * All others fail to connect, and one of them reaches a third server, so that the fault is not
    * its own. Firewalls may shut out a witness, or shield a member that never leads.
+   *
+   * <p>A confirmed fault needs no third server: that may be the leader, whose loss repairs nothing.
    */
-  private static boolean isBlamed(NodeState node) {
+  private static boolean isBlamed(NodeState node, Duration now) {
     var self = node.self();
+    var isConfirmed = hasLasted(node, CONFIRMED_AFTER, now);
     return (node.holdsLease() || node.readings().tags().mayLead())
         && others(node)
             .allMatch(
@@ -59,9 +62,10 @@ public final class ReachRules {
         && others(node)
             .filter(it -> Access.fails(it, self))
             .anyMatch(it ->
-                others(node)
-                    .anyMatch(third ->
-                        third.state() == PgState.RUNNING && Access.works(it, third.node())));
+                isConfirmed
+                    || others(node)
+                        .anyMatch(third ->
+                            third.state() == PgState.RUNNING && Access.works(it, third.node())));
   }
 
   private static Stream<MemberStatus> others(NodeState node) {

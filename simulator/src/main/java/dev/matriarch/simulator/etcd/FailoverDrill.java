@@ -83,6 +83,7 @@ final class FailoverDrill {
     behind.stalled = false;
     var held = holder.postgres.wal.orElseThrow();
     if (forces) {
+      world.slots.failoverForced();
       request(new FailoverKey(Optional.empty(), Optional.of(behind.id), Optional.empty()));
     }
     await("no primary, although a standby has all commits", () -> primary().isPresent());

@@ -167,6 +167,11 @@ public final class Slots {
     }
   }
 
+  /** An operator who forces a failover chooses the member, whatever slots it has. */
+  public void failoverForced() {
+    holders.clear();
+  }
+
   /** A slot may be lost only if no undisturbed candidate had a copy. */
   private void requireUnavoidableLoss(Host primary) {
     holders.forEach((holder, sinceUs) -> {

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.etcd.key.EtcdChange;
+import dev.matriarch.protocol.etcd.key.EtcdWrite;
 import dev.matriarch.protocol.etcd.key.SyncKey;
 import dev.matriarch.protocol.etcd.state.EtcdInput;
 import dev.matriarch.protocol.model.Lsn;
@@ -17,6 +19,7 @@ import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -147,6 +150,16 @@ class FetchTest {
 
     assertThat(bench.store.keys().sync().value())
         .contains(new SyncKey(Optional.of(b.id), Set.of(a.id, c.id), 0));
+  }
+
+  @Test
+  void aLeaderWhoseMemberKeyExpiresFirstIsNotTakenForPatroni() {
+    leaderDies(SyncMode.PRIORITY);
+    var _ = bench.store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.Withdraw(a.id))));
+
+    bench.passes(TTL.plus(SECOND));
+
+    assertFetches();
   }
 
   @Test

@@ -21,8 +21,8 @@ import java.util.Optional;
  * @param released whether the last leader stopped PostgreSQL and released its key
  * @param lastLeader the last leader key that was seen
  * @param timeline the highest timeline that any member was on or was elected for
- * @param knownMembers the current members and, while there is no leader, those whose keys have
- *     expired since the last one
+ * @param knownMembers the current members, the leader and, while there is none, those whose keys
+ *     have expired since the last one
  * @param failoverTimings the timings of the failovers that this member won, by timeline; etcd has
  *     no key for them
  * @param full whether etcd has rejected a request for lack of space, and this member has not
@@ -67,7 +67,13 @@ public record EtcdMemory(
             || newer.leader().map(LeaderKey::created).stream()
                 .anyMatch(it -> lastLeader.filter(old -> old.created() == it).isEmpty())
             || (isPaused(keys) && !isPaused(newer)); // let a running primary reacquire the key
-    var known = new HashMap<>(newer.leader().isPresent() ? Map.of() : knownMembers);
+    var known = new HashMap<>(knownMembers);
+    if (newer.leader().isPresent()) {
+      // After a restart of its agent, the leader's member key can expire before the leader key.
+      var leader = newer.leader().get();
+      var continues = lastLeader.filter(it -> it.created() == leader.created()).isPresent();
+      known.keySet().removeIf(it -> !continues || !it.value().equals(leader.name()));
+    }
     known.putAll(statuses(newer));
     return new EtcdMemory(
         newer,

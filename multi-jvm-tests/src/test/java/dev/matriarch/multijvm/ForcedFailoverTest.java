@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.JvmNode;
@@ -23,6 +24,34 @@ class ForcedFailoverTest {
       var output = lagging.operate("failover", "--candidate", lagging.name(), "--force");
 
       assertThat(output).contains("Successfully failed over").doesNotContain("is lost");
+      assertThat(lagging.query("SELECT count(*) FROM t")).containsExactly("1000");
+    }
+  }
+
+  @Test
+  void inAPauseTheFailoverIsRefusedUntilAStoppedMemberIsStarted() {
+    try (var cluster = cluster("forced-stopped", "quorum")) {
+      var lagging = loseLeaderInPause(cluster);
+      var complete =
+          cluster.others(lagging).stream()
+              .filter(it -> it.tryQuery("SELECT 1").isPresent())
+              .findFirst()
+              .orElseThrow();
+      complete.killPostmaster();
+      cluster.await(
+          "the stop of " + complete,
+          TestCluster.TIMEOUT,
+          () -> lagging.rest().get("/cluster").body().matches("(?s).*\"state\": ?\"stopped\".*"));
+
+      assertThatThrownBy(
+              () -> lagging.operate("failover", "--candidate", lagging.name(), "--force"))
+          .hasMessageContaining("matriarch restart " + complete.name());
+      lagging.operate("restart", complete.name(), "--force");
+      var output = lagging.operate("failover", "--candidate", lagging.name(), "--force");
+
+      assertThat(output)
+          .contains("Successfully failed over")
+          .doesNotContain("is lost", "may be lost on");
       assertThat(lagging.query("SELECT count(*) FROM t")).containsExactly("1000");
     }
   }

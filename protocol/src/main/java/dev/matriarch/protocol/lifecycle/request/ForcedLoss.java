@@ -2,13 +2,39 @@ package dev.matriarch.protocol.lifecycle.request;
 
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.timeline.WalLoss;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
-/** Tells the operator which WAL a forced failover leaves behind. */
+/** Tells the operator which WAL a forced failover would leave behind, or has left. */
 final class ForcedLoss {
   private ForcedLoss() {}
+
+  /**
+   * Refuses a failover that is to fetch WAL while a pause keeps a member's server down: the
+   * election could neither learn that member's position nor fetch from it. A stopped cluster starts
+   * its servers for an election.
+   */
+  static Optional<OperatorAnswer> refusal(NodeState candidate, SwitchoverRequest request) {
+    if (request.skipsFetch() || !candidate.isPaused() || candidate.isClusterStopped()) {
+      return Optional.empty();
+    }
+    return holders(candidate).stream()
+        .filter(it -> it.state() == PgState.STOPPED || it.state() == PgState.CRASHED)
+        .findFirst()
+        .map(it ->
+            OperatorAnswer.notPossible(
+                ("failover is not possible: %1$s may have commits that %2$s lacks, but its"
+                     + " PostgreSQL is down, and the cluster is paused. Run `matriarch restart"
+                     + " %1$s` first. To give up those commits instead, add --no-fetch.")
+                    .formatted(it.node(), candidate.self())));
+  }
 
   /**
    * Compares the winner with what the other members last reported. This must precede the promotion,
@@ -22,19 +48,34 @@ final class ForcedLoss {
     }
     var record = winner.record().get();
     var losses = new ArrayList<String>();
-    for (var member : winner.members().all().values()) {
+    var unknown = new ArrayList<String>();
+    for (var member : holders(winner)) {
       var position =
           member.timeline().flatMap(it -> member.newest().map(lsn -> new Position(it, lsn)));
-      if (!member.node().equals(winner.self())
-          && member.systemIdentifier().equals(record.systemIdentifier())
-          && position.isPresent()
-          && position.get().compareTo(end.get()) > 0) {
+      if (position.isEmpty()) {
+        unknown.add("\"%s\"".formatted(member.node()));
+      } else if (position.get().compareTo(end.get()) > 0) {
         var bytes = WalLoss.bytes(end.get(), position.get(), record.history());
         losses.add("%d bytes on \"%s\"".formatted(bytes, member.node()));
       }
     }
-    return losses.isEmpty()
-        ? Optional.empty()
-        : Optional.of("WAL that was not fetched is lost: " + String.join(", ", losses));
+    var notes = new ArrayList<String>();
+    if (!losses.isEmpty()) {
+      notes.add("WAL that was not fetched is lost: " + String.join(", ", losses));
+    }
+    if (!unknown.isEmpty()) {
+      notes.add(
+          "WAL may be lost on members whose position is unknown: " + String.join(", ", unknown));
+    }
+    return notes.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", notes));
+  }
+
+  /** The other reachable members that have data of this cluster. */
+  private static List<MemberStatus> holders(NodeState node) {
+    var cluster = node.record().flatMap(ClusterRecord::systemIdentifier);
+    return node.members().all().values().stream()
+        .filter(it -> !it.node().equals(node.self()))
+        .filter(it -> cluster.isPresent() && it.systemIdentifier().equals(cluster))
+        .toList();
   }
 }

@@ -81,6 +81,7 @@ public final class SwitchoverRules {
       start(turn, asked, request.candidate().orElse(self), SwitchoverStep.THROUGH_ETCD);
     } else if (node.leader().isEmpty() && request.forced().equals(Optional.of(self))) {
       SwitchoverPolicy.obstacleToForce(self, node.effectiveTags())
+          .or(() -> ForcedLoss.refusal(node, request))
           .ifPresentOrElse(refuse, () -> start(turn, asked, self, SwitchoverStep.WITHOUT_LEADER));
     } else if (replacing.filter(it -> WriteRules.couldSucceed(node, it)).isPresent()) {
       start(turn, asked, replacing.get(), SwitchoverStep.ON_FAILED_LEADER);

@@ -33,7 +33,7 @@ public record ProfileQuery(PostgresHost host) {
   private static final Pattern OF_HOST =
       Pattern.compile(
           ".*_(file|filename|dir|directory|path|command|keyfile|buffers)|(huge_page|recovery_|syslog_).*"
-              + "|effective_cache_size|max_stack_depth|io_max_concurrency|wal_init_zero|hot_standby_feedback");
+              + "|effective_cache_size|max_stack_depth|io_max_concurrency|wal_init_zero|wal_recycle|hot_standby_feedback");
 
   /** Other strings may be secrets, and conditions are public. */
   private static final Pattern HARMLESS =

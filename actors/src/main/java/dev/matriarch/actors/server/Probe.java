@@ -298,7 +298,8 @@ public final class Probe {
       if (missing.isPresent()) {
         return new Seen.Unusable(
             "the WAL directory %s is missing. Mount its volume. If the WAL is lost, run: matriarch reinit %s"
-                .formatted(missing.get(), host.agent().name()));
+                .formatted(missing.get(), host.agent().name()),
+            false);
       }
     } catch (IOException e) {
       return new Seen.Unusable("could not read %s: %s".formatted(host.dataDir(), e));

@@ -44,7 +44,7 @@ final class FollowerRules {
                   remains ? "the previous attempt did not finish" : "the data directory is empty")
               : new Stay(
                   "the data directory is empty; waiting for the leader " + source + " to be ready");
-      case Unusable(var reason) -> new Stay(reason);
+      case Unusable(var reason, _) -> new Stay(reason);
       case Stopped stopped -> stoppedBehind(view, goal, stopped);
       case Killed _ -> new Stay(HaPolicy.KILLED);
       case Starting it when it.awaitsWal() && goal.source().ready() ->

@@ -224,7 +224,7 @@ public final class HaPolicy {
       case Unobserved _ -> new Stay(LOOKING);
       case Absent _ -> new ReleaseLease(Optional.empty(), "a witness cannot lead");
       case Empty(_, var toRestore, _) -> emptyWithLease(record, toRestore);
-      case Unusable(var reason) -> new ReleaseLease(Optional.empty(), reason);
+      case Unusable(var reason, _) -> new ReleaseLease(Optional.empty(), reason);
       case Stopped stopped -> stoppedWithLease(view, record, stopped);
       case Killed _ -> new ReleaseLease(view.successor(), KILLED_CAUSE);
       case Starting it when needsMeasuring(view, it) ->
@@ -358,7 +358,7 @@ public final class HaPolicy {
                       .orElse(
                           "the data directory is empty; unless a member has data, a new cluster is"
                               + " bootstrapped when all members are reachable, or after ttl"));
-      case Unusable(var reason) -> new Stay(reason);
+      case Unusable(var reason, _) -> new Stay(reason);
       case Stopped _ -> stoppedWithoutLeader(view, known);
       case Killed _ -> new Stay(KILLED);
       case Starting it when needsMeasuring(view, it) && isOfThisCluster(view, known) ->

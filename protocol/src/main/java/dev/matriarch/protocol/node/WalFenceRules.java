@@ -33,7 +33,7 @@ public final class WalFenceRules {
     return switch (view.instance()) {
       case Unobserved _ -> new Stay(HaPolicy.LOOKING);
       case Absent _, Empty _ -> new Stay(because + "; there is no PostgreSQL to fence");
-      case Unusable(var reason) -> new Stay(because + "; could not fence PostgreSQL: " + reason);
+      case Unusable(var reason, _) -> new Stay(because + "; PostgreSQL is unusable: " + reason);
       case Killed _ -> new Stay(because + "; PostgreSQL has been killed");
       case Stopped _ ->
           new Decision.StartStandby(
@@ -117,14 +117,12 @@ public final class WalFenceRules {
         .orElseGet(() -> isFenced(instance, fenceState));
   }
 
-  /**
-   * Whether PostgreSQL can neither write nor receive WAL, also during the running operation. An
-   * unusable data directory does not count as fenced: a server may be running in it.
-   */
+  /** Whether PostgreSQL can neither write nor receive WAL, also during the running operation. */
   private static boolean isFenced(Instance instance, FenceState fenceState) {
     return switch (instance) {
       case Absent _, Empty _, Stopped _, Killed _ -> true;
-      case Unusable _, Primary _, Promoting _ -> false;
+      case Unusable(_, var mayRun) -> !mayRun;
+      case Primary _, Promoting _ -> false;
       case Starting(_, var primary, _) -> !primary && fenceState != FenceState.OPEN;
       case Unresponsive(_, var primary, _) -> !primary && fenceState != FenceState.OPEN;
       case Standby _, Unobserved _ -> fenceState != FenceState.OPEN;

@@ -73,8 +73,16 @@ public sealed interface Instance {
     }
   }
 
-  /** The directory cannot be used; {@code reason} says why. */
-  record Unusable(String reason) implements Instance {}
+  /**
+   * The directory cannot be used; {@code reason} says why.
+   *
+   * @param mayRun whether a server could be running in it unnoticed
+   */
+  record Unusable(String reason, boolean mayRun) implements Instance {
+    public Unusable(String reason) {
+      this(reason, true);
+    }
+  }
 
   /**
    * Data, and no postmaster.

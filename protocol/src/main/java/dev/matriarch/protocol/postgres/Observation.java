@@ -103,7 +103,12 @@ public record Observation(
       }
     }
 
-    record Unusable(String reason) implements Seen {}
+    /** See {@link Instance.Unusable}. */
+    record Unusable(String reason, boolean mayRun) implements Seen {
+      public Unusable(String reason) {
+        this(reason, true);
+      }
+    }
 
     /**
      * Data, and no postmaster.

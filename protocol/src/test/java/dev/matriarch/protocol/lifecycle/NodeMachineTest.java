@@ -9,6 +9,7 @@ import static dev.matriarch.protocol.lifecycle.Samples.standby;
 import static dev.matriarch.protocol.lifecycle.Samples.streaming;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.report.MemberReport;
 import dev.matriarch.protocol.lifecycle.state.HostObservations;
@@ -29,7 +30,9 @@ import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.timeline.Rejoin;
@@ -162,6 +165,21 @@ class NodeMachineTest {
       node.lease(new LeaseView.Vacant(Optional.of(record(TIMELINE))));
       node.see(seen);
       assertThat(node.report().primaryOn()).as("%s", seen).contains(TIMELINE);
+    }
+  }
+
+  @Test
+  void anUnusableDirectoryIsFencedOnlyIfNoServerCanRunInIt() {
+    var ballot = new Ballot(6, DrivenNode.B, new StoreId("b"));
+    for (var mayRun : List.of(true, false)) {
+      node = DrivenNode.undecided();
+      node.lease(new LeaseView.Vacant(Optional.of(record(TIMELINE))));
+      node.orders(new ElectionOrders(Optional.of(ballot), Optional.empty(), Optional.empty()));
+      node.see(new Seen.Unusable("cannot be used", mayRun));
+
+      assertThat(node.report().replication().fencedFor().isEmpty()).isEqualTo(mayRun);
+      assertThat(node.report().position()).isEmpty();
+      assertThat(node.report().promotable()).isFalse();
     }
   }
 

@@ -195,6 +195,7 @@ public abstract class HaPolicySpace {
     all.add(new Instance.Empty(true));
     all.add(new Instance.Empty(false, true, true));
     all.add(new Instance.Unusable("cannot be read"));
+    all.add(new Instance.Unusable("the WAL directory is missing", false));
     all.add(new Instance.Killed());
     all.add(new Instance.Promoting(TIMELINE));
     for (var id : List.of(Optional.<String>empty(), Optional.of(OURS), Optional.of(FOREIGN))) {

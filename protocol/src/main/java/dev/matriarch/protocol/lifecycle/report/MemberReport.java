@@ -243,7 +243,7 @@ public final class MemberReport {
                       .standby()
                       .filter(standby -> !standby.isStreaming())
                       .flatMap(_ -> node.rejoining().obstacle());
-              case Observation.Seen.Unusable(var reason) -> Optional.of(reason);
+              case Observation.Seen.Unusable(var reason, _) -> Optional.of(reason);
               default -> node.failures().last();
             })
         // Nothing is observed for a moment after each attempt.

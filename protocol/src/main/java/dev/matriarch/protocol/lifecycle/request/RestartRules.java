@@ -91,7 +91,7 @@ public final class RestartRules {
     if (restart.failed().equals(Optional.of(Operation.STOP))) {
       return failed("could not restart PostgreSQL: " + failure.orElse("shutdown failed"));
     }
-    if (instance instanceof Instance.Unusable(var reason)) {
+    if (instance instanceof Instance.Unusable(var reason, _)) {
       return failed("could not start PostgreSQL again: " + reason);
     }
     // A start that has timed out may still succeed, as long as the server runs.

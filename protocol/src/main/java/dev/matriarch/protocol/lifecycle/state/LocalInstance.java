@@ -34,7 +34,8 @@ record LocalInstance(NodeState node, Duration now) {
     return switch (seen) {
       case Observation.Seen.NoData(var remains, var toRestore, var hasBackup) ->
           new Instance.Empty(remains, toRestore, hasBackup);
-      case Observation.Seen.Unusable(var reason) -> new Instance.Unusable(reason);
+      case Observation.Seen.Unusable(var reason, var mayRun) ->
+          new Instance.Unusable(reason, mayRun);
       // It is moved aside for a copy, like the remains of a failed one.
       case Observation.Seen.Down _ when node.hasSupersededData() -> new Instance.Empty(true);
       case Observation.Seen.Down(var id, var newest, var shutdown) ->

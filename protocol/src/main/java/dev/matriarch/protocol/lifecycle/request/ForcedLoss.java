@@ -31,8 +31,8 @@ final class ForcedLoss {
         .map(it ->
             OperatorAnswer.notPossible(
                 ("failover is not possible: %1$s may have commits that %2$s lacks, but its"
-                     + " PostgreSQL is down, and the cluster is paused. Run `matriarch restart"
-                     + " %1$s` first. To give up those commits instead, add --no-fetch.")
+                        + " PostgreSQL is down, and the cluster is paused. Run `matriarch restart"
+                        + " %1$s` first. To give up those commits instead, add --no-fetch.")
                     .formatted(it.node(), candidate.self())));
   }
 

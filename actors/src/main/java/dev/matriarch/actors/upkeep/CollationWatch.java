@@ -149,7 +149,7 @@ public final class CollationWatch {
                 .formatted(
                     database, stale.stream().map(Stale::text).collect(Collectors.joining(", "))))
         .advise(
-            "In that database, run: REINDEX DATABASE %s; %s"
+            "In that database, run one at a time: REINDEX DATABASE %s; %s"
                 .formatted(
                     database,
                     stale.stream().map(Stale::refresh).collect(Collectors.joining("; "))));

@@ -136,7 +136,8 @@ final class ElectionAgent extends Program implements Leadership {
   }
 
   /**
-   * Steps down for any member, even one that a switchover would reject. The voter keeps running.
+   * Steps down for any member, even one that a switchover would reject. The voter keeps running,
+   * unless a pause lets the supervisor exit with the lease: no agent passes that to a new one.
    */
   void stepDown(Optional<NodeId> successor) {
     var old = parts.orElseThrow();
@@ -148,6 +149,11 @@ final class ElectionAgent extends Program implements Leadership {
                   successor, end, it.failure(), it.plannedReason(), it.stopTook());
             },
             () -> {
+              var last = old.supervisor().node();
+              if (last.isLeftToOperator() && last.postgres().primary().isPresent()) {
+                host.restartAgent(1_000);
+                return;
+              }
               var next = new Supervisor(host, this, world.members());
               parts = Optional.of(new Parts(next, old.gossip(), old.driver()));
               next.show(shown);

@@ -47,6 +47,23 @@ class WalLocationTest {
   }
 
   @Test
+  void aStandbyDoesNotRunInTheBareMountPointOfItsWal() throws Exception {
+    configure("  wal_dir: %s\n");
+    try (var _ = mount()) {
+      follow(agent -> {
+        agent.streams();
+        PgFixture.eventually(() -> Files.exists(host.root().resolve("state/control/wal-volume")));
+      });
+    }
+    PgFixture.own(Files.createDirectories(wal));
+
+    follow(agent -> awaitTrouble(agent, "is not mounted"));
+
+    assertThat(wal).isEmptyDirectory();
+    assertThat(kept()).isEmpty();
+  }
+
+  @Test
   void aMissingVolumeIsAwaitedAndANewOneIsFilledOnRequest() throws Exception {
     configure("  wal_dir: %s\n");
     try (var _ = mount()) {

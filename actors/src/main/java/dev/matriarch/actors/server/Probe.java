@@ -3,7 +3,6 @@ package dev.matriarch.actors.server;
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.file.PidFile;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.os.BackgroundTask;
@@ -294,10 +293,10 @@ public final class Probe {
         return noData(true);
       }
       // A failed start would count as damaged data.
-      var missing = WalLocation.missing(host.dataDir());
+      var missing = host.walLocation().absence();
       if (missing.isPresent()) {
         return new Seen.Unusable(
-            "the WAL directory %s is missing. Mount its volume. If the WAL is lost, run: matriarch reinit %s"
+            "%s. If the WAL is lost, run: matriarch reinit %s"
                 .formatted(missing.get(), host.agent().name()),
             false);
       }

@@ -38,6 +38,21 @@ public record WalLocation(Path dataDir, Optional<Path> configured, Path controlD
     return of(dataDir).filter(Files::notExists);
   }
 
+  /**
+   * Why the data's WAL is not there. A standby would also run in a bare mount point, and lose what
+   * it has confirmed when the volume returns.
+   */
+  public Optional<String> absence() throws IOException {
+    var directory = of(dataDir);
+    if (directory.isEmpty()) {
+      return Optional.empty();
+    }
+    return Files.notExists(directory.get())
+        ? Optional.of(
+            "the WAL directory %s is missing. Mount its volume".formatted(directory.get()))
+        : DataVolume.ofWal(controlDir, directory.get()).absence();
+  }
+
   /** Whether the data has its WAL in this directory. */
   public static boolean isUsedBy(Path dataDir, Path directory) throws IOException {
     return of(dataDir).equals(Optional.of(real(directory)));

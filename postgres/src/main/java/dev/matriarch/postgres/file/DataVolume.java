@@ -39,8 +39,8 @@ public record DataVolume(Path controlDir, String kind, Path directory, String co
   /** Why a clone would be written to the wrong disk. */
   public Optional<String> obstacle() {
     try {
-      var volume = recorded();
-      if (volume.isEmpty() || Files.exists(directory.resolve(content)) || isMounted(volume.get())) {
+      var volume = unmounted();
+      if (volume.isEmpty() || Files.exists(directory.resolve(content))) {
         return Optional.empty();
       }
       return Optional.of(
@@ -50,6 +50,19 @@ public record DataVolume(Path controlDir, String kind, Path directory, String co
       return Optional.of(
           "could not check the %s volume named in %s: %s".formatted(kind, file(), e));
     }
+  }
+
+  /** Why the directory may not have the files that the server last had in it. */
+  public Optional<String> absence() throws IOException {
+    return unmounted()
+        .map(it ->
+            "the %s volume %s is not mounted. Mount it. If you have moved its files to another volume, remove %s"
+                .formatted(kind, it, file()));
+  }
+
+  private Optional<Path> unmounted() throws IOException {
+    var volume = recorded();
+    return volume.isPresent() && isMounted(volume.get()) ? Optional.empty() : volume;
   }
 
   /** Empty also if the directory has been moved since. */

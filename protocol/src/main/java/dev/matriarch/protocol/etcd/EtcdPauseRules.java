@@ -37,6 +37,11 @@ final class EtcdPauseRules {
     return ClusterRecord.isPause(keys.config().value().orElse(Map.of()));
   }
 
+  /** Whether the pause is that of a stopped cluster. */
+  static boolean isStopped(EtcdKeys keys) {
+    return ClusterRecord.isStop(keys.config().value().orElse(Map.of()));
+  }
+
   /** The member whose PostgreSQL may be running as primary without a lease. */
   static Optional<NodeId> unbound(EtcdKeys keys) {
     return keys.status().value().flatMap(StatusKey::unbound);

@@ -87,8 +87,9 @@ final class FetchRules {
         answers.values().stream()
             .anyMatch(it ->
                 it.position().isEmpty() && it.systemIdentifier().equals(keys.initialize().value()));
-    // In a pause, no agent starts its PostgreSQL.
-    if (isUnmeasured && !EtcdPauseRules.isPaused(keys) && view.now().compareTo(until) < 0) {
+    // In a pause no agent starts its PostgreSQL, unless it has stopped it with the cluster.
+    var mayStart = !EtcdPauseRules.isPaused(keys) || EtcdPauseRules.isStopped(keys);
+    if (isUnmeasured && mayStart && view.now().compareTo(until) < 0) {
       return new WalFetch.AwaitingPositions(until);
     }
     return fromBest(answers)

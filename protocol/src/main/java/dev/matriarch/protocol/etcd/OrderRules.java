@@ -66,12 +66,19 @@ final class OrderRules {
         SyncKeys.set(keys.sync()).isPresent()
             && !isPaused(keys)
             && !CandidateCheck.backsOff(memory, state.local(), machine.timing(), now);
+    // In a stopped cluster, only a fence starts the servers from which a forced candidate fetches.
+    var providesWal =
+        EtcdPauseRules.isStopped(keys)
+            && keys.failover()
+                .value()
+                .filter(it -> it.leader().isEmpty() && it.member().isPresent())
+                .isPresent();
     var mustFence =
         lease instanceof LeaseView.Vacant
             && keys.leader().isEmpty()
             && state.local().primaryOn().isEmpty()
             && !state.local().hasNoData()
-            && (mayConfirm || state.fetch() instanceof WalFetch.Forced);
+            && (mayConfirm || providesWal || state.fetch() instanceof WalFetch.Forced);
     return mustFence
         ? Optional.of(
             EtcdRecord.ballot(

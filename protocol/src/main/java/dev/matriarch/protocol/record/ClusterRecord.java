@@ -182,6 +182,11 @@ public record ClusterRecord(
     return !isPause(config) && STOP_KEYS.stream().anyMatch(config::containsKey);
   }
 
+  /** Whether a dynamic configuration stops the cluster. */
+  public static boolean isStop(Map<String, Object> config) {
+    return isPause(config) && config.get(STOPPED_LEADER) instanceof String name && !name.isBlank();
+  }
+
   /** Whether a dynamic configuration sets {@code pause}, in any accepted spelling of true. */
   public static boolean isPause(Map<String, Object> config) {
     var value = String.valueOf(config.get("pause")).strip().toLowerCase(Locale.ROOT);

@@ -12,6 +12,7 @@ import dev.matriarch.protocol.etcd.key.EtcdWrite;
 import dev.matriarch.protocol.etcd.key.MemberKey;
 import dev.matriarch.protocol.etcd.state.FailsafeAnswer;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.StatusBuilder;
 import java.time.Duration;
@@ -66,6 +67,19 @@ class FailsafeTest {
       assertThat(b.leads() || c.leads()).isFalse();
     }
     assertThat(a.machine.facts(a.state, bench.now).failsafeActive()).isFalse();
+  }
+
+  @Test
+  void aStoppedClusterKeepsItsMembersListed() {
+    configure(Map.of("failsafe_mode", true, "pause", true, ClusterRecord.STOPPED_LEADER, "a"));
+    bench.nodes.remove(c.id);
+
+    bench.passes(TTL.multipliedBy(3));
+    assertThat(bench.store.keys().failsafe().value().orElseThrow()).containsKey(c.id);
+
+    configure(Map.of("failsafe_mode", true));
+    bench.passes(TTL);
+    assertThat(bench.store.keys().failsafe().value().orElseThrow()).doesNotContainKey(c.id);
   }
 
   @Test

@@ -14,6 +14,7 @@ import dev.matriarch.protocol.etcd.state.EtcdInput;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
@@ -198,6 +199,21 @@ class FetchTest {
 
     fencedAt(300, false);
     assertThat(bench.untilLeads(b)).isLessThan(SECOND);
+  }
+
+  @Test
+  void inAStoppedClusterAForcedFailoverFencesTheOtherMembersToo() {
+    leaderDies(SyncMode.QUORUM);
+    Map<String, Object> stop = Map.of("pause", true, ClusterRecord.STOPPED_LEADER, "a");
+    var _ = bench.store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.Configure(stop))));
+    bench.passes(TTL.plus(SECOND));
+    assertThat(c.machine.electionView(c.state, bench.now).orders().fenceFor()).isEmpty();
+
+    b.takes(new EtcdInput.Force(bench.now, true));
+    bench.passes(SECOND);
+
+    assertThat(c.machine.electionView(c.state, bench.now).orders().fenceFor()).isPresent();
+    assertFetches();
   }
 
   @Test

@@ -4,12 +4,17 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.status.Ability;
+import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.timeline.WalLoss;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Tells the operator which WAL a forced failover would leave behind, or has left. */
@@ -27,6 +32,7 @@ final class ForcedLoss {
     }
     return holders(candidate).stream()
         .filter(it -> it.state() == PgState.STOPPED || it.state() == PgState.CRASHED)
+        .filter(it -> it.ability().filter(ForcedLoss::cannotStart).isEmpty())
         .findFirst()
         .map(it ->
             OperatorAnswer.notPossible(
@@ -34,6 +40,10 @@ final class ForcedLoss {
                         + " PostgreSQL is down, and the cluster is paused. Run `matriarch restart"
                         + " %1$s` first. To give up those commits instead, add --no-fetch.")
                     .formatted(it.node(), candidate.self())));
+  }
+
+  private static boolean cannotStart(Ability ability) {
+    return ability.hindrances().contains(Hindrance.UNREADABLE);
   }
 
   /**
@@ -50,8 +60,7 @@ final class ForcedLoss {
     var losses = new ArrayList<String>();
     var unknown = new ArrayList<String>();
     for (var member : holders(winner)) {
-      var position =
-          member.timeline().flatMap(it -> member.newest().map(lsn -> new Position(it, lsn)));
+      var position = position(winner, member);
       if (position.isEmpty()) {
         unknown.add("\"%s\"".formatted(member.node()));
       } else if (position.get().compareTo(end.get()) > 0) {
@@ -70,12 +79,26 @@ final class ForcedLoss {
     return notes.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", notes));
   }
 
-  /** The other reachable members that have data of this cluster. */
+  /** A voter's promise is exact, whereas its status may be old, or blank after its fence. */
+  private static Optional<Position> position(NodeState winner, MemberStatus member) {
+    return winner.election().view().fencedAt().entrySet().stream()
+        .filter(it -> it.getKey().node().equals(member.node()))
+        .map(Map.Entry::getValue)
+        .max(Comparator.naturalOrder())
+        .or(() ->
+            member.timeline().flatMap(it -> member.newest().map(lsn -> new Position(it, lsn))));
+  }
+
+  /**
+   * The other reachable members that may have data of this cluster. A server that is down reports
+   * no system identifier.
+   */
   private static List<MemberStatus> holders(NodeState node) {
     var cluster = node.record().flatMap(ClusterRecord::systemIdentifier);
     return node.members().all().values().stream()
         .filter(it -> !it.node().equals(node.self()))
-        .filter(it -> cluster.isPresent() && it.systemIdentifier().equals(cluster))
+        .filter(it -> it.postgres().isPresent() && it.role() != PgRole.UNINITIALIZED)
+        .filter(it -> it.systemIdentifier().isEmpty() || it.systemIdentifier().equals(cluster))
         .toList();
   }
 }

@@ -9,6 +9,7 @@ import dev.matriarch.postgres.sql.Archiver;
 import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.status.backup.BackupReport.ArchiverFailure;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -27,6 +28,8 @@ final class ArchiverWatch {
   private final Runnable recovered;
   private final Problems problems;
   private final RepeatedCheck checks;
+  private final RepeatedCheck leftovers;
+  private volatile Optional<String> leftover = Optional.empty();
   private volatile Optional<ArchiverFailure> waiting = Optional.empty();
   private volatile Optional<ArchiverFailure> failure = Optional.empty();
 
@@ -35,6 +38,7 @@ final class ArchiverWatch {
     this.problems = problems;
     this.recovered = recovered;
     checks = new RepeatedCheck("check the archiver", EVERY, problems);
+    leftovers = new RepeatedCheck("look for unarchived WAL", EVERY, problems);
   }
 
   /** Does not block. A primary that misses a probe keeps its failure. */
@@ -46,9 +50,31 @@ final class ArchiverWatch {
     } else if (node.servesAsLeader() && !node.awaitsFirstStandby(now)) {
       checks.run(now, () -> check(Instant.now().getEpochSecond()));
     }
+    lookAfterStop(node, now);
     var known = failure;
     problems.report(ConditionCode.ARCHIVE_FAILING, "archiver", known.map(BackupText::problem));
     return known;
+  }
+
+  /** No archiver runs in a stopped cluster, and its hosts may be about to be given up. */
+  private void lookAfterStop(NodeState node, Duration now) {
+    var isStopped = node.isClusterStopped() && node.instance(now) instanceof Instance.Stopped;
+    if (isStopped) {
+      leftovers.run(now, () -> leftover = new ArchiveQueue(host.dataDir()).next());
+    } else {
+      leftovers.suspend(now);
+      leftover = Optional.empty();
+    }
+    problems.report(
+        "WAL left by the stop",
+        leftover.map(it ->
+            ConditionCode.UNARCHIVED_WAL
+                .of(
+                    "has not archived its WAL from %s on, so a restore would lack the last commits"
+                        .formatted(it))
+                .advise(
+                    "Keep this member's disks until you have repaired archiving and run: matriarch"
+                        + " start-cluster")));
   }
 
   private void check(long now) throws IOException, SQLException {

@@ -81,6 +81,63 @@ class ClusterStopTest {
     assertThat(cluster.awaitHealthy()).isEqualTo(next);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aForcedSuccessorFetchesWhatItMissedFromAStoppedStandby(boolean usesEtcd) {
+    if (usesEtcd) {
+      cluster.useOwnEtcd();
+    }
+    cluster.startAll();
+    var leader = cluster.awaitHealthy();
+    cluster.awaitQuorum(leader, 2);
+    var others = cluster.others(leader);
+    var behind = others.getLast();
+    behind.stop(TestCluster.TIMEOUT);
+    leader.execute("CREATE TABLE kept AS SELECT generate_series(1, 1000)");
+    stop(leader);
+    leader.crash();
+    behind.start();
+    cluster.await(
+        "no leader",
+        TestCluster.TIMEOUT,
+        () ->
+            others.stream()
+                .allMatch(it ->
+                    knowsStop(it)
+                        && TestCluster.view(it)
+                            .filter(view -> view.leader().isEmpty())
+                            .isPresent()));
+
+    behind.operate("failover", "--force", "--candidate", behind.name());
+    behind.operate("start-cluster", "--force");
+
+    assertThat(cluster.awaitHealthy(others)).isEqualTo(behind);
+    assertThat(behind.query("SELECT count(*) FROM kept")).containsExactly("1000");
+  }
+
+  @Test
+  void walThatTheStopLeavesUnarchivedIsReported() {
+    cluster.startAll();
+    var leader = cluster.awaitHealthy();
+    leader.operate(
+        "edit-config", "--force", "-p", "archive_mode=on", "-p", "archive_command=false");
+    cluster.await(
+        "the pending restart",
+        TestCluster.TIMEOUT,
+        () -> leader.tryQuery("SELECT 1 FROM pg_settings WHERE pending_restart").isPresent());
+    leader.operate("restart", "--force", leader.name());
+    cluster.awaitHealthy().execute("CREATE TABLE last ()");
+
+    stop(leader);
+
+    cluster.await(
+        "the warning",
+        TestCluster.TIMEOUT,
+        () -> leader.operate("list").contains("unarchived_wal"));
+    assertThat(leader.operate("stop-cluster", "--force"))
+        .contains("Warning: %s: has not archived its WAL".formatted(leader.name()));
+  }
+
   /** The command itself needs systemd, so this writes its mark. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

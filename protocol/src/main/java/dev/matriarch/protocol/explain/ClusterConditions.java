@@ -11,6 +11,7 @@ import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.slot.SlotOverview;
 import dev.matriarch.protocol.slot.SlotSummary;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ public final class ClusterConditions {
     requests();
   }
 
-  /** The other conditions would only list the consequences. */
+  /** Most other conditions would only list the consequences. */
   private void stopped(NodeId leader) {
     found.add(
         ConditionCode.CLUSTER_STOPPED
@@ -73,6 +74,11 @@ public final class ClusterConditions {
     view.allMembers().stream()
         .filter(it -> cluster.status(it).isEmpty())
         .forEach(this::unreachable);
+    for (var member : view.allMembers()) {
+      cluster.status(member).flatMap(MemberStatus::conditions).orElse(List.of()).stream()
+          .filter(it -> it.has(ConditionCode.UNARCHIVED_WAL))
+          .forEach(it -> found.add(it.reportedBy(member)));
+    }
   }
 
   private void leadership() {

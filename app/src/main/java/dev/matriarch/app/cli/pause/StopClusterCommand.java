@@ -8,6 +8,7 @@ import dev.matriarch.app.client.ClusterName;
 import dev.matriarch.app.client.Consent;
 import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.SettingsChange;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -53,6 +54,9 @@ public final class StopClusterCommand extends ChangeCommand {
           .filter(Member::isUnreachable)
           .map(it -> "Warning: %s is unreachable, and was not checked.".formatted(it.name()))
           .forEach(out()::println);
+      stopped.conditions().orElse(List.of()).stream()
+          .filter(it -> it.code().equals(ConditionCode.UNARCHIVED_WAL.text()))
+          .forEach(it -> out().println("Warning: %s.".formatted(it.text())));
       out()
           .println(
               "Success: PostgreSQL is stopped on %s. To start it, run `matriarch start-cluster`."

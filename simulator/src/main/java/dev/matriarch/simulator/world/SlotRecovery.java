@@ -31,15 +31,18 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
     }
     var primary = primary().orElseThrow();
     var standbys = standbys(primary);
-    var awaited = AwaitedSlots.of(primary.postgres.replication.inForce.names());
-    var synchronous =
-        standbys.stream().filter(it -> awaited.contains(SlotNames.of(it.id))).toList();
+    var synchronous = standbys.stream().filter(it -> isSynchronous(it, primary)).toList();
     // Without a quorum, the head start of the standby with the copy would pass unused.
     if (standbys.size() > 1
         && !synchronous.isEmpty()
         && world.hosts().stream().allMatch(it -> it.on)) {
       failOver(primary, dice.of(synchronous));
     }
+  }
+
+  private static boolean isSynchronous(Host standby, Host primary) {
+    return AwaitedSlots.of(primary.postgres.replication.inForce.names())
+        .contains(SlotNames.of(standby.id));
   }
 
   private Optional<String> missing(long end) {
@@ -87,8 +90,10 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
     slots.dropCopy(dice.of(others));
     others.stream().filter(_ -> dice.hits(0.5)).forEach(slots::dropCopy);
     world.time.runUntil(world.time.nowUs() + SETTLE_US, () -> {});
-    if (!primary().equals(Optional.of(primary)) || !server(holder).hasUsableLogical()) {
-      return; // a late fault has changed the leader
+    if (!primary().equals(Optional.of(primary))
+        || !server(holder).hasUsableLogical()
+        || !isSynchronous(holder, primary)) {
+      return; // a late fault has changed the leader or its synchronous standby
     }
     // With etcd, a member cannot fetch WAL that only another has.
     primary.commitsHang = true;

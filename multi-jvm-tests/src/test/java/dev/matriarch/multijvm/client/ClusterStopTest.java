@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -113,6 +115,27 @@ class ClusterStopTest {
 
     assertThat(cluster.awaitHealthy(others)).isEqualTo(behind);
     assertThat(behind.query("SELECT count(*) FROM kept")).containsExactly("1000");
+  }
+
+  @Test
+  void theClusterStartsWithoutALeaderWhoseWalDirectoryIsMissing() throws IOException {
+    var leader = startWithRows();
+    var others = cluster.others(leader);
+    stop(leader);
+    leader.crash();
+    var wal = leader.dataDir().resolve("pg_wal");
+    Files.move(wal, leader.dataDir().resolveSibling("unmounted"));
+    Files.createSymbolicLink(wal, leader.dataDir().resolveSibling("wal"));
+    leader.start();
+    cluster.await(
+        "the cause",
+        TestCluster.TIMEOUT,
+        () -> others.getFirst().operate("list").contains("Mount its volume"));
+
+    others.getFirst().operate("resume");
+
+    assertThat(cluster.awaitHealthy(others).query("SELECT count(*) FROM kept"))
+        .containsExactly("1000");
   }
 
   @Test

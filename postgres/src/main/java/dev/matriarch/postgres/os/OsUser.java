@@ -33,7 +33,7 @@ public record OsUser(String name, Optional<String> switchTo, Optional<Path> home
     if (PosixCalls.effectiveUser() != 0) {
       if (Files.exists(dataDir) && !owner(dataDir).equals(self)) {
         throw new IllegalStateException(
-            "the data directory %s is owned by %s, but the agent is running as %s. Run the agent as %s."
+            "the data directory %s is owned by %s, but the agent is running as %s. Correct the directory's owner, or run the agent as %s."
                 .formatted(dataDir, owner(dataDir), self, owner(dataDir)));
       }
       return new OsUser(self, Optional.empty(), passwd(self).map(OsUser::homeOf));

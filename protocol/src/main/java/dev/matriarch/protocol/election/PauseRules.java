@@ -142,7 +142,7 @@ final class PauseRules {
             .flatMap(MajorityRecovery::lastLeader)
             .filter(it -> !preparing.promises().containsKey(it))
             .map(it ->
-                "%s was the last leader, and its PostgreSQL may still be running as primary. Start its agent, or fail over to another member."
+                "%s was the last leader, and its PostgreSQL may still be running as primary. Start its agent, or fail over to another member. If its agent is running, see `matriarch list`."
                     .formatted(it))
         : Optional.empty();
   }

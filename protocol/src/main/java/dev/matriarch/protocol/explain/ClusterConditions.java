@@ -11,6 +11,7 @@ import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.slot.SlotOverview;
 import dev.matriarch.protocol.slot.SlotSummary;
+import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The one judgment of a cluster's health, from which every display, the log and the metric derive.
@@ -74,11 +76,21 @@ public final class ClusterConditions {
     view.allMembers().stream()
         .filter(it -> cluster.status(it).isEmpty())
         .forEach(this::unreachable);
-    for (var member : view.allMembers()) {
-      cluster.status(member).flatMap(MemberStatus::conditions).orElse(List.of()).stream()
-          .filter(it -> it.has(ConditionCode.UNARCHIVED_WAL))
-          .forEach(it -> found.add(it.reportedBy(member)));
-    }
+    view.allMembers().forEach(it -> cluster.status(it).ifPresent(this::whileStopped));
+  }
+
+  private void whileStopped(MemberStatus status) {
+    var isUnreadable =
+        status.ability().filter(it -> it.hindrances().contains(Hindrance.UNREADABLE)).isPresent();
+    Stream.concat(
+            status.conditions().orElse(List.of()).stream()
+                .filter(it -> it.has(ConditionCode.UNARCHIVED_WAL)),
+            status
+                .trouble()
+                .filter(_ -> isUnreadable)
+                .map(ConditionCode.DATA_REJECTED::of)
+                .stream())
+        .forEach(it -> found.add(it.reportedBy(status.node())));
   }
 
   private void leadership() {

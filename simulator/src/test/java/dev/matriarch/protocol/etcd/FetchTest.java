@@ -202,7 +202,7 @@ class FetchTest {
   }
 
   @Test
-  void inAStoppedClusterAForcedFailoverFencesTheOtherMembersToo() {
+  void inAStoppedClusterAForcedCandidateFetchesAndBecomesTheLastLeader() {
     leaderDies(SyncMode.QUORUM);
     Map<String, Object> stop = Map.of("pause", true, ClusterRecord.STOPPED_LEADER, "a");
     var _ = bench.store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.Configure(stop))));
@@ -214,6 +214,11 @@ class FetchTest {
 
     assertThat(c.machine.electionView(c.state, bench.now).orders().fenceFor()).isPresent();
     assertFetches();
+
+    fencedAt(300, false);
+    bench.untilLeads(b);
+    assertThat(bench.store.keys().config().value().orElseThrow())
+        .containsEntry(ClusterRecord.STOPPED_LEADER, "b");
   }
 
   @Test

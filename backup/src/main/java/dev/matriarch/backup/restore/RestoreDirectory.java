@@ -170,6 +170,22 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
     }
   }
 
+  /**
+   * The locations of tablespaces that the replay has created. They are not the copy's own, so
+   * {@link #delete} leaves them.
+   */
+  List<Path> replayedTablespaces() throws IOException {
+    var locations = new ArrayList<Path>();
+    try (var links = Files.newDirectoryStream(path().resolve("pg_tblspc"), Files::isSymbolicLink)) {
+      for (var link : links) {
+        if (!plan.tablespaces().containsKey(link.getFileName().toString())) {
+          locations.add(Files.readSymbolicLink(link));
+        }
+      }
+    }
+    return locations;
+  }
+
   /** PostgreSQL must not be running in it. */
   void delete() throws IOException {
     endOrphans();

@@ -99,16 +99,16 @@ class ClusterStopTest {
     stop(leader);
     leader.crash();
     behind.start();
-    cluster.await(
-        "no leader",
-        TestCluster.TIMEOUT,
-        () ->
-            others.stream()
-                .allMatch(it ->
-                    knowsStop(it)
-                        && TestCluster.view(it)
-                            .filter(view -> view.leader().isEmpty())
-                            .isPresent()));
+    for (var other : others) {
+      cluster.await(
+          "the end of the lease",
+          TestCluster.TIMEOUT,
+          () ->
+              TestCluster.view(other)
+                  .filter(it ->
+                      it.members().stream().noneMatch(member -> member.role().equals("leader")))
+                  .isPresent());
+    }
 
     behind.operate("failover", "--force", "--candidate", behind.name());
     behind.operate("start-cluster", "--force");

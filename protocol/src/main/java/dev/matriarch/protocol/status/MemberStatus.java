@@ -45,7 +45,7 @@ import java.util.Set;
  * @param received on a replica, the end of received WAL; not below {@code replayed}
  * @param replayed on a replica, the end of replayed WAL
  * @param replicationState {@code streaming}, {@link #FROM_ARCHIVE} or {@link #WAITING}
- * @param systemIdentifier that of its data, while PostgreSQL responds
+ * @param systemIdentifier that of its data, while PostgreSQL runs or if the data is foreign
  * @param cluster the system identifier in its newest cluster record
  * @param ready on a primary, it is on the record's timeline and has checkpointed since its
  *     promotion, so others may rewind and clone from it. On the successor in a switchover, other

@@ -116,7 +116,9 @@ public final class MemberReport {
                 .or(() ->
                     node.data()
                         .systemIdentifier()
-                        .filter(_ -> node.reported().state() == PgState.STARTING)))
+                        .filter(_ ->
+                            node.reported().state() == PgState.STARTING
+                                || node.isForeign(node.instance(now)))))
         .cluster(node.record().flatMap(ClusterRecord::systemIdentifier))
         .serverVersion(status.map(InstanceStatus::serverVersion))
         .tags(node.effectiveTags())

@@ -91,7 +91,7 @@ final class ForcedLoss {
 
   /**
    * The other reachable members that may have data of this cluster. A server that is down reports
-   * no system identifier.
+   * only a foreign system identifier.
    */
   private static List<MemberStatus> holders(NodeState node) {
     var cluster = node.record().flatMap(ClusterRecord::systemIdentifier);

@@ -94,6 +94,7 @@ record DeadLeaderDrill(ElectionWorld world, Recovery recovery, Dice dice) {
                     .findAny()
                     .map(it -> it.id + " still has a leader"));
     world.commits.areAllOnVoters = true;
+    world.slots.failoverForced();
     world.faults.note(lagging, "an operator forces a failover");
     lagging
         .agent

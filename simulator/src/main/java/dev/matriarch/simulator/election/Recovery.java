@@ -10,6 +10,8 @@ import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.Postgres;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -31,7 +33,8 @@ final class Recovery {
     world.remedies.apply(this);
     awaitHealthy("the faults ended");
     var changeBound = world.time.nowUs() + CHANGE_WITHIN_US;
-    while (!changed() && world.time.nowUs() < changeBound) {}
+    var asked = new ArrayList<Long>();
+    while (!changed(asked) && world.time.nowUs() < changeBound) {}
     if (world.time.nowUs() >= changeBound) {
       throw new LivenessFailure("a healthy cluster does not commit a configuration change");
     }
@@ -85,13 +88,14 @@ final class Recovery {
   /**
    * Requests a change, and returns whether it was chosen. Delayed messages may still make it fail.
    */
-  private boolean changed() {
+  /** Earlier requests count too: behind a backlog, each takes longer than one check. */
+  private boolean changed(List<Long> asked) {
     var change = world.change(false, world.setup.ttlMs());
-    var id = leader().map(it -> it.agent.ask(change));
+    leader().ifPresent(it -> asked.add(it.agent.ask(change)));
     world.time.runUntil(world.time.nowUs() + CHECK_EVERY_US, world.referee::check);
-    return id.flatMap(world.referee::verdict)
-        .filter(ElectionEffect.Verdict.Chosen.class::isInstance)
-        .isPresent();
+    return asked.stream()
+        .flatMap(it -> world.referee.verdict(it).stream())
+        .anyMatch(ElectionEffect.Verdict.Chosen.class::isInstance);
   }
 
   /**
@@ -122,6 +126,9 @@ final class Recovery {
     }
     if (leader.get().agent.supervisor().node().switchover().isPresent()) {
       return Optional.of("a switchover is in progress");
+    }
+    if (leader.get().agent.supervisor().node().stop().asked()) {
+      return Optional.of("the leader's agent is stopping");
     }
     var record = mine.record();
     var postgres = leader.get().postgres;

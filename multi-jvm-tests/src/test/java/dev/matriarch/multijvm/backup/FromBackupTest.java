@@ -2,6 +2,7 @@ package dev.matriarch.multijvm.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import dev.matriarch.multijvm.cluster.Distribution;
 import dev.matriarch.multijvm.cluster.JvmNode;
@@ -209,7 +210,10 @@ class FromBackupTest {
     insert(1);
     node.crash();
 
-    assertThat(init("main", GONE, "--etcd=" + cluster.useOwnEtcd())).doesNotContain("warning");
+    assertThat(init("main", GONE, "--etcd=" + cluster.useOwnEtcd()).lines())
+        .filteredOn(it -> it.startsWith("warning"))
+        .singleElement(STRING)
+        .contains("quota");
     recover("1");
 
     assertThat(node.operate("show-config")).contains("ttl: 5");

@@ -166,14 +166,17 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
 
   /**
    * Ranks a smaller lag higher. Positions themselves were reported at different times, and are not
-   * comparable.
+   * comparable. With etcd, a member of the synchronous set waits for no member outside it.
    */
   private static Comparator<MemberStatus> byWal(ExplanationFacts cluster) {
     var newest = cluster.most().map(ExplanationFacts.Best::end).orElse(Lsn.ZERO);
     Comparator<MemberStatus> byLag =
         Comparator.comparingLong(
             it -> it.newest().orElse(Lsn.ZERO).bytesBehind(end(it).orElse(newest)));
-    return byLag.reversed();
+    var goesFirst = cluster.record().filter(ClusterRecord::usesEtcd).flatMap(ClusterRecord::sync);
+    return Comparator.comparing(
+            (MemberStatus it) -> goesFirst.filter(set -> set.names(it.node())).isPresent())
+        .thenComparing(byLag.reversed());
   }
 
   private static String why(ExplanationFacts cluster, NodeId leader) {

@@ -113,7 +113,7 @@ class ClusterStopTest {
     behind.operate("failover", "--force", "--candidate", behind.name());
     behind.operate("start-cluster", "--force");
 
-    assertThat(cluster.awaitHealthy(others)).isEqualTo(behind);
+    assertThat(cluster.awaitPrimary(others, TestCluster.TIMEOUT)).isEqualTo(behind);
     assertThat(behind.query("SELECT count(*) FROM kept")).containsExactly("1000");
   }
 
@@ -134,7 +134,7 @@ class ClusterStopTest {
 
     others.getFirst().operate("resume");
 
-    assertThat(cluster.awaitHealthy(others).query("SELECT count(*) FROM kept"))
+    assertThat(cluster.awaitPrimary(others, TestCluster.TIMEOUT).query("SELECT count(*) FROM kept"))
         .containsExactly("1000");
   }
 

@@ -87,8 +87,8 @@ final class Recovery {
 
   /**
    * Requests a change, and returns whether it was chosen. Delayed messages may still make it fail.
+   * Earlier requests count too: behind a backlog, each takes longer than one check.
    */
-  /** Earlier requests count too: behind a backlog, each takes longer than one check. */
   private boolean changed(List<Long> asked) {
     var change = world.change(false, world.setup.ttlMs());
     leader().ifPresent(it -> asked.add(it.agent.ask(change)));

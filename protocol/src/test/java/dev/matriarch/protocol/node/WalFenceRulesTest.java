@@ -63,7 +63,7 @@ class WalFenceRulesTest extends HaPolicySpace {
               || instance instanceof Instance.Starting
               || instance instanceof Instance.Unresponsive
               || instance instanceof Instance.Unobserved
-              || instance instanceof Instance.Unusable;
+              || (instance instanceof Instance.Unusable(_, var mayRun) && mayRun);
       assertThat(kept && runs && state == FenceState.OPEN).as("%s %s", instance, busy).isFalse();
       assertThat(kept && isPrimary(instance) && busy.isEmpty()).as("%s", instance).isFalse();
     });

@@ -71,7 +71,12 @@ class CollationWatchTest {
       assertThat(condition.text().contains("the default collation (version 1.2, now "))
           .isEqualTo(hasDefault);
       for (var statement :
-          List.of(condition.advice().orElseThrow().replaceFirst(".*run: ", "").split("; "))) {
+          List.of(
+              condition
+                  .advice()
+                  .orElseThrow()
+                  .replaceFirst(".*run one at a time: ", "")
+                  .split("; "))) {
         watch.check();
         assertThat(problems.all()).hasSize(1);
         execute(host, statement);

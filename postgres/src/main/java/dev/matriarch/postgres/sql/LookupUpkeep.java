@@ -25,6 +25,7 @@ public final class LookupUpkeep {
   private record Checked(LookupFunction function, Duration until, Optional<String> failure) {}
 
   private final Map<Database, Checked> checked = new LinkedHashMap<>();
+  private final ReusedRoleNames reusedNames = new ReusedRoleNames();
 
   /**
    * Does what is due, and returns the first problem.
@@ -33,6 +34,7 @@ public final class LookupUpkeep {
    */
   public Optional<String> run(PgConnection server, Connection connection, LookupFunction function)
       throws SQLException {
+    reusedNames.endSessions(connection);
     if (!LookupRole.exists(connection, function.role())) {
       return Optional.empty();
     }

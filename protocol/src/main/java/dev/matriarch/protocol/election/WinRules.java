@@ -148,6 +148,10 @@ final class WinRules {
   private static void withdraw(Transition turn) {
     if (turn.local.primaryOn().isPresent()) {
       CandidateRules.backOff(turn, "another member has been elected since");
+    } else if (!turn.local.promotable()) {
+      // As after a crash during the campaign. The verdict may be outdated once it can campaign
+      // again.
+      CandidateRules.backOff(turn, "this member cannot be promoted at present");
     } else {
       var delay =
           turn.timing()

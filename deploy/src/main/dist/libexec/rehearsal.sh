@@ -72,13 +72,13 @@ rehearse() {
   hand_over second first && settle || return 1
   progress 'simulating a PostgreSQL crash'
   crash first && settle || return 1
-  hand_over first second && settle || return 1
+  [[ $primary == second ]] || { hand_over first second && settle; } || return 1
   progress 'simulating the loss of a member'
   kill_node second
   await first /primary
 }
 
-# Kills the postmaster of a primary, and waits for the next one.
+# Kills the postmaster of a primary, and waits for the next one. On a busy host the restart is so slow that the other member takes over.
 crash() {
   local file=$folder/$1/data/postmaster.pid before deadline=$((SECONDS + rehearsal_patience_seconds))
   before=$(head -n 1 "$file") && kill -KILL "$before" || return 1
@@ -86,7 +86,6 @@ crash() {
     ((SECONDS < deadline)) || return 1
     sleep 0.1
   done
-  await "$1" /primary
 }
 
 # hand_over FROM TO

@@ -10,16 +10,14 @@ import java.util.Optional;
  * Remembers the mount point of the data or WAL directory, if the agent's files are on another
  * volume. An empty directory looks the same on a new disk and below a mount point that is not in
  * use.
- *
- * @param content an entry that the directory has unless it is empty
  */
-public record DataVolume(Path controlDir, String kind, Path directory, String content) {
+public record DataVolume(Path controlDir, String kind, Path directory) {
   public static DataVolume ofData(Path controlDir, Path directory) {
-    return new DataVolume(controlDir, "data", directory, "PG_VERSION");
+    return new DataVolume(controlDir, "data", directory);
   }
 
   public static DataVolume ofWal(Path controlDir, Path directory) {
-    return new DataVolume(controlDir, "WAL", directory, "archive_status");
+    return new DataVolume(controlDir, "WAL", directory);
   }
 
   private Path file() {
@@ -40,7 +38,8 @@ public record DataVolume(Path controlDir, String kind, Path directory, String co
   public Optional<String> obstacle() {
     try {
       var volume = unmounted();
-      if (volume.isEmpty() || Files.exists(directory.resolve(content))) {
+      // Data was moved here. WAL proves nothing, because a standby also runs in a bare mount point.
+      if (volume.isEmpty() || Files.exists(directory.resolve("PG_VERSION"))) {
         return Optional.empty();
       }
       return Optional.of(

@@ -101,7 +101,24 @@ class ProbeTest {
     down(id, Shutdown.STANDBY);
 
     Files.delete(host.dataDir().resolve("global/pg_control"));
-    assertThat(look()).isInstanceOf(Seen.Unusable.class);
+    assertThat(look())
+        .isInstanceOfSatisfying(Seen.Unusable.class, it -> assertThat(it.mayRun()).isFalse());
+  }
+
+  @Test
+  void aServerWithoutItsLockFileIsNotTakenForStopped() throws Exception {
+    var deadline = HostClock.bootMillis() + 600_000;
+    done(host.postgres.initialise(host.dynamic(), () -> deadline, _ -> {}));
+    var hidden = List.of("postmaster.pid", "global/pg_control");
+    for (var name : hidden) {
+      Files.move(host.dataDir().resolve(name), host.dataDir().resolve(name + ".hidden"));
+    }
+    var seen = look();
+    for (var name : hidden) {
+      Files.move(host.dataDir().resolve(name + ".hidden"), host.dataDir().resolve(name));
+    }
+    assertThat(seen)
+        .isInstanceOfSatisfying(Seen.Unusable.class, it -> assertThat(it.mayRun()).isTrue());
   }
 
   @Test

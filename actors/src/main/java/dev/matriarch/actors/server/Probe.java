@@ -11,6 +11,7 @@ import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.IdleReplay;
 import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.postgres.sql.StatusQuery;
 import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
@@ -146,7 +147,7 @@ public final class Probe {
       seen =
           running.isPresent()
               ? new Seen.Unresponsive(Optional.empty(), why, isPrimaryByFiles())
-              : new Seen.Unusable(why);
+              : new Seen.Unusable(why, true);
     }
     return new Observation(
         look.epoch(),
@@ -179,7 +180,7 @@ public final class Probe {
   /** Data of an unknown generation is neither elected nor moved aside. */
   private Seen withoutGeneration(Seen seen, boolean runs, String why) {
     if (seen instanceof Seen.Down) {
-      return new Seen.Unusable(why);
+      return unusable(why);
     }
     return runs && generation.isEmpty() && !(seen instanceof Seen.Killed)
         ? new Seen.Unresponsive(Optional.empty(), why, isPrimaryByFiles())
@@ -295,19 +296,22 @@ public final class Probe {
       // A failed start would count as damaged data.
       var missing = host.walLocation().absence();
       if (missing.isPresent()) {
-        return new Seen.Unusable(
+        return unusable(
             "%s. If the WAL is lost, run: matriarch reinit %s"
-                .formatted(missing.get(), host.agent().name()),
-            false);
+                .formatted(missing.get(), host.agent().name()));
       }
     } catch (IOException e) {
-      return new Seen.Unusable("could not read %s: %s".formatted(host.dataDir(), e));
+      return unusable("could not read %s: %s".formatted(host.dataDir(), e));
     }
     return switch (host.control()) {
       case ControlData.Reading.Unreadable(var reason) ->
-          superseded(record).orElseGet(() -> new Seen.Unusable(reason));
+          superseded(record).orElseGet(() -> unusable(reason));
       case ControlData.Reading.Read(var control) -> down(control, shutdown(control), record);
     };
+  }
+
+  private Seen unusable(String why) {
+    return new Seen.Unusable(why, ServerProcesses.mayRunIn(host.dataDir()));
   }
 
   /** Data from before an upgrade is recognized although its binaries have been removed. */
@@ -329,7 +333,7 @@ public final class Probe {
   private Seen down(ControlData control, Shutdown shutdown, Optional<ClusterRecord> record) {
     if (control.walLevel().equals("minimal")
         && record.flatMap(ClusterRecord::systemIdentifier).isEmpty()) {
-      return new Seen.Unusable(
+      return unusable(
           "the data cannot be adopted, because it was last used with wal_level = minimal. Stop the"
               + " agent, and start and stop PostgreSQL once with wal_level = replica.");
     }
@@ -354,7 +358,7 @@ public final class Probe {
           newest.timeline());
       return new Seen.NoData(true);
     } catch (IOException e) {
-      return new Seen.Unusable("could not mark the data directory for reinitialization: " + e);
+      return unusable("could not mark the data directory for reinitialization: " + e);
     }
   }
 

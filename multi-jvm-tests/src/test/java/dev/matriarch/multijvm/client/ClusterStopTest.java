@@ -117,22 +117,28 @@ class ClusterStopTest {
     assertThat(behind.query("SELECT count(*) FROM kept")).containsExactly("1000");
   }
 
-  @Test
-  void theClusterStartsWithoutALeaderWhoseWalDirectoryIsMissing() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theClusterStartsWithoutALeaderWhoseDataIsUnusable(boolean isUnreadable) throws IOException {
     var leader = startWithRows();
     var others = cluster.others(leader);
     stop(leader);
     leader.crash();
-    var wal = leader.dataDir().resolve("pg_wal");
-    Files.move(wal, leader.dataDir().resolveSibling("unmounted"));
-    Files.createSymbolicLink(wal, leader.dataDir().resolveSibling("wal"));
+    if (isUnreadable) {
+      Files.setAttribute(leader.dataDir(), "unix:uid", 0);
+    } else {
+      var wal = leader.dataDir().resolve("pg_wal");
+      Files.move(wal, leader.dataDir().resolveSibling("unmounted"));
+      Files.createSymbolicLink(wal, leader.dataDir().resolveSibling("wal"));
+    }
     leader.start();
     cluster.await(
         "the cause",
         TestCluster.TIMEOUT,
-        () -> others.getFirst().operate("list").contains("Mount its volume"));
+        () -> others.getFirst().operate("list").contains("data_rejected"));
 
-    others.getFirst().operate("resume");
+    assertThat(others.getFirst().operate("start-cluster", "--force"))
+        .contains("Warning: %s is not running".formatted(leader.name()));
 
     assertThat(cluster.awaitPrimary(others, TestCluster.TIMEOUT).query("SELECT count(*) FROM kept"))
         .containsExactly("1000");

@@ -186,6 +186,12 @@ public final class ServerProcesses {
         .isPresent();
   }
 
+  /** Whether a server may be running in a directory whose lock file may be unreadable. */
+  public static boolean mayRunIn(Path dataDir) {
+    return !Files.isDirectory(dataDir)
+        || servers().anyMatch(it -> it.worksIn(dataDir) || it.mayWorkUnseenIn(dataDir));
+  }
+
   /** The server processes in this directory, except the postmaster and the logger. */
   public static List<ProcessId> workingIn(Path dataDir) {
     return servers()

@@ -104,11 +104,7 @@ public record Observation(
     }
 
     /** See {@link Instance.Unusable}. */
-    record Unusable(String reason, boolean mayRun) implements Seen {
-      public Unusable(String reason) {
-        this(reason, true);
-      }
-    }
+    record Unusable(String reason, boolean mayRun) implements Seen {}
 
     /**
      * Data, and no postmaster.

@@ -187,7 +187,8 @@ class NodeMachineTest {
   void aRunningServerIsNotConsideredStoppedWhateverItsFilesSay() {
     node.see(primary());
     node.report();
-    for (var seen : List.of(DOWN, new Seen.NoData(false), new Seen.Unusable("cannot be read"))) {
+    for (var seen :
+        List.of(DOWN, new Seen.NoData(false), new Seen.Unusable("cannot be read", true))) {
       node.see(seen, false, true);
       assertThat(node.instance())
           .isEqualTo(new Instance.Unresponsive(Optional.empty(), true, Duration.ZERO));

@@ -62,6 +62,12 @@ public final class StartClusterCommand extends ChangeCommand {
             .println(
                 "Warning: %1$s was not elected. See `matriarch explain %1$s`.".formatted(last));
       }
+      started.members().stream()
+          .filter(StartClusterCommand::cannotStart)
+          .forEach(it ->
+              out()
+                  .println(
+                      "Warning: %s is not running. See `matriarch list`.".formatted(it.name())));
       out().println("Success: the cluster is running, and %s is the leader".formatted(leader));
     }
     return 0;
@@ -105,6 +111,10 @@ public final class StartClusterCommand extends ChangeCommand {
         .filter(_ -> reply.status() != 200);
   }
 
+  private static boolean cannotStart(ClusterReport.Member member) {
+    return StopClusterCommand.isDown(member) && member.trouble().isPresent();
+  }
+
   private static Optional<String> notServing(AgentClient agents, ClusterReport cluster) {
     if (cluster.pause()
         || agents
@@ -116,7 +126,7 @@ public final class StartClusterCommand extends ChangeCommand {
     }
     var missing =
         StopClusterCommand.servers(cluster).stream()
-            .filter(it -> !it.leads() && !it.replicates())
+            .filter(it -> !it.leads() && !it.replicates() && !cannotStart(it))
             .filter(it -> !Boolean.TRUE.equals(it.tags().get("maintenance")))
             .toList();
     return missing.isEmpty()

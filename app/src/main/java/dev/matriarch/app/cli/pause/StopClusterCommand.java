@@ -16,6 +16,7 @@ import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -124,12 +125,23 @@ public final class StopClusterCommand extends ChangeCommand {
     if (leader.filter(it -> !it.isUnreachable()).isEmpty()) {
       return Optional.of("waiting for the leader's agent");
     }
-    // A server that is down after a crash recovers its commits at the next start.
-    var down = List.of(PgState.STOPPED.text(), PgState.CRASHED.text());
-    var running = servers(cluster).stream().filter(it -> !down.contains(it.state())).toList();
-    return running.isEmpty()
-        ? Optional.empty()
-        : Optional.of("waiting for PostgreSQL to stop on " + names(running));
+    var running = servers(cluster).stream().filter(it -> !isDown(it)).toList();
+    if (running.isEmpty()) {
+      return Optional.empty();
+    }
+    var waiting = "waiting for PostgreSQL to stop on " + names(running);
+    return Optional.of(
+        cluster.leader().isPresent()
+            ? waiting
+            : waiting
+                + ". A standby that has voted keeps running until there is a leader; to elect one,"
+                + " run `matriarch start-cluster`");
+  }
+
+  /** A server that is down after a crash recovers its commits at the next start. */
+  static boolean isDown(Member member) {
+    return Stream.of(PgState.STOPPED, PgState.CRASHED, PgState.START_FAILED)
+        .anyMatch(it -> it.text().equals(member.state()));
   }
 
   /** The reachable members that have a PostgreSQL. */

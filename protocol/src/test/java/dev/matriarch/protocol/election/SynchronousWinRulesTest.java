@@ -11,6 +11,7 @@ import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.Lsn;
@@ -45,6 +46,18 @@ class SynchronousWinRulesTest {
     node.hears(promise(B, 1, 100, true)).hears(second);
 
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
+  }
+
+  @Test
+  void aCandidateWhoseServerCrashedMayCampaignAgainWithinARound() {
+    stands(100);
+    var second = promise(C, 1, 90, true);
+    var fenced = held(100, Optional.of(node.ballot())).replication();
+
+    node.reports(Bench.with(LocalPostgres.UNKNOWN, fenced)).hears(second);
+
+    assertThat(((ElectionRole.Idle) node.state.role()).tryAfter())
+        .isLessThan(node.now.plus(ElectionTiming.DEFAULT.roundTimeout()));
   }
 
   @Test

@@ -29,10 +29,10 @@ public record ProfileQuery(PostgresHost host) {
   private static final String LIBC = "the collation version of the C library";
   private static final String ICU = "the collation version of ICU";
 
-  /** They depend on the host or on the server's role. */
+  /** They depend on the host, on the server's role, or on the kind of the agent's socket. */
   private static final Pattern OF_HOST =
       Pattern.compile(
-          ".*_(file|filename|dir|directory|path|command|keyfile|buffers)|(huge_page|recovery_|syslog_).*"
+          ".*_(file|filename|dir|directory|path|command|keyfile|buffers)|(huge_page|recovery_|syslog_|tcp_).*"
               + "|effective_cache_size|max_stack_depth|io_max_concurrency|wal_init_zero|wal_recycle|hot_standby_feedback");
 
   /** Other strings may be secrets, and conditions are public. */

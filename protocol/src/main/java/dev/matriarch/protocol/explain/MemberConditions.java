@@ -174,7 +174,12 @@ final class MemberConditions {
       add(
           ConditionCode.REHEARSAL_FAILED
               .of(failure.get())
-              .advise("Fix the cause. The agent repeats the failover rehearsal every few seconds"));
+              .advise(
+                  failure.get().contains("password authentication failed")
+                      ? "If the password was changed in PostgreSQL, as by loading the output of"
+                          + " pg_dumpall, run: matriarch password rotate all"
+                      : "Fix the cause. The agent repeats the failover rehearsal every few"
+                          + " seconds"));
     } else if (status.streams() && RehearsalReasons.isRunningUnrehearsed(cluster, status)) {
       add(ConditionCode.REHEARSAL_PENDING.of(RehearsalReasons.PENDING));
     }
